@@ -1,7 +1,8 @@
 //! Builds the libp2p swarm, with a reason for every setting that differs from the default.
 //!
-//! A *member* is a peer that has proven in the handshake that it belongs to a committee. All *other
-//! peers*, such as followers, may only send small requests.
+//! A *member* is a peer that has proven in the handshake that it belongs to a committee.
+//! Non-members, such as followers, may only send small requests. Identifiers call them *other*
+//! peers. The *application* is the code that uses this crate.
 
 use std::{
     collections::HashMap,
@@ -24,7 +25,7 @@ use libp2p::{
 };
 use tokio::sync::Notify;
 
-use crate::codec::{Codec, Reading};
+use crate::codec::{Codec, ReadingBudget};
 use crate::config::{
     OTHER_PEER_REQUESTS_MAX, OTHER_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX, SpawnError, SwarmConfig,
     TOPICS_MAX,
@@ -41,36 +42,43 @@ type Gossip = gossipsub::Behaviour<gossipsub::IdentityTransform, TopicFilter>;
 
 /// The allowance for streams that the peer has already closed while our side is still open.
 const STREAMS_SPARE: usize = 4;
-/// The most streams that a non-member may open: two for pings, plus its requests and the streams
-/// that are still closing. Each stream can buffer 256 KiB of unread data.
+/// The maximum number of streams that a non-member may open: two for pings, plus its requests and
+/// the streams that are still closing. Each stream can buffer 256 KiB of unread data.
 const OTHER_PEER_STREAMS_MAX: usize = 2 + 3 * OTHER_PEER_REQUESTS_MAX;
+/// The interval at which gossipsub maintains its mesh and expires old messages.
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
+/// All protocols that the swarm runs on its connections.
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
-    /// This field must come first, because it may deny a connection. A `request_response` behaviour
+    /// The protocols that only members may use.
+    ///
+    /// This field must come first, because it can deny a connection. A `request_response` behaviour
     /// placed before it would already have registered that connection and would never forget it.
     /// Requests routed to the connection would then be lost.
-    pub(crate) talk: MembersOnly<Talk>,
+    pub(crate) member_protocols: MembersOnly<MemberProtocols>,
     pub(crate) ping: ping::Behaviour,
-    /// Requests between members and other peers.
+    /// Requests between members and non-members.
     pub(crate) other_exchange: request_response::Behaviour<Codec>,
 }
 
 /// Protocols between committee members.
 #[derive(NetworkBehaviour)]
-pub(crate) struct Talk {
+pub(crate) struct MemberProtocols {
+    /// Requests and their responses.
     pub(crate) exchange: request_response::Behaviour<Codec>,
+    /// Publishing and subscribing to topics.
     pub(crate) gossip: Gossip,
+    /// One-way messages.
     pub(crate) messages: messages::Behaviour,
 }
 
-/// An executor that runs connection tasks on the ambient runtime and reports their panics. Without
-/// it, libp2p would consider the connection established for ever, because the task that should
-/// report the close is gone.
-struct Watched(Arc<Notify>);
+/// An executor that spawns connection tasks on the current tokio runtime, and signals the `Notify`
+/// if a task panics. libp2p does not notice such a panic. It would consider the connection open
+/// forever, because the task that should report the close is gone.
+struct PanicReportingExecutor(Arc<Notify>);
 
-impl Executor for Watched {
+impl Executor for PanicReportingExecutor {
     fn exec(&self, task: Pin<Box<dyn Future<Output = ()> + Send>>) {
         let panicked = Arc::clone(&self.0);
         tokio::spawn(async move {
@@ -90,7 +98,7 @@ pub(crate) fn build(
     delivery: &Delivery,
 ) -> Result<Swarm<Behaviour>, SpawnError> {
     let streams = streams_max(config);
-    let settings = swarm::Config::with_executor(Watched(panicked))
+    let settings = swarm::Config::with_executor(PanicReportingExecutor(panicked))
         // With the default of 10 s, the peers of a quiet network would keep disconnecting and
         // redialling.
         .with_idle_connection_timeout(Duration::from_secs(24 * 3_600))
@@ -105,7 +113,9 @@ pub(crate) fn build(
     Ok(Swarm::new(transport, behaviour(config, streams, shared, delivery)?, peer, settings))
 }
 
-/// Builds the transport stack: TCP, Noise, our handshake, and then Yamux.
+/// Builds the transport stack: TCP, Noise for encryption, our handshake, and Yamux for
+/// multiplexing. `streams` is the limit on request streams per connection, from which the limit on
+/// all streams of a member is derived.
 pub(crate) fn transport(
     config: &SwarmConfig,
     streams: usize,
@@ -138,19 +148,23 @@ pub(crate) fn transport(
         .boxed())
 }
 
-/// Returns the most request streams per connection, counting both directions.
+/// Returns the maximum number of request streams per connection, counting both directions.
 fn streams_max(config: &SwarmConfig) -> usize {
     let ours = config.limits.requests_per_peer_max;
     ours.saturating_mul(2).saturating_add(STREAMS_SPARE)
 }
 
+/// Builds and configures all protocols of the swarm. `streams` is the limit on concurrent request
+/// streams on a member's connection.
+///
+/// A node that is itself a non-member (`config.ask_only`) sends requests, but serves none.
 fn behaviour(
     config: &SwarmConfig,
     streams: usize,
     shared: &Arc<Shared>,
     delivery: &Delivery,
 ) -> Result<Behaviour, SpawnError> {
-    let reading = Reading::new(config.limits.reading_bytes_max);
+    let reading = ReadingBudget::new(config.limits.reading_bytes_max);
     let name = |suffix: &str| {
         StreamProtocol::try_from_owned(format!("{}/{suffix}", config.network.prefix()))
             .map_err(|e| SpawnError::Config { reason: format!("protocol `{suffix}`: {e}") })
@@ -190,18 +204,19 @@ fn behaviour(
         delivery: delivery.clone(),
         reading,
     });
-    let talk = Talk { exchange, gossip: gossip(config)?, messages };
+    let member_protocols = MemberProtocols { exchange, gossip: gossip(config)?, messages };
     let others_max = usize::try_from(config.limits.other_peers_max).unwrap_or(usize::MAX);
-    let talk = MembersOnly::new(
-        talk,
+    let member_protocols = MembersOnly::new(
+        member_protocols,
         Arc::clone(shared),
         Arc::clone(&config.admission),
         others_max,
         config.ask_only,
     );
-    Ok(Behaviour { talk, ping: ping::Behaviour::new(ping), other_exchange })
+    Ok(Behaviour { member_protocols, ping: ping::Behaviour::new(ping), other_exchange })
 }
 
+/// Configures gossipsub with peer scoring, and subscribes to the topics in `config`.
 fn gossip(config: &SwarmConfig) -> Result<Gossip, SpawnError> {
     if config.topics.len() > TOPICS_MAX {
         return Err(SpawnError::TooManyTopics { got: config.topics.len(), max: TOPICS_MAX });
@@ -233,9 +248,9 @@ fn gossip(config: &SwarmConfig) -> Result<Gossip, SpawnError> {
         .message_id_fn(message_id)
         .max_transmit_size(64 << 10)
         // The default mesh size of 6 (5 to 12) is meant for thousands of peers. Among 27 peers, a
-        // mesh of four delivers every message for 40 % less CPU, and lazy gossip fetches what the
-        // mesh misses. Flood publishing stays on, as by default: without it, 27 freshly started
-        // swarms missed messages.
+        // mesh of four delivers every message for 40 % less CPU, and peers fetch any message that
+        // the mesh misses when its id is announced. Flood publishing stays on, as by default:
+        // without it, 27 freshly started swarms missed messages.
         .mesh_n(4)
         .mesh_n_low(3)
         .mesh_n_high(8)
@@ -295,9 +310,10 @@ fn scores(topics: &[gossipsub::IdentTopic]) -> gossipsub::PeerScoreParams {
     gossipsub::PeerScoreParams {
         topics: topics.iter().map(|name| (name.hash(), topic.clone())).collect::<HashMap<_, _>>(),
         topic_score_cap: 50.0,
-        // By default, more than 10 peers on one address are penalized by −5 · surplus². That
-        // defends against Sybil attacks, which our handshake already prevents, and it would
-        // graylist all of 15 replicas that share a machine.
+        // By default, more than 10 peers on one address are penalized by −5 · s², where s is the
+        // number of peers above 10. That defends against Sybil attacks, which our handshake already
+        // prevents, and it would make gossipsub ignore all replicas on a machine that runs 15 of
+        // them.
         ip_colocation_factor_weight: 0.0,
         // An honest peer on a busy machine sometimes fails to deliver a message that it announced,
         // so penalize only repeated failures.
@@ -306,6 +322,7 @@ fn scores(topics: &[gossipsub::IdentTopic]) -> gossipsub::PeerScoreParams {
     }
 }
 
+/// Returns the id by which gossipsub detects duplicates: a hash of the topic and the body.
 fn message_id(message: &gossipsub::Message) -> gossipsub::MessageId {
     let mut hasher = blake3::Hasher::new_derive_key("smt-node 2026 gossip message id v1");
     let topic = message.topic.as_str().as_bytes();

@@ -1,12 +1,13 @@
-//! The wire format of a request-response stream.
+//! Reads and writes the requests and responses that peers exchange. libp2p opens one stream for
+//! each request, and calls this codec on it.
 //!
 //! ```text
 //! request = response = length: u32 LE · body
 //! ```
 //!
 //! Buffers grow with the bytes that arrive, not with the announced length, so a peer has to send a
-//! megabyte to make us hold one. Bodies above [`FREE_BYTES`] count against the *reading budget*, a
-//! memory limit that is shared by all peers and also covers one-way messages.
+//! megabyte to make us allocate a megabyte. Request bodies above [`FREE_BYTES`] count against the
+//! *reading budget*, a memory limit that is shared by all peers and also covers one-way messages.
 
 use std::{io, sync::Arc};
 
@@ -29,15 +30,16 @@ pub(crate) enum Request {
     In(Bytes, Budget),
 }
 
-/// A reserved share of the reading budget, which is released when dropped.
+/// A reserved share of the reading budget, which is released when dropped. It is `None` for a small
+/// body.
 pub(crate) type Budget = Option<OwnedSemaphorePermit>;
 
 /// The reading budget, which limits the total bytes of large bodies being read at once. Clones
 /// share the budget.
 #[derive(Debug, Clone)]
-pub(crate) struct Reading(Arc<Semaphore>);
+pub(crate) struct ReadingBudget(Arc<Semaphore>);
 
-impl Reading {
+impl ReadingBudget {
     pub(crate) fn new(bytes_max: usize) -> Self {
         Self(Arc::new(Semaphore::new(bytes_max.min(Semaphore::MAX_PERMITS))))
     }
@@ -45,8 +47,8 @@ impl Reading {
     /// Reserves `length` bytes of the budget, unless the body is small enough to need none.
     ///
     /// # Errors
-    /// `OutOfMemory` if other bodies have used up the budget. The sender retries, so waiting would
-    /// not help.
+    /// `OutOfMemory` if other bodies have used up the budget. This does not wait for the budget,
+    /// because the sender will retry.
     pub(crate) fn budget(&self, length: usize) -> io::Result<Budget> {
         if length <= FREE_BYTES {
             return Ok(None);
@@ -62,13 +64,13 @@ impl Reading {
 /// The codec; clones share the reading budget.
 #[derive(Debug, Clone)]
 pub(crate) struct Codec {
-    reading: Reading,
+    reading: ReadingBudget,
     request_bytes_max: usize,
 }
 
 impl Codec {
     /// Creates a codec that refuses request bodies larger than `request_bytes_max`.
-    pub(crate) fn new(reading: Reading, request_bytes_max: usize) -> Self {
+    pub(crate) fn new(reading: ReadingBudget, request_bytes_max: usize) -> Self {
         Self { reading, request_bytes_max }
     }
 }
@@ -78,6 +80,8 @@ impl request_response::Codec for Codec {
     type Request = Request;
     type Response = Bytes;
 
+    /// Reads a request, after reserving its announced length in the reading budget. The request
+    /// carries the reservation with it.
     async fn read_request<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Request>
     where
         T: AsyncRead + Unpin + Send,
@@ -89,6 +93,7 @@ impl request_response::Codec for Codec {
         Ok(Request::In(read_body(io, length).await?, budget))
     }
 
+    /// Reads the response to one of our requests, of at most `RESPONSE_BYTES_MAX` bytes.
     async fn read_response<T>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Bytes>
     where
         T: AsyncRead + Unpin + Send,
@@ -99,6 +104,7 @@ impl request_response::Codec for Codec {
         read_body(io, checked_length(length, RESPONSE_BYTES_MAX)?).await
     }
 
+    /// Writes an outgoing request with its length prefix. Fails if the body is too large.
     async fn write_request<T>(
         &mut self,
         _: &StreamProtocol,
@@ -109,12 +115,13 @@ impl request_response::Codec for Codec {
         T: AsyncWrite + Unpin + Send,
     {
         let Request::Out(body) = request else {
-            return Err(invalid("a question that was read is not written"));
+            return Err(invalid("an incoming request cannot be sent"));
         };
         let length = length_of(&body, self.request_bytes_max)?.to_le_bytes();
         write_all(io, &length, &body).await
     }
 
+    /// Writes a response with its length prefix. Fails if the body is too large.
     async fn write_response<T>(
         &mut self,
         _: &StreamProtocol,
@@ -129,18 +136,24 @@ impl request_response::Codec for Codec {
     }
 }
 
-/// Writes `head` and `body`. A small body is joined with the head, because each write becomes a
-/// separate packet.
-async fn write_all<T: AsyncWrite + Unpin>(io: &mut T, head: &[u8], body: &[u8]) -> io::Result<()> {
+/// Writes the length `prefix` and the `body`, and flushes. A small body is joined with the prefix,
+/// because each write becomes a separate packet.
+async fn write_all<T: AsyncWrite + Unpin>(
+    io: &mut T,
+    prefix: &[u8],
+    body: &[u8],
+) -> io::Result<()> {
     if body.len() <= CHUNK_BYTES {
-        io.write_all(&[head, body].concat()).await?;
+        io.write_all(&[prefix, body].concat()).await?;
     } else {
-        io.write_all(head).await?;
+        io.write_all(prefix).await?;
         io.write_all(body).await?;
     }
     io.flush().await
 }
 
+/// Reads exactly `length` bytes. The buffer grows one chunk at a time, so a peer cannot make us
+/// allocate much memory just by announcing a large body.
 async fn read_body<T: AsyncRead + Unpin>(io: &mut T, length: usize) -> io::Result<Bytes> {
     let mut body = Vec::new();
     while body.len() < length {
@@ -153,6 +166,7 @@ async fn read_body<T: AsyncRead + Unpin>(io: &mut T, length: usize) -> io::Resul
     Ok(Bytes::from(body))
 }
 
+/// Decodes a length prefix, and fails if the length exceeds `max`.
 pub(crate) fn checked_length(prefix: [u8; 4], max: usize) -> io::Result<usize> {
     match usize::try_from(u32::from_le_bytes(prefix)) {
         Ok(length) if length <= max => Ok(length),
@@ -160,6 +174,7 @@ pub(crate) fn checked_length(prefix: [u8; 4], max: usize) -> io::Result<usize> {
     }
 }
 
+/// Returns the length of `body` for its prefix, and fails if the length exceeds `max`.
 fn length_of(body: &[u8], max: usize) -> io::Result<u32> {
     match u32::try_from(body.len()) {
         Ok(length) if body.len() <= max => Ok(length),
@@ -182,7 +197,7 @@ mod tests {
 
     fn read(bytes: &[u8]) -> io::Result<Request> {
         block_on(
-            Codec::new(Reading::new(1 << 20), REQUEST_BYTES_MAX)
+            Codec::new(ReadingBudget::new(1 << 20), REQUEST_BYTES_MAX)
                 .read_request(&NAME, &mut Cursor::new(bytes)),
         )
     }
@@ -193,7 +208,8 @@ mod tests {
             let mut wire = Cursor::new(Vec::new());
             let out = Request::Out(Bytes::copy_from_slice(question));
             block_on(
-                Codec::new(Reading::new(0), REQUEST_BYTES_MAX).write_request(&NAME, &mut wire, out),
+                Codec::new(ReadingBudget::new(0), REQUEST_BYTES_MAX)
+                    .write_request(&NAME, &mut wire, out),
             )
             .unwrap();
             let Request::In(read, None) = read(wire.get_ref()).unwrap() else {

@@ -1,4 +1,8 @@
-//! A swarm's configuration and limits.
+//! The configuration and limits of a *swarm*, which is one node's end of the peer-to-peer network.
+//!
+//! The *application* is the code that uses the swarm. It fills the *address book*, the list of
+//! peers that the swarm dials and stays connected to. A peer's *role* is either committee member or
+//! non-member, and identifiers call non-members *other* peers.
 
 use std::{fmt, io, net::IpAddr, str::FromStr, sync::Arc, time::Duration};
 
@@ -13,33 +17,34 @@ pub const RESPONSE_BYTES_MAX: usize = 8 << 20;
 /// The largest request from a peer that is not a committee member, in bytes. It leaves room for a
 /// follower to forward 64 KiB of arguments in hexadecimal.
 pub const OTHER_REQUEST_BYTES_MAX: usize = 132 << 10;
-/// The most concurrent requests on the connection of a peer that is not a committee member.
+/// The maximum number of concurrent requests on the connection of a peer that is not a committee
+/// member.
 pub const OTHER_PEER_REQUESTS_MAX: usize = 6;
 /// The largest one-way message, in bytes.
 pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
 /// The largest gossip body, in bytes. This is libp2p's limit of 64 KiB minus room for the topic and
 /// the envelope.
 pub const GOSSIP_BODY_BYTES_MAX: usize = 63 << 10;
-/// The most topics that a swarm may have. Gossipsub ≥ 0.50 silently ignores a peer's subscriptions
-/// beyond 100 topics, so a swarm with more refuses to start.
+/// The maximum number of topics that a swarm may have. Gossipsub ≥ 0.50 silently ignores a peer's
+/// subscriptions beyond 100 topics, so a swarm with more refuses to start.
 pub const TOPICS_MAX: usize = 100;
 
 /// How a swarm is set up.
 #[derive(Clone)]
 pub struct SwarmConfig {
-    /// Our identity; the peer id is its public half.
+    /// Our identity. The peer id is derived from its public key.
     pub keypair: Keypair,
     /// Where to listen, `/ip4/…/tcp/…`; port 0 lets the system choose.
     pub listen: Multiaddr,
-    /// Our network; peers of another one are disconnected.
+    /// Our network. Peers of any other network are disconnected.
     pub network: NetworkTag,
     /// The hook that proves our role and verifies the roles of peers.
     pub admission: Arc<dyn Admission>,
     /// Whether this node is outside every committee, and so can only send requests
     /// ([`crate::SwarmHandle::request`]).
     pub ask_only: bool,
-    /// Whether all peers may be on the loopback address, as in a development network. If so, the
-    /// first gossip heartbeat comes sooner.
+    /// Whether the peers are expected to be on the loopback address, as in a development network.
+    /// If so, the first gossip heartbeat comes sooner.
     pub loopback: bool,
     /// The gossip topics to subscribe to, at most [`TOPICS_MAX`]. The swarm neither receives nor
     /// publishes on other topics.
@@ -90,16 +95,18 @@ impl fmt::Debug for SwarmConfig {
 /// The limits on a swarm's memory use and waiting times.
 #[derive(Debug, Clone)]
 pub struct Limits {
-    /// The most one-way messages queued per peer. When the queue is full, the oldest is dropped.
+    /// The maximum number of one-way messages queued per peer. When the queue is full, the oldest
+    /// is dropped.
     pub outbox_count_max: usize,
-    /// The most bytes of one-way messages queued per peer. When the queue is full, the oldest
-    /// message is dropped. A single message larger than this is refused.
+    /// The maximum number of bytes of one-way messages queued per peer. When the queue is full, the
+    /// oldest message is dropped. A single message larger than this is refused.
     pub outbox_bytes_max: usize,
     /// The longest that a one-way message waits for a slow link or a slow peer before it is
     /// dropped.
     pub message_age_max: Duration,
-    /// The age at which queued messages are dropped when a new stream opens. A receiver also drops
-    /// a stream that has stalled for this long.
+    /// The age above which queued messages are dropped when a new stream opens, for example after a
+    /// reconnection. On an open stream, `message_age_max` applies instead. A receiver also drops a
+    /// stream that has stalled for this long.
     ///
     /// The application retransmits what it still needs, so an old backlog is mostly duplicates,
     /// which the peer would have to verify before anything new.
@@ -107,27 +114,30 @@ pub struct Limits {
     /// The time limit for a request and its response, after which libp2p abandons the stream. The
     /// same limit applies to each 64 KiB of a one-way message.
     pub stream_timeout: Duration,
-    /// The most requests that we may have in flight to one peer.
+    /// The maximum number of requests that we may have in flight to one peer.
     pub requests_per_peer_max: usize,
-    /// The most events queued for the application.
+    /// The maximum number of events queued for the application.
     pub inbox_count_max: usize,
-    /// The most body bytes queued for the application. A single body is always allowed, however
-    /// large.
+    /// The maximum number of body bytes queued for the application. A single body is always
+    /// allowed, however large.
     pub inbox_bytes_max: usize,
-    /// The most bytes of large bodies (above 132 KiB) being read at once, across all peers.
+    /// The maximum number of bytes of large bodies (above 132 KiB) being read at once, across all
+    /// peers.
     pub reading_bytes_max: usize,
-    /// The most inbound connections from peers that are not committee members. Above the limit, the
-    /// swarm closes the oldest connection of the address that has the most.
+    /// The maximum number of inbound connections from peers that are not committee members. Above
+    /// the limit, the swarm closes the oldest connection of the address that has the largest number
+    /// of connections.
     pub other_peers_max: u32,
-    /// The most concurrent requests from all non-members together. Further requests are refused.
-    /// Each connection is already limited to six requests. This limit matters because a request may
-    /// still be in progress after its connection has closed.
+    /// The maximum number of concurrent requests from all non-members together. Further requests
+    /// are refused. The separate limit of six requests per connection is not enough, because a
+    /// request can still be in progress after its connection has closed.
     pub other_requests_max: usize,
-    /// The most inbound connections that have not finished the handshake. Further ones are refused,
-    /// except for a few from each address in the address book. Each holds about 100 KiB of buffers
-    /// for at most [`Self::handshake_timeout`].
+    /// The maximum number of inbound connections that have not finished the handshake. Further ones
+    /// are refused, except for a few from each address in the address book. Each such connection
+    /// holds about 100 KiB of buffers for at most [`Self::handshake_timeout`].
     pub pending_max: usize,
-    /// The most unfinished inbound handshakes from one IPv4 address or one IPv6 /48 network.
+    /// The maximum number of unfinished inbound handshakes from one IPv4 address or one IPv6 /48
+    /// network.
     pub pending_per_address_max: usize,
     /// The time limit for a new connection to finish its handshake.
     pub handshake_timeout: Duration,
@@ -172,7 +182,7 @@ pub struct PeerAddr {
 }
 
 impl fmt::Display for PeerAddr {
-    /// `/ip4/127.0.0.1/tcp/4001/p2p/12D3…`
+    /// Formats the entry as in `/ip4/127.0.0.1/tcp/4001/p2p/12D3…`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/p2p/{}", self.addr, self.peer)
     }
@@ -181,6 +191,7 @@ impl fmt::Display for PeerAddr {
 impl FromStr for PeerAddr {
     type Err = PeerAddrError;
 
+    /// Parses a multiaddr that ends in `/p2p/<peer id>`, and splits it into the address and the id.
     fn from_str(text: &str) -> Result<Self, PeerAddrError> {
         let mut addr: Multiaddr = text
             .parse()
@@ -199,7 +210,7 @@ pub enum PeerAddrError {
     /// Not a multiaddr at all.
     #[error("`{text}` is not a multiaddr")]
     Multiaddr {
-        /// What was given.
+        /// The string that was to be parsed.
         text: String,
         /// The parser's reason.
         source: libp2p::multiaddr::Error,
@@ -207,7 +218,7 @@ pub enum PeerAddrError {
     /// The string lacks the address or the peer id.
     #[error("`{text}` must name an address and end in /p2p/<peer id>")]
     NoPeer {
-        /// What was given.
+        /// The string that was to be parsed.
         text: String,
     },
 }
@@ -237,9 +248,9 @@ pub enum SpawnError {
         reason: String,
     },
     /// There are more topics than peers would accept subscriptions for.
-    #[error("{got} topics, peers take note of {max}")]
+    #[error("{got} topics, but peers accept at most {max}")]
     TooManyTopics {
-        /// Topics asked for.
+        /// The number of configured topics.
         got: usize,
         /// [`TOPICS_MAX`].
         max: usize,

@@ -1,8 +1,12 @@
-//! The task that owns the libp2p swarm. It is a single loop that awaits nothing but the next event.
+//! The *driver*: the task that owns the libp2p swarm and carries out the commands of the
+//! *application*, the code that uses this crate. It is a single event loop whose handlers never
+//! wait.
 //!
-//! The driver dials the peers in the address book, redials them with backoff, and tracks our
-//! pending requests. *Other peers* are those that are not committee members. Their requests use a
-//! separate protocol.
+//! The *address book* lists the peers that the application wants to stay connected to. The driver
+//! dials them, and redials with backoff when a connection fails. It also tracks our requests until
+//! their responses arrive.
+//!
+//! *Other peers* are peers that are not committee members. Their requests use a separate protocol.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -35,8 +39,12 @@ pub use start::spawn;
 /// When two peers know each other, the one with the larger id waits this long before dialling. That
 /// usually avoids a second connection, which would cost about 70 KiB at each end.
 const SECOND_DIALLER_DELAY: Duration = Duration::from_secs(1);
+
+/// Why the event loop has returned.
 enum Exit {
+    /// The application has shut the swarm down, or has dropped its handles or its event receiver.
     Stopped,
+    /// A connection's task has panicked, so the swarm must be rebuilt.
     Panicked,
 }
 
@@ -44,6 +52,7 @@ enum Exit {
 /// requests independently, so the id includes the protocol.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct PendingId {
+    /// Whether the request uses the protocol for other peers.
     as_other: bool,
     request_id: OutboundRequestId,
 }
@@ -54,9 +63,10 @@ struct PendingRequest {
     answer: oneshot::Sender<Result<Bytes, RequestError>>,
 }
 
-/// State of one peer.
+/// The driver's state for one peer that is connected or is to be dialled.
 #[derive(Default)]
 struct Link {
+    /// The number of open connections on which the peer has proven to be a committee member.
     connections: usize,
     requests_in_flight: usize,
     /// The number of consecutive failures, counting failed dials and connections that never
@@ -66,45 +76,52 @@ struct Link {
     due: Option<Instant>,
 }
 
+/// The state of the event loop. It outlives the libp2p swarm, which is rebuilt after a panic.
 struct Driver {
     config: SwarmConfig,
     shared: Arc<Shared>,
     commands: mpsc::Receiver<Command>,
+    /// The application's responses to requests, and its verdicts on whether gossip is valid.
     answers: mpsc::UnboundedReceiver<Answer>,
-    /// The sender that is cloned into each reply slot, through which the application answers a
-    /// request. It is weak, so that this task does not keep its own `answers` queue open.
+    /// The sending end of `answers`. Each incoming request gets a clone, through which the
+    /// application responds. It is a weak sender, so that the driver does not keep its own queue
+    /// open.
     reply_to: mpsc::WeakUnboundedSender<Answer>,
+    /// The events that wait for room in the application's queue.
     inbox: Inbox,
-    /// Permits for requests of other peers.
+    /// Limits how many requests of other peers are in progress at once.
     other_requests: Arc<Semaphore>,
     links: HashMap<PeerId, Link>,
     pending: HashMap<PendingId, PendingRequest>,
     /// The next dial time of every link, earliest first.
     timers: BTreeSet<(Instant, PeerId)>,
-    /// Random numbers drawn so far.
+    /// A counter that is hashed with `random` to produce the jitter of each backoff.
     draws: u64,
     random: RandomState,
     /// When a failed handshake of a peer outside the address book was last reported.
-    reported: Option<Instant>,
+    refusal_reported_at: Option<Instant>,
+    /// Notified when a connection's task panics.
     panicked: Arc<Notify>,
 }
 
 impl Driver {
+    /// Runs the event loop until the swarm is stopped or a connection's task panics. Each iteration
+    /// first passes waiting events to the application, and then handles one input.
     async fn run(&mut self, swarm: &mut Swarm<Behaviour>) -> Exit {
         let delivery = self.inbox.delivery().clone();
         loop {
             self.inbox.pump();
             let due = self.timers.first().map(|&(at, _)| at);
             tokio::select! {
-                happened = swarm.select_next_some() => self.on_swarm(swarm, happened),
+                event = swarm.select_next_some() => self.on_swarm(swarm, event),
                 () = self.shared.wake.notified() => self.on_wake(swarm),
                 command = self.commands.recv() => match command {
                     Some(command) => self.on_command(swarm, command),
                     None => return Exit::Stopped,
                 },
                 Some(answer) = self.answers.recv() => Self::on_answer(swarm, answer),
-                () = self.inbox.room(), if self.inbox.waits() => {}
-                () = sleep_until(due), if due.is_some() => self.on_due(swarm),
+                () = self.inbox.deliver_next(), if self.inbox.has_held_events() => {}
+                () = sleep_until(due), if due.is_some() => self.dial_due_peers(swarm),
                 () = self.panicked.notified() => return Exit::Panicked,
                 () = self.shared.stop.notified() => return Exit::Stopped,
                 () = delivery.closed() => return Exit::Stopped,
@@ -117,7 +134,7 @@ impl Driver {
     fn on_wake(&mut self, swarm: &mut Swarm<Behaviour>) {
         let mut book = self.shared.book();
         let (added, removed) = (std::mem::take(&mut book.added), std::mem::take(&mut book.removed));
-        let hung_up = std::mem::take(&mut book.hung_up);
+        let to_disconnect = std::mem::take(&mut book.to_disconnect);
         drop(book);
         for peer in added {
             self.on_peer_added(peer);
@@ -125,7 +142,7 @@ impl Driver {
         for peer in removed {
             self.on_peer_removed(swarm, peer);
         }
-        for peer in hung_up {
+        for peer in to_disconnect {
             hang_up(swarm, peer);
         }
         for (peer, refusal) in self.shared.handshakes.refusals() {
@@ -178,7 +195,8 @@ impl Driver {
 
     /// Forgets all connections, pending requests and timers after a panic.
     fn reset(&mut self) {
-        self.pending.clear(); // drops the askers' channels, which tells them
+        // Dropping the response channels fails the requests for the callers that wait on them.
+        self.pending.clear();
         self.timers.clear();
         let gone: Vec<PeerId> = self
             .links
@@ -194,14 +212,15 @@ impl Driver {
         }
     }
 
+    /// Carries out a command of the application: sends a request, or publishes gossip.
     fn on_command(&mut self, swarm: &mut Swarm<Behaviour>, command: Command) {
         match command {
             Command::Request { peer, body, as_other, answer } => {
-                self.ask(swarm, peer, body, as_other, answer)
+                self.send_request(swarm, peer, body, as_other, answer)
             }
             Command::Publish { topic, body } => {
                 let topic = libp2p::gossipsub::TopicHash::from_raw(topic);
-                match swarm.behaviour_mut().talk.inner.gossip.publish(topic, body) {
+                match swarm.behaviour_mut().member_protocols.inner.gossip.publish(topic, body) {
                     // A duplicate means that we or another peer have already published this
                     // message.
                     Ok(_) | Err(libp2p::gossipsub::PublishError::Duplicate) => {}
@@ -212,11 +231,14 @@ impl Driver {
                 }
             }
             #[cfg(test)]
-            Command::Do(deed) => (deed.0)(swarm),
+            Command::Do(action) => (action.0)(swarm),
         }
     }
 
-    fn ask(
+    /// Sends a request to `peer`, and keeps `answer` to deliver the response. `as_other` selects
+    /// the protocol for other peers. The request fails at once if the peer is not connected, or if
+    /// too many of our requests to it are in flight.
+    fn send_request(
         &mut self,
         swarm: &mut Swarm<Behaviour>,
         peer: PeerId,
@@ -235,12 +257,12 @@ impl Driver {
             Some(link) => {
                 link.requests_in_flight = link.requests_in_flight.saturating_add(1);
                 let behaviour = swarm.behaviour_mut();
-                let ask = if as_other {
+                let protocol = if as_other {
                     &mut behaviour.other_exchange
                 } else {
-                    &mut behaviour.talk.inner.exchange
+                    &mut behaviour.member_protocols.inner.exchange
                 };
-                let request_id = ask.send_request(&peer, Request::Out(body));
+                let request_id = protocol.send_request(&peer, Request::Out(body));
                 self.pending
                     .insert(PendingId { as_other, request_id }, PendingRequest { peer, answer });
                 return;
@@ -250,10 +272,20 @@ impl Driver {
         drop(answer.send(Err(refusal)));
     }
 
+    /// Passes the application's response to a request, or its verdict on a gossip message, to
+    /// libp2p. Gossipsub forwards a message only once the verdict accepts it. A response is
+    /// discarded if its stream has closed in the meantime.
     fn on_answer(swarm: &mut Swarm<Behaviour>, answer: Answer) {
         match answer {
             Answer::Reply(channel, body) => {
-                drop(swarm.behaviour_mut().talk.inner.exchange.send_response(channel, body));
+                drop(
+                    swarm
+                        .behaviour_mut()
+                        .member_protocols
+                        .inner
+                        .exchange
+                        .send_response(channel, body),
+                );
             }
             Answer::OtherReply(channel, body) => {
                 drop(swarm.behaviour_mut().other_exchange.send_response(channel, body))
@@ -261,7 +293,7 @@ impl Driver {
             Answer::Verdict(id, verdict) => {
                 let known = swarm
                     .behaviour_mut()
-                    .talk
+                    .member_protocols
                     .inner
                     .gossip
                     .report_message_validation_result(&id.message, &id.source, verdict.into());
@@ -272,7 +304,8 @@ impl Driver {
         }
     }
 
-    fn on_due(&mut self, swarm: &mut Swarm<Behaviour>) {
+    /// Dials every peer whose timer has expired, unless it has connected in the meantime.
+    fn dial_due_peers(&mut self, swarm: &mut Swarm<Behaviour>) {
         let now = Instant::now();
         while let Some(&(at, peer)) = self.timers.first() {
             if at > now {
@@ -289,6 +322,8 @@ impl Driver {
         }
     }
 
+    /// Dials `peer` at all its addresses, unless it has been removed from the address book.
+    /// Schedules a retry if libp2p refuses to start the dial.
     fn dial(&mut self, swarm: &mut Swarm<Behaviour>, peer: PeerId) {
         let addrs = self
             .shared
@@ -315,7 +350,7 @@ impl Driver {
         }
     }
 
-    /// Dials the peer again after a wait that grows with its failures.
+    /// Counts a failure, and schedules the peer's next dial after the backoff.
     fn retry(&mut self, peer: PeerId) {
         let wait = self.backoff(peer).saturating_add(self.dial_delay(peer));
         if let Some(link) = self.links.get_mut(&peer) {
@@ -324,6 +359,7 @@ impl Driver {
         self.schedule(peer, wait);
     }
 
+    /// Sets the timer to dial `peer` after `wait`, replacing any earlier timer for that peer.
     fn schedule(&mut self, peer: PeerId, wait: Duration) {
         let now = Instant::now();
         let at = now.checked_add(wait).unwrap_or(now);
@@ -335,6 +371,7 @@ impl Driver {
         }
     }
 
+    /// Cancels the timer for dialling `peer`, if there is one.
     fn unschedule(&mut self, peer: PeerId) {
         if let Some(old) = self.links.get_mut(&peer).and_then(|link| link.due.take()) {
             self.timers.remove(&(old, peer));
@@ -365,7 +402,8 @@ impl Driver {
         if is_visited || self.shared.local < peer { Duration::ZERO } else { SECOND_DIALLER_DELAY }
     }
 
-    /// Applies `change` to the peer's entry, if the peer is connected or known.
+    /// Applies `change` to the peer's entry in the table that is shared with the application. Does
+    /// nothing if the peer is neither connected nor in the address book.
     fn with_peer(&self, peer: PeerId, change: impl FnOnce(&mut Peer)) {
         if let Some(entry) = self.shared.book().peers.get_mut(&peer) {
             change(entry);
@@ -373,12 +411,14 @@ impl Driver {
     }
 }
 
+/// Closes all connections to `peer`.
 fn hang_up(swarm: &mut Swarm<Behaviour>, peer: PeerId) {
     if swarm.disconnect_peer_id(peer).is_err() {
         tracing::debug!(%peer, "nothing to hang up");
     }
 }
 
+/// Sleeps until `due`. Returns at once for `None`, in which case the event loop does not poll it.
 async fn sleep_until(due: Option<Instant>) {
     if let Some(at) = due {
         tokio::time::sleep_until(at.into()).await;

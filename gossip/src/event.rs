@@ -1,4 +1,9 @@
-//! Events for the application, its answers, and errors.
+//! The types that pass between the *swarm*, which runs the peer-to-peer network, and the
+//! *application*, which uses it: incoming events, the application's answers to them, and the errors
+//! of sending.
+//!
+//! A *member* is a peer that has proven that it belongs to a committee. The *address book* lists
+//! the peers that the swarm dials and stays connected to.
 
 use bytes::Bytes;
 use libp2p::{Multiaddr, PeerId, gossipsub, request_response::ResponseChannel};
@@ -39,8 +44,8 @@ pub enum SwarmEvent {
         /// The slot for the response. Dropping it unused fails the sender's request at once.
         reply: ReplySlot,
     },
-    /// A gossiped message. It is passed on after [`crate::SwarmHandle::report`] accepts it. Our own
-    /// messages do not come back.
+    /// A gossiped message. It is forwarded to other peers only after [`crate::SwarmHandle::report`]
+    /// accepts it. Our own messages do not come back.
     Gossip {
         /// The peer that passed it on, not the author.
         from: PeerId,
@@ -51,11 +56,11 @@ pub enum SwarmEvent {
         /// What was published.
         body: Bytes,
     },
-    /// A member is connected. Its first messages may arrive a little earlier.
+    /// A member is connected. Its first messages may arrive shortly before this event.
     Connected(PeerId),
     /// The last connection to a member is gone. Peers of the address book are dialled again.
     Disconnected(PeerId),
-    /// We listen here.
+    /// The swarm has started to listen on this address.
     Listening(Multiaddr),
     /// A handshake failed. For peers outside the address book, at most one failure per second is
     /// reported.
@@ -68,7 +73,8 @@ pub enum SwarmEvent {
 }
 
 impl SwarmEvent {
-    /// Bytes of the event's body.
+    /// Returns the size of the event's body in bytes, or 0 if it has none. The size counts against
+    /// the memory limit of the application's queue.
     pub(crate) fn body_bytes(&self) -> usize {
         match self {
             Self::Message { body, .. }
@@ -90,11 +96,13 @@ pub struct GossipId {
 /// The application's decision on a gossiped message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// Valid: pass it on.
+    /// The message is valid, so forward it.
     Accept,
-    /// Invalid: do not pass it on, and lower the peer's score.
+    /// The message is invalid. Do not forward it, and lower the score of the peer that delivered
+    /// it.
     Reject,
-    /// Not useful, or not decided: do not pass it on.
+    /// The message is of no use, or its validity is unknown. Do not forward it, and penalize
+    /// nobody.
     Ignore,
 }
 
@@ -130,9 +138,11 @@ impl ReplySlot {
 /// limit of its own, because each delivered request or gossip message gets at most one answer.
 #[derive(Debug)]
 pub(crate) enum Answer {
+    /// A response to a member.
     Reply(ResponseChannel<Bytes>, Bytes),
     /// A response to a peer that is not a committee member.
     OtherReply(ResponseChannel<Bytes>, Bytes),
+    /// The application's decision on a gossiped message.
     Verdict(GossipId, Verdict),
 }
 
@@ -140,7 +150,7 @@ pub(crate) enum Answer {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("response of {got} bytes, at most {max} can be sent")]
 pub struct ReplyError {
-    /// Bytes given.
+    /// The size of the body, in bytes.
     pub got: usize,
     /// [`RESPONSE_BYTES_MAX`].
     pub max: usize,
@@ -150,15 +160,16 @@ pub struct ReplyError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SendError {
-    /// Larger than [`crate::MESSAGE_BYTES_MAX`] or an outbox.
+    /// The message is larger than [`crate::MESSAGE_BYTES_MAX`], or than the byte limit of a peer's
+    /// send queue.
     #[error("message of {got} bytes, at most {max} can be sent")]
     TooLarge {
-        /// Bytes given.
+        /// The size of the body, in bytes.
         got: usize,
-        /// Bytes allowed.
+        /// The maximum size, in bytes.
         max: usize,
     },
-    /// Neither in the address book nor connected.
+    /// The peer is neither in the address book nor connected.
     #[error("peer {0} is neither known nor connected")]
     UnknownPeer(PeerId),
 }
@@ -171,9 +182,9 @@ pub enum RequestError {
     /// [`crate::OTHER_REQUEST_BYTES_MAX`] if we are not a committee member.
     #[error("request of {got} bytes, at most {max} can be sent")]
     TooLarge {
-        /// Bytes given.
+        /// The size of the body, in bytes.
         got: usize,
-        /// Bytes allowed.
+        /// The maximum size, in bytes.
         max: usize,
     },
     /// The peer is not connected. If it is in the address book, the swarm keeps dialling it.
@@ -200,12 +211,12 @@ pub enum RequestError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PublishError {
-    /// Larger than [`crate::GOSSIP_BODY_BYTES_MAX`].
+    /// The message is larger than [`crate::GOSSIP_BODY_BYTES_MAX`].
     #[error("gossip of {got} bytes, at most {max} can be published")]
     TooLarge {
-        /// Bytes given.
+        /// The size of the body, in bytes.
         got: usize,
-        /// Bytes allowed.
+        /// The maximum size, in bytes.
         max: usize,
     },
     /// Not one of this swarm's topics.

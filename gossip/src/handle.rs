@@ -1,8 +1,10 @@
-//! The handle through which the application controls a swarm, and the state that it shares with the
-//! swarm's task.
+//! The handle through which the *application*, the code that uses this crate, sends messages and
+//! manages peers. The *swarm* is the peer-to-peer network stack behind the handle, and runs in its
+//! own task. This file also has the state that the handle and that task share.
 //!
 //! The *address book* lists the peers that the swarm dials and keeps connected. A *visit* is a
-//! temporary entry in it.
+//! temporary entry in it. A peer's *outbox* is the queue of one-way messages that wait to be sent
+//! to it.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -73,6 +75,7 @@ pub struct Stats {
     pub restarts: u64,
 }
 
+/// The live counters behind `Stats`, which documents each field.
 #[derive(Debug, Default)]
 pub(crate) struct Counters {
     pub(crate) messages_sent: AtomicU64,
@@ -97,31 +100,32 @@ pub(crate) fn count(counter: &AtomicU64, n: u64) {
 /// Commands to the swarm's task.
 #[derive(Debug)]
 pub(crate) enum Command {
+    /// Sends a request to `peer`, and delivers the result through `answer`.
     Request {
         peer: PeerId,
         body: Bytes,
+        /// Whether to use the protocol for peers that are not committee members.
         as_other: bool,
         answer: oneshot::Sender<Result<Bytes, RequestError>>,
     },
-    Publish {
-        topic: String,
-        body: Bytes,
-    },
+    /// Publishes gossip.
+    Publish { topic: String, body: Bytes },
     /// Lets a test run a closure on the libp2p swarm.
     #[cfg(test)]
-    Do(Deed),
+    Do(TestAction),
 }
 
 #[cfg(test)]
 pub(crate) type Swarm = libp2p::Swarm<crate::behaviour::Behaviour>;
 
+/// A closure that a test runs on the libp2p swarm, inside the swarm's task.
 #[cfg(test)]
-pub(crate) struct Deed(pub(crate) Box<dyn FnOnce(&mut Swarm) + Send>);
+pub(crate) struct TestAction(pub(crate) Box<dyn FnOnce(&mut Swarm) + Send>);
 
 #[cfg(test)]
-impl std::fmt::Debug for Deed {
+impl std::fmt::Debug for TestAction {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Deed")
+        f.write_str("TestAction")
     }
 }
 
@@ -135,6 +139,7 @@ pub(crate) struct Peer {
     /// The wire version of its newest connection; none while it is not connected.
     pub(crate) version: Option<u16>,
     pub(crate) round_trip: Option<Duration>,
+    /// The gossip topics to which the peer subscribes.
     pub(crate) topics: BTreeSet<String>,
     pub(crate) outbox: Arc<Outbox>,
 }
@@ -161,21 +166,25 @@ pub(crate) struct Book {
     /// Peers that were removed from the book and have to be disconnected.
     pub(crate) removed: Vec<PeerId>,
     /// Peers that have to be disconnected but stay in the book.
-    pub(crate) hung_up: Vec<PeerId>,
+    pub(crate) to_disconnect: Vec<PeerId>,
 }
 
+/// The state that the handles, the swarm's task and the connections' tasks share.
 #[derive(Debug)]
 pub(crate) struct Shared {
+    /// Our own peer id.
     pub(crate) local: PeerId,
     /// The listening address, which is set before the first handle is created.
     pub(crate) listen: OnceLock<Multiaddr>,
     pub(crate) topics: Vec<String>,
+    /// Whether this node is outside every committee, and so can only send requests.
     pub(crate) ask_only: bool,
     pub(crate) limits: Limits,
     pub(crate) counters: Counters,
     pub(crate) handshakes: HandshakeResults,
     /// Wakes the swarm's task when the book has changed or a handshake has failed.
     pub(crate) wake: Notify,
+    /// Tells the swarm's task to exit.
     pub(crate) stop: Notify,
     book: Mutex<Book>,
 }
@@ -210,8 +219,8 @@ impl Shared {
     }
 }
 
-/// Controls a running swarm; clones are cheap. The swarm stops when all clones or its
-/// [`crate::EventReceiver`] are gone.
+/// Controls a running swarm; clones are cheap. The swarm stops when all clones have been dropped,
+/// or when its [`crate::EventReceiver`] is dropped.
 #[derive(Debug, Clone)]
 pub struct SwarmHandle {
     pub(crate) shared: Arc<Shared>,
@@ -221,7 +230,7 @@ pub struct SwarmHandle {
 }
 
 impl SwarmHandle {
-    /// Our own id.
+    /// Returns our own peer id.
     #[must_use]
     pub fn local_peer(&self) -> PeerId {
         self.shared.local
@@ -243,13 +252,13 @@ impl SwarmHandle {
     /// Adds a peer that may be reachable at several addresses to the address book. All addresses
     /// are dialled at once, and the first that answers is used.
     pub fn set_peer(&self, peer: PeerId, addrs: Vec<Multiaddr>) {
-        self.enter(peer, addrs, false);
+        self.set_addresses(peer, addrs, false);
     }
 
     /// Dials a peer at once and keeps it connected until [`Self::leave`] is called. Neither call
     /// affects a peer that was added with [`Self::set_peer`].
     pub fn visit(&self, peer: PeerId, addrs: Vec<Multiaddr>) {
-        self.enter(peer, addrs, true);
+        self.set_addresses(peer, addrs, true);
     }
 
     /// Removes and disconnects a peer that was added by `visit`.
@@ -257,7 +266,10 @@ impl SwarmHandle {
         self.remove_if(peer, |entry| entry.is_visited);
     }
 
-    fn enter(&self, peer: PeerId, addrs: Vec<Multiaddr>, is_visit: bool) {
+    /// Sets the peer's addresses in the address book. If they have changed, wakes the swarm's task
+    /// to dial them. `is_visit` makes the entry temporary, but a visit never replaces a permanent
+    /// entry. Our own id and an empty list are ignored.
+    fn set_addresses(&self, peer: PeerId, addrs: Vec<Multiaddr>, is_visit: bool) {
         if peer == self.shared.local || addrs.is_empty() {
             return;
         }
@@ -280,9 +292,11 @@ impl SwarmHandle {
         self.remove_if(peer, |_| true);
     }
 
-    fn remove_if(&self, peer: PeerId, is_meant: impl Fn(&Peer) -> bool) {
+    /// Removes the peer from the address book if its entry satisfies `should_remove`. This only
+    /// clears the addresses. The swarm's task then disconnects the peer and drops the entry.
+    fn remove_if(&self, peer: PeerId, should_remove: impl Fn(&Peer) -> bool) {
         let mut book = self.shared.book();
-        if let Some(entry) = book.peers.get_mut(&peer).filter(|entry| is_meant(entry)) {
+        if let Some(entry) = book.peers.get_mut(&peer).filter(|entry| should_remove(entry)) {
             entry.addrs.clear();
             book.removed.push(peer);
             drop(book);
@@ -290,9 +304,9 @@ impl SwarmHandle {
         }
     }
 
-    /// Ends all connections to a peer. A peer of the address book is dialled again.
+    /// Closes all connections to a peer. A peer of the address book is dialled again.
     pub fn hang_up(&self, peer: PeerId) {
-        self.shared.book().hung_up.push(peer);
+        self.shared.book().to_disconnect.push(peer);
         self.shared.wake.notify_one();
     }
 
@@ -335,7 +349,7 @@ impl SwarmHandle {
         body: Bytes,
         timeout: Duration,
     ) -> Result<Bytes, RequestError> {
-        self.ask(peer, body, timeout, self.shared.ask_only).await
+        self.send_request(peer, body, timeout, self.shared.ask_only).await
     }
 
     /// Sends a request over the protocol for non-members. A member needs this to reach a peer that
@@ -349,7 +363,7 @@ impl SwarmHandle {
         body: Bytes,
         timeout: Duration,
     ) -> Result<Bytes, RequestError> {
-        self.ask(peer, body, timeout, true).await
+        self.send_request(peer, body, timeout, true).await
     }
 
     /// Sends a request like [`Self::request`], but retries while too many of our requests to the
@@ -376,7 +390,10 @@ impl SwarmHandle {
         }
     }
 
-    async fn ask(
+    /// Checks a request's size, passes it to the swarm's task, and waits for the response.
+    /// `timeout` includes the wait for room in the command queue. `as_other` selects the protocol
+    /// for non-members, which has a lower size limit.
+    async fn send_request(
         &self,
         peer: PeerId,
         body: Bytes,
@@ -414,13 +431,14 @@ impl SwarmHandle {
         self.commands.try_send(Command::Publish { topic, body }).map_err(|_| PublishError::Full)
     }
 
-    /// Reports the application's verdict on a gossiped message. It must be called within 15 s of
-    /// the message's arrival.
+    /// Reports the application's verdict on whether a gossiped message is valid and should be
+    /// forwarded. Call this within 15 s of the message's arrival, after which the swarm forgets the
+    /// message.
     pub fn report(&self, id: GossipId, verdict: Verdict) {
         drop(self.answers.send(Answer::Verdict(id, verdict)));
     }
 
-    /// Peers we are connected to, in no particular order.
+    /// Returns the connected committee members, in no particular order.
     #[must_use]
     pub fn connected(&self) -> Vec<PeerId> {
         let book = self.shared.book();
@@ -428,14 +446,15 @@ impl SwarmHandle {
         connected.map(|(&id, _)| id).collect()
     }
 
-    /// The wire version that we speak with a connected peer: the newest that both sides know. It is
-    /// set before the peer's [`crate::SwarmEvent::Connected`].
+    /// Returns the wire version that we speak with a connected peer: the newest that both sides
+    /// know. It is set before the peer's [`crate::SwarmEvent::Connected`].
     #[must_use]
     pub fn version(&self, peer: &PeerId) -> Option<u16> {
         self.shared.book().peers.get(peer)?.version
     }
 
-    /// Peers known or connected, ordered by id.
+    /// Returns the status of every peer in the address book and every connected committee member,
+    /// ordered by id.
     #[must_use]
     pub fn peers(&self) -> Vec<PeerStatus> {
         let book = self.shared.book();
@@ -489,7 +508,7 @@ impl SwarmHandle {
     pub async fn shutdown(&self) {
         self.shared.stop.notify_one();
         let mut done = self.done.clone();
-        // The task never sends on this channel. The channel closes when the task ends.
+        // The task never sends on this channel. The channel closes when the task exits.
         while done.changed().await.is_ok() {}
     }
 }

@@ -1,4 +1,6 @@
-//! The handshake at the beginning of each connection.
+//! The handshake at the beginning of each connection. It checks that the peer belongs to our
+//! network, and establishes the peer's *role*: whether or not it is a committee member. A
+//! connection has these layers:
 //!
 //! ```text
 //! TCP · Noise (peer id) · hello (network and role) · Yamux · everything else
@@ -6,16 +8,20 @@
 //!
 //! Both sides send a *hello* with their protocol versions, network, genesis and a fresh nonce (see
 //! [`hello`]). A peer is disconnected if it belongs to another network or has no version in common
-//! with us. Otherwise the connection uses the newest common version, and each side proves its role
-//! over the other's nonce. Only a committee member may use the protocols for messages, requests and
-//! gossip ([`members_only::MembersOnly`]). This crate treats proofs as opaque bytes, which
-//! [`Admission`] creates and verifies.
+//! with us. Otherwise the connection uses the newest common version.
+//!
+//! Each side then proves its role, with a proof that is bound to the other side's nonce. Only a
+//! committee member may use the protocols for messages, requests and gossip
+//! ([`members_only::MembersOnly`]). This crate treats proofs as opaque bytes, which [`Admission`]
+//! creates and verifies.
 //!
 //! libp2p's identify protocol is not enough. It runs on a connection that is already open, so we
 //! would read frames from unknown peers before it completes, and it proves no key other than the
-//! connection's own. With our handshake, a connection has no streams until the hello is done. Until
-//! the transport's time limit, such a connection ties up only the buffers of Noise and of
-//! [`hello`], and the number of these connections is bounded ([`crate::Limits::pending_max`]).
+//! connection's own.
+//!
+//! With our handshake, a connection has no streams until the peer's role is known. So an unfinished
+//! handshake ties up only the buffers of Noise and of [`hello`], and only until it times out. The
+//! number of unfinished handshakes is bounded too ([`crate::Limits::pending_max`]).
 //!
 //! Gossip is relayed unchanged between peers of different versions, so it must use the oldest
 //! format that is still supported.
@@ -41,10 +47,11 @@ mod tests;
 pub const NONCE_BYTES: usize = 32;
 /// The largest proof of a role, in bytes.
 pub const PROOF_BYTES_MAX: usize = 512;
-/// The most finished handshakes that may wait for the swarm to report their connection. An entry
-/// stays behind only if its dial fails after the handshake, so the queue is normally almost empty.
+/// The maximum number of finished handshakes that may wait for the swarm to report their
+/// connection. An entry stays behind only if its dial fails after the handshake, so the queue is
+/// normally almost empty.
 const ADMITTED_MAX: usize = 1_024;
-/// The most failed handshakes that may wait to be reported.
+/// The maximum number of failed handshakes that may wait to be reported.
 const REFUSALS_MAX: usize = 16;
 
 /// Which network a node belongs to, and which wire versions it speaks.
@@ -63,8 +70,9 @@ pub struct NetworkTag {
 }
 
 impl NetworkTag {
-    /// Returns the prefix of every protocol name. It contains no version, because peers of
-    /// different releases have to understand each other.
+    /// Returns the prefix of this network's libp2p protocol names, made of the network's number and
+    /// the start of its genesis hash. It contains no version, because peers of different releases
+    /// have to understand each other.
     #[must_use]
     pub fn prefix(&self) -> String {
         let genesis = Hex(&self.genesis).to_string();
@@ -72,7 +80,7 @@ impl NetworkTag {
         format!("/smt/{}/{short}", self.network)
     }
 
-    /// The newest version that both nodes speak.
+    /// Returns the newest version that both nodes speak.
     fn common_version(&self, other: &NetworkTag) -> Option<u16> {
         let newest = self.newest.min(other.newest);
         (newest >= self.oldest.max(other.oldest)).then_some(newest)
@@ -95,6 +103,7 @@ impl fmt::Display for NetworkTag {
     }
 }
 
+/// Displays bytes in hexadecimal.
 struct Hex<'a>(&'a [u8]);
 
 impl fmt::Display for Hex<'_> {
@@ -120,15 +129,16 @@ pub struct Challenge {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PeerRole {
     /// A committee member, which may send messages, requests and gossip. The bytes identify the
-    /// member, and this crate only compares them. A member is connected under one peer id at a
-    /// time, and the newest wins.
+    /// member, and this crate only compares them. If a member connects under a new peer id, its
+    /// connections under other ids are closed.
     Member(Vec<u8>),
     /// A peer of the same network that is not a committee member.
     Other,
 }
 
-/// Proves our role and checks that of peers. Called on the connections' tasks; a call may take a
-/// few hundred microseconds.
+/// The hooks with which the user of this crate proves our role and verifies the roles of peers.
+/// Proofs are created and verified in the connections' tasks, where a call is allowed to take a few
+/// hundred microseconds.
 pub trait Admission: fmt::Debug + Send + Sync {
     /// Returns the proof of our role, which has at most [`PROOF_BYTES_MAX`] bytes.
     fn introduce(&self, challenge: &Challenge) -> Vec<u8>;
@@ -141,7 +151,7 @@ pub trait Admission: fmt::Debug + Send + Sync {
 
     /// Notifies the application that a connection has opened on which `peer` proved to be `member`.
     /// The swarm's task calls this in the order of the connections, before it reads anything from
-    /// the new one, so the call must not block.
+    /// the new connection, so the call must not block.
     fn enter(&self, member: &[u8], peer: PeerId) {
         let _ = (member, peer);
     }
@@ -180,18 +190,22 @@ pub(crate) struct Greeted {
     pub(crate) version: u16,
 }
 
-/// Passes the results of handshakes from the connections' tasks to the swarm's task.
+/// Passes the results of handshakes from the connections' tasks, which perform the handshakes, to
+/// the task that owns the libp2p swarm, which accepts or denies the connections.
 #[derive(Debug, Default)]
 pub(crate) struct HandshakeResults(Mutex<Waiting>);
 
+/// The results of handshakes that the swarm's task has not collected yet.
 #[derive(Debug, Default)]
 struct Waiting {
     /// Finished handshakes whose connections the swarm has not seen yet.
     admitted: VecDeque<(PeerId, Multiaddr, Greeted)>,
+    /// Failed handshakes that have not been reported yet.
     refusals: Vec<(PeerId, HandshakeError)>,
 }
 
 impl HandshakeResults {
+    /// Runs `change` under the lock, ignoring poisoning.
     fn with<T>(&self, change: impl FnOnce(&mut Waiting) -> T) -> T {
         change(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }

@@ -1,4 +1,8 @@
-//! The queue of events for the application, bounded by count and bytes.
+//! The queue that carries incoming network events to the *application*, the code that uses this
+//! crate. It is bounded both by the number of events and by their bytes.
+//!
+//! Two kinds of task fill the queue. Each connection's task delivers its one-way messages through a
+//! `Delivery`. The swarm's task, which owns libp2p, delivers all other events through the `Inbox`.
 //!
 //! An event that does not fit into the queue is *held* until there is room. A one-way message is
 //! held by its connection, which stops reading and so slows the sender down. All other events are
@@ -34,17 +38,18 @@ pub struct EventReceiver {
 }
 
 impl EventReceiver {
-    /// The next event; `None` once the swarm has stopped. Cancel-safe.
+    /// Waits for the next event. Returns `None` once the swarm has stopped. This is cancel-safe.
     pub async fn recv(&mut self) -> Option<SwarmEvent> {
         Some(self.queue.recv().await?.event)
     }
 
-    /// The next event if one waits already.
+    /// Returns the next event without waiting, or `None` if the queue is empty.
     pub fn try_recv(&mut self) -> Option<SwarmEvent> {
         Some(self.queue.try_recv().ok()?.event)
     }
 }
 
+/// An event in the application's queue.
 #[derive(Debug)]
 pub(crate) struct Queued {
     event: SwarmEvent,
@@ -71,16 +76,19 @@ impl Reservation {
 #[derive(Debug, Clone)]
 pub(crate) struct Delivery {
     queue: mpsc::Sender<Queued>,
+    /// The queue's free bytes, as one permit per byte.
     room: Arc<Semaphore>,
+    /// The queue's byte limit.
     room_max: u32,
     /// Events and bytes held because there was no room.
-    held: Arc<Amounts>,
+    held: Arc<HeldTotals>,
     held_count_max: usize,
     held_bytes_max: usize,
 }
 
+/// The number and the total bytes of the events that all tasks are holding.
 #[derive(Debug, Default)]
-struct Amounts {
+struct HeldTotals {
     count: AtomicUsize,
     bytes: AtomicUsize,
 }
@@ -88,7 +96,7 @@ struct Amounts {
 /// A guard that counts events as held until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Holding {
-    held: Arc<Amounts>,
+    held: Arc<HeldTotals>,
     count: usize,
     bytes: usize,
 }
@@ -101,6 +109,8 @@ impl Drop for Holding {
 }
 
 impl Delivery {
+    /// Creates the queue and returns both its ends. The limits are clamped to sizes that tokio's
+    /// channel and semaphore support.
     pub(crate) fn new(limits: &Limits) -> (Self, EventReceiver) {
         let count = limits.inbox_count_max.clamp(1, 1 << 20);
         let bytes = limits.inbox_bytes_max.clamp(EVENT_BYTES, 1 << 30);
@@ -116,6 +126,8 @@ impl Delivery {
         (delivery, EventReceiver { queue: receiver })
     }
 
+    /// Returns how many of the queue's bytes `event` takes. The cost is capped at the byte limit,
+    /// so that even the largest event fits into an empty queue.
     fn cost(&self, event: &SwarmEvent) -> u32 {
         u32::try_from(held_bytes(event)).unwrap_or(u32::MAX).min(self.room_max)
     }
@@ -133,10 +145,11 @@ impl Delivery {
         None
     }
 
-    /// Waits for room for `event`.
-    pub(crate) fn reserve(&self, event: &SwarmEvent) -> Waiting {
+    /// Returns a future that waits until the queue has enough bytes and a free place for `event`,
+    /// and reserves both.
+    pub(crate) fn reserve(&self, event: &SwarmEvent) -> PendingReservation {
         let (queue, room, cost) = (self.queue.clone(), Arc::clone(&self.room), self.cost(event));
-        Waiting(Box::pin(async move {
+        PendingReservation(Box::pin(async move {
             if let Ok(room) = room.acquire_many_owned(cost).await
                 && let Ok(slot) = queue.reserve_owned().await
             {
@@ -162,9 +175,9 @@ impl Delivery {
 
 /// A future that waits for room in the application's queue. It never resolves if the application is
 /// gone, which [`Delivery::closed`] reports instead.
-pub(crate) struct Waiting(Pin<Box<dyn Future<Output = Reservation> + Send>>);
+pub(crate) struct PendingReservation(Pin<Box<dyn Future<Output = Reservation> + Send>>);
 
-impl Future for Waiting {
+impl Future for PendingReservation {
     type Output = Reservation;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Reservation> {
@@ -172,9 +185,9 @@ impl Future for Waiting {
     }
 }
 
-impl fmt::Debug for Waiting {
+impl fmt::Debug for PendingReservation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Waiting")
+        f.write_str("PendingReservation")
     }
 }
 
@@ -183,10 +196,13 @@ fn held_bytes(event: &SwarmEvent) -> usize {
     event.body_bytes().saturating_add(EVENT_BYTES)
 }
 
+/// An event that the swarm's task holds, with the guards that account for its memory.
 #[derive(Debug)]
 struct Held {
     event: SwarmEvent,
     _holding: Holding,
+    /// The body's share of the memory limit for reading large bodies from the network. It is
+    /// released when the event enters the queue.
     _budget: Budget,
 }
 
@@ -196,8 +212,8 @@ pub(crate) struct Inbox {
     delivery: Delivery,
     held: VecDeque<Held>,
     /// The pending reservation for the first held event. It is kept between polls, because a new
-    /// one would queue up behind the reservations of all connections.
-    wait: Option<Waiting>,
+    /// reservation would queue up behind the reservations of all connections.
+    wait: Option<PendingReservation>,
 }
 
 impl Inbox {
@@ -209,7 +225,7 @@ impl Inbox {
         &self.delivery
     }
 
-    /// Whether the application keeps up: no events are held.
+    /// Returns whether the application keeps up: no events are held.
     pub(crate) fn is_clear(&self) -> bool {
         self.held.is_empty() && self.delivery.held.count.load(Ordering::Relaxed) == 0
     }
@@ -225,7 +241,8 @@ impl Inbox {
             || (count < self.delivery.held_count_max && bytes <= self.delivery.held_bytes_max)
     }
 
-    /// Holds an event until [`Self::pump`] moves it to the application's queue.
+    /// Holds an event until [`Self::pump`] moves it to the application's queue. This enforces no
+    /// limit, so callers check `has_room` or `is_clear` first for events that peers can cause.
     pub(crate) fn push(&mut self, event: SwarmEvent, budget: Budget) {
         let holding = self.delivery.hold(1, held_bytes(&event));
         self.held.push_back(Held { event, _holding: holding, _budget: budget });
@@ -252,7 +269,7 @@ impl Inbox {
     /// Waits until the queue has room for the next held event, and delivers it. Never resolves
     /// while no event is held. It is cancel-safe, because the pending reservation is kept in
     /// `self`.
-    pub(crate) async fn room(&mut self) {
+    pub(crate) async fn deliver_next(&mut self) {
         let Some(next) = self.held.front() else {
             return std::future::pending().await;
         };
@@ -263,8 +280,9 @@ impl Inbox {
         }
     }
 
-    /// Returns whether any event is held, in which case the caller should await [`Self::room`].
-    pub(crate) fn waits(&self) -> bool {
+    /// Returns whether any event is held, in which case the caller should await
+    /// [`Self::deliver_next`].
+    pub(crate) fn has_held_events(&self) -> bool {
         !self.held.is_empty()
     }
 }
@@ -302,7 +320,7 @@ mod tests {
             tokio::select! {
                 biased;
                 () = tokio::task::yield_now() => {}
-                () = inbox.room(), if inbox.waits() => {}
+                () = inbox.deliver_next(), if inbox.has_held_events() => {}
             }
             match receiver.try_recv() {
                 Some(SwarmEvent::Listening(_)) => break true,

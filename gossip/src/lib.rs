@@ -1,9 +1,10 @@
-//! The network between nodes, on libp2p: connections, redialling and memory limits. It does not
-//! know what the bytes mean.
+//! The peer-to-peer network between nodes, built on libp2p. This crate manages connections, redials
+//! lost peers and limits memory use. It treats all payloads as opaque bytes. The code that uses the
+//! crate is called the *application*.
 //!
-//! [`spawn`] starts a swarm: one task that owns libp2p, and one more for each connection.
-//! [`SwarmHandle`]s talk to them over bounded queues, and [`EventReceiver`] returns what arrived.
-//! There are three ways to send:
+//! [`spawn`] starts a *swarm*, which consists of one task that owns libp2p's state and one task for
+//! each connection. The application sends through a [`SwarmHandle`], and receives through the
+//! [`EventReceiver`]. There are three ways to send:
 //!
 //! * [`SwarmHandle::send`]: one-way messages to one peer, in order on each connection. A message
 //!   leaves at once, together with any others that wait. It is sent at most once and may be lost,
@@ -13,15 +14,17 @@
 //! * [`SwarmHandle::publish`]: gossip to all subscribers of a topic. Gossip is passed on only after
 //!   the application's [`Verdict::Accept`].
 //!
-//! All memory is bounded: outboxes, Yamux's buffers, bodies being read, events waiting for the
-//! application. When the application is slow, each connection holds one message and stops reading;
-//! requests are refused and gossip is dropped. Pings and responses go on.
+//! All memory is bounded: the queues of outgoing messages, the buffers of the stream multiplexer
+//! Yamux, the bodies being read, and the events that wait for the application. When the application
+//! falls behind, each connection holds one message and stops reading. Incoming requests are refused
+//! and gossip is dropped, but pings and responses continue.
 //!
 //! Each connection begins with a handshake ([`Admission`]). Peers of another network are
 //! disconnected. Committee members may do all of the above; other peers may only send a few small
 //! requests ([`SwarmEvent::OtherRequest`]) and receive nothing else.
 //!
-//! If libp2p panics, the swarm is built again on the same port and dials the address book again.
+//! If libp2p panics, the swarm is built again on the same port and redials its *address book*, the
+//! peers that the application wants to stay connected to.
 #![cfg_attr(
     test,
     allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")

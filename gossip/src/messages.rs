@@ -1,10 +1,14 @@
-//! One-way messages, on one stream per connection and direction that stays open.
+//! The libp2p protocol for one-way messages between committee members. Each connection has one
+//! long-lived stream in each direction.
 //!
-//! The connection's own task (a libp2p `ConnectionHandler`) writes what waits in the peer's
-//! [`crate::outbox::Outbox`], and hands what it reads to the application. So a message costs one
-//! wake-up and at most one packet. A stream for each message would cost a dozen of both.
+//! The *application*, the code that uses this crate, puts messages into the peer's send queue, its
+//! [`crate::outbox::Outbox`]. The connection's own task (a libp2p `ConnectionHandler`) writes them
+//! to the stream, and passes incoming messages directly to the application. So a small message
+//! costs one task wake-up and at most one packet. Opening a stream for each message would cost a
+//! dozen of both.
 //!
 //! Nothing is acknowledged or sent twice, because the application retransmits what it still needs.
+//!
 //! TCP and Yamux provide order and flow control, but their buffers keep old messages while a
 //! receiver or a link stalls. So each message carries the time at which it was written. A receiver
 //! that finds a message delayed by seconds drops the stream with all that is buffered. The sender
@@ -37,8 +41,11 @@ pub(super) mod tests;
 use handler::Handler;
 pub(crate) use parts::Parts;
 
-/// Creates the [`Handler`] of each connection. It must come after all behaviours that may deny a
-/// connection, because it adds the peer to the shared peer table.
+/// Creates the [`Handler`] of each connection. The handlers do all the work, so this behaviour
+/// neither receives nor emits events.
+///
+/// It must come after all behaviours that can deny a connection. It adds the peer to the shared
+/// peer table, and a denied connection would leave that entry behind.
 #[derive(Debug)]
 pub(crate) struct Behaviour {
     parts: Arc<Parts>,
@@ -49,6 +56,7 @@ impl Behaviour {
         Self { parts: Arc::new(parts) }
     }
 
+    /// Creates the handler for a new connection. All connections to one peer share its outbox.
     fn handler(&self, connection: ConnectionId, peer: PeerId) -> Handler {
         Handler::new(Arc::clone(&self.parts), connection, peer, self.parts.shared.outbox(peer))
     }

@@ -1,5 +1,9 @@
-//! The queue of one-way messages for one peer. It does no I/O and reads no clock, so the caller
-//! passes the time.
+//! The queue of one-way messages that wait to be sent to one peer. It is unrelated to the outbox of
+//! a channel between shards.
+//!
+//! The node pushes messages. A peer can have several connections, each with one outgoing stream,
+//! and the newest stream takes the messages. The queue does no I/O and reads no clock, so callers
+//! pass the time.
 
 use std::{
     collections::VecDeque,
@@ -13,12 +17,11 @@ use libp2p::swarm::ConnectionId;
 
 use crate::config::Limits;
 
-/// The most message bytes that share one write. A larger message is written alone.
+/// The maximum number of message bytes that share one write. A larger message is written alone.
 const WRITE_BYTES_MAX: usize = 256 << 10;
 
 /// A message queue that is bounded by count and bytes. When it is full, the oldest message is
-/// dropped, because the newest is more useful to the peer. The application's handle fills it, and
-/// the connections to the peer drain it.
+/// dropped, because the newest is more useful to the peer.
 #[derive(Debug)]
 pub(crate) struct Outbox {
     count_max: usize,
@@ -26,11 +29,15 @@ pub(crate) struct Outbox {
     state: Mutex<State>,
 }
 
+/// The part of an outbox that its lock protects.
 #[derive(Debug, Default)]
 struct State {
+    /// The messages, oldest first, each with the time at which it was queued.
     waiting: VecDeque<(Instant, Bytes)>,
+    /// The total size of the messages in `waiting`.
     bytes: usize,
-    /// The connections that have a stream, the newest stream last.
+    /// The connections that have an outgoing stream, each with the waker of its task. The newest
+    /// stream is last.
     writers: Vec<(ConnectionId, Waker)>,
 }
 
@@ -43,7 +50,8 @@ impl Outbox {
         }
     }
 
-    /// Adds messages, and returns how many older ones were dropped for them.
+    /// Adds messages, and returns how many of the oldest messages were dropped to stay within the
+    /// limits.
     pub(crate) fn push(&self, now: Instant, messages: Vec<Bytes>) -> u64 {
         let mut state = self.state();
         // Wake the writer only if the queue was empty. Otherwise it has already been woken or is
@@ -112,7 +120,8 @@ pub(crate) struct Writer<'a> {
 }
 
 impl Writer<'_> {
-    /// Ready when messages wait and this is the newest stream.
+    /// Returns `Ready` if messages are waiting and this is the newest stream. Otherwise stores the
+    /// task's waker.
     pub(crate) fn poll_ready(&self, cx: &Context<'_>) -> Poll<()> {
         let mut state = self.outbox.state();
         if self.is_newest(&state) && !state.waiting.is_empty() {
@@ -124,7 +133,8 @@ impl Writer<'_> {
         Poll::Pending
     }
 
-    /// Drops all messages if this is the newest stream, and returns their number.
+    /// Drops all messages if this is the newest stream, and returns their number. This is called
+    /// when a stream has failed, because the backlog is then stale.
     pub(crate) fn clear(self) -> u64 {
         self.outbox.state().drop_while(|state| self.is_newest(state))
     }
@@ -135,6 +145,7 @@ impl Writer<'_> {
 }
 
 impl Drop for Writer<'_> {
+    /// Unregisters the stream, and wakes the newest remaining stream so that it takes over.
     fn drop(&mut self) {
         let mut state = self.outbox.state();
         state.writers.retain(|(id, _)| *id != self.connection);
@@ -154,6 +165,7 @@ impl State {
         dropped
     }
 
+    /// Removes and returns the oldest message.
     fn pop(&mut self) -> Option<Bytes> {
         let (_, message) = self.waiting.pop_front()?;
         self.bytes = self.bytes.saturating_sub(message.len());

@@ -8,7 +8,7 @@ use std::{
 
 use super::*;
 use crate::behaviour::Behaviour;
-use crate::handle::{Command, Deed};
+use crate::handle::{Command, TestAction};
 
 /// The network of all these swarms.
 pub(super) fn network() -> NetworkTag {
@@ -102,9 +102,9 @@ impl Node {
     /// Does something to the swarm itself, within its task.
     pub(super) async fn swarm(
         &self,
-        deed: impl FnOnce(&mut libp2p::Swarm<Behaviour>) + Send + 'static,
+        action: impl FnOnce(&mut libp2p::Swarm<Behaviour>) + Send + 'static,
     ) {
-        self.handle.commands.send(Command::Do(Deed(Box::new(deed)))).await.unwrap();
+        self.handle.commands.send(Command::Do(TestAction(Box::new(action)))).await.unwrap();
     }
 
     pub(super) async fn refusal(&mut self) -> (PeerId, HandshakeError) {

@@ -1,4 +1,5 @@
-//! Counts the bytes of all connections, as they are on the wire.
+//! Counts the bytes that the node sends to and receives from its peers, for its statistics. Each
+//! TCP socket is wrapped directly, so the counts include the overhead of encryption and framing.
 
 use std::{
     io,

@@ -1,7 +1,10 @@
 //! Entry points for testing with untrusted input.
 //!
 //! The fuzz targets (`node/fuzz`) run the connections' real decoders over a stream in memory. The
-//! hostile peer (`gossip/hostile`) performs a handshake without a swarm.
+//! test attacker in `gossip/hostile` uses the real handshake on connections that it manages itself.
+//!
+//! In the handshake, each side sends a *hello* that names its network, and then proves its *role*:
+//! whether it is a committee member. An `Admission` creates and verifies these proofs.
 
 use std::{
     io::{self, Cursor, Read as _},
@@ -17,7 +20,7 @@ use crate::{Admission, NetworkTag, PeerRole, handshake};
 /// Protocol name of the hello.
 pub const HELLO: &str = handshake::upgrade::NAME;
 
-/// A peer that has sent all its bytes and reads nothing.
+/// A fake connection in memory. Reads return the given bytes, and writes are discarded.
 struct ScriptedPeer<'a>(Cursor<&'a [u8]>);
 
 impl AsyncRead for ScriptedPeer<'_> {
@@ -48,6 +51,7 @@ impl AsyncWrite for ScriptedPeer<'_> {
     }
 }
 
+/// Returns the error for a handshake with a `ScriptedPeer` that is pending, which cannot happen.
 fn never() -> io::Error {
     io::Error::other("a stream in memory never waits")
 }
@@ -59,7 +63,8 @@ pub fn multiplexed(bytes: &[u8], size: usize) -> Vec<(u8, u16, u32)> {
     handshake::guard::headers(bytes, size)
 }
 
-/// Does a handshake with a peer that answers with `stream`.
+/// Performs a handshake with a fake peer that sends the bytes `stream`, and returns the peer's
+/// role. Reading from memory never waits, so a single poll completes the handshake.
 ///
 /// # Errors
 /// Why the handshake failed.
@@ -80,7 +85,7 @@ pub fn hello(
     }
 }
 
-/// Does a handshake over a connection, as a swarm does.
+/// Performs the handshake over the connection `io`, and returns the peer's role.
 ///
 /// # Errors
 /// Why the handshake failed.

@@ -8,6 +8,7 @@
 //! | [`check`] | `smt-node db check` |
 //! | [`snapshot`] | `smt-node snapshot export`, `smt-node snapshot import` |
 //! | `prune` | `smt-node db prune` |
+//! | `log_level` | `smt-node log-level` |
 //!
 //! The guides for node operators are in `docs/operate`.
 

@@ -1,9 +1,10 @@
-//! `smt-node archive`: works with the files of an archive, without a node.
+//! `smt-node archive`: the commands with which operators and auditors work on an *archive*, a
+//! directory of immutable files with the shards' history. They need no running node.
 //!
 //! | module | commands |
 //! | --- | --- |
-//! | `common` | what they share: the archive's genesis, dates, and progress |
-//! | `verify`, `fetch`, `prune` | keep an archive sound, complete and small |
+//! | `common` | shared code that checks the genesis, parses dates and displays progress |
+//! | `verify`, `fetch`, `prune` | verify the files, copy missing files, and delete old files |
 //! | `export` | writes tables for other programs |
 //! | `audit` | `receipt`, `statement` and `verify-statement` |
 
@@ -38,7 +39,7 @@ enum Action {
 }
 
 impl ArchiveCommand {
-    /// Runs the command.
+    /// Runs the selected subcommand.
     ///
     /// # Errors
     /// Files that cannot be read or written, and data that is missing or fails a check.

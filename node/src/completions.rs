@@ -1,4 +1,4 @@
-//! `smt-node completions`: scripts with which shells complete commands and flags.
+//! `smt-node completions`: prints the script with which a shell completes commands and flags.
 
 use clap::{Args, Command};
 use clap_complete::Shell;
@@ -15,7 +15,7 @@ pub struct CompletionsCommand {
 }
 
 impl CompletionsCommand {
-    /// Prints the script. `program` is the whole command line.
+    /// Prints the script. `program` is clap's definition of all commands and flags of `smt-node`.
     ///
     /// # Errors
     /// If standard output cannot be written.

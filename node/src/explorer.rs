@@ -1,4 +1,5 @@
-//! `smt-node explorer`: writes the explorer's web page as static files.
+//! `smt-node explorer`: writes the explorer, the web page for browsing a network, as static files
+//! that any web server can host.
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
@@ -26,7 +27,7 @@ pub struct ExplorerCommand {
 }
 
 impl ExplorerCommand {
-    /// Writes the files.
+    /// Writes the explorer's files, with the given endpoint and genesis hash embedded in the page.
     ///
     /// # Errors
     /// The directory has files already, or cannot be written.
@@ -47,6 +48,8 @@ impl ExplorerCommand {
     }
 }
 
+/// Validates `--endpoint`. It must be an HTTP or HTTPS URL without credentials, because it is
+/// embedded in a public page.
 fn endpoint(text: &str) -> Result<String, &'static str> {
     let url = text
         .parse::<axum::http::Uri>()

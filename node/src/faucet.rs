@@ -1,5 +1,5 @@
-//! `smt-node faucet`: makes the key of a test network's faucet, which `smt-node run --faucet-key`
-//! serves.
+//! `smt-node faucet`: creates the key of a test network's faucet, the account that gives out free
+//! test money. A node started with `smt-node run --faucet-key` pays from that account.
 
 use anyhow::{Context as _, ensure};
 use clap::{Args, Subcommand};
@@ -37,7 +37,8 @@ enum Action {
 }
 
 impl FaucetCommand {
-    /// Prints the key's address on a test network.
+    /// Creates or reads the key file, and prints the key's address with the prefix of test
+    /// networks.
     ///
     /// # Errors
     /// The key file cannot be written or read.
@@ -51,6 +52,7 @@ impl FaucetCommand {
     }
 }
 
+/// Generates a random key, and writes its seed in hex to `file`, which must not exist yet.
 fn create_key(file: &Path) -> anyhow::Result<SecretKey> {
     ensure!(!file.exists(), "{} already exists and is not overwritten", file.display());
     let seed = Seed::generate()?;

@@ -1,12 +1,13 @@
-//! `smt-node genesis`: founds a network.
+//! `smt-node genesis`: creates the files from which a new network starts. These are the genesis,
+//! the replicas' keys, and the *address book*, which lists each replica's operator and address.
 //!
 //! | module | command |
 //! | --- | --- |
-//! | `operator` | `genesis operator`: an operator's secret keys and public file |
-//! | `build` | `genesis build`: the genesis, from public files alone |
-//! | `export` | `genesis export`: what a stopped store contributes to a restart |
-//! | `words` | `genesis show`, and what the other commands print |
-//! | `development` | `genesis --seed`: a development network with all its keys |
+//! | `operator` | `genesis operator`: creates an operator's secret keys and public file |
+//! | `build` | `genesis build`: builds the genesis from public files alone |
+//! | `export` | `genesis export`: exports a stopped node's store, so that a new network can continue from it |
+//! | `words` | formats the output of `genesis show` and of the other commands |
+//! | `development` | `genesis --seed`: creates a development network with all its keys |
 
 mod build;
 mod development;
@@ -68,7 +69,7 @@ enum Action {
 }
 
 impl GenesisCommand {
-    /// Runs the command.
+    /// Runs the selected subcommand. Without a subcommand, creates a development network.
     ///
     /// # Errors
     /// Invalid flags or files, and files that exist or cannot be written.
@@ -83,6 +84,8 @@ impl GenesisCommand {
     }
 }
 
+/// Runs `genesis show`: validates the genesis at `path`, and prints a description of it. If `path`
+/// is a directory with an address book, the description also names the operators.
 fn show(path: &Path) -> anyhow::Result<()> {
     let file = if path.is_dir() { path.join(GENESIS_FILE) } else { path.to_owned() };
     let book = Some(path.join(NETWORK_FILE)).filter(|book| book.exists());

@@ -1,8 +1,9 @@
-//! Finds the files that a release installs beside the program.
+//! Finds the installed `smt-node` executable, its compiled circuits, and a directory for proving
+//! keys. Commands use this module to load circuits and to start child processes.
 //!
-//! The program is `PREFIX/bin/smt-node`, and its files are in `PREFIX/share/smt-node`. The prefix
-//! is the archive's folder, or `/usr` for the Debian package. It may be read-only, so nothing is
-//! written there.
+//! The executable is `PREFIX/bin/smt-node`, and its files are in `PREFIX/share/smt-node`. The
+//! prefix is the unpacked release archive, or `/usr` for the Debian package. The prefix can be
+//! read-only, so nothing is written there.
 
 use smt_zk::artefacts;
 use std::path::{Path, PathBuf};
@@ -33,12 +34,13 @@ pub(crate) fn find_circuit(given: Option<&Path>, name: &str) -> Result<PathBuf, 
     )
 }
 
-/// Returns the directory for development keys: `given` (from `--circuits`), or else the user's
-/// cache. A cache is enough because these keys can be regenerated.
+/// Returns the directory for proving keys: `given` (from `--circuits`), or else a folder in the
+/// user's cache. Only a development network's keys go into the cache, and they can be regenerated.
 pub(crate) fn key_folder(given: Option<&Path>) -> PathBuf {
     given.map_or_else(|| cache().join("smt-node"), Path::to_owned)
 }
 
+/// Returns the user's cache directory by the XDG convention, or `/var/cache` if there is none.
 fn cache() -> PathBuf {
     let choices = [
         env::var_os("XDG_CACHE_HOME").map(PathBuf::from),

@@ -190,7 +190,7 @@ fn without_secrets(mut error: clap::Error) -> clap::Error {
     error
 }
 
-/// Treats an empty environment variable as unset.
+/// Makes `command` and all its subcommands treat an empty environment variable as unset.
 fn without_empty_variables(command: clap::Command) -> clap::Command {
     let is_empty = |arg: &clap::Arg| {
         arg.get_env().and_then(std::env::var_os).is_some_and(|value| value.is_empty())
@@ -203,8 +203,9 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
         .fold(command, |command, name| command.mut_subcommand(name, without_empty_variables))
 }
 
-/// Sets up logging and runs a command that has layered settings. The settings are loaded first,
-/// because they can contain the log filter.
+/// Sets up logging and runs a command that starts nodes (`dev`, `run` or `join`). Such a command
+/// merges its `settings` from defaults, a file, the environment and flags. The caller loads the
+/// settings before logging is set up, because they contain the log filter, which `filter` extracts.
 fn with_settings<S: Settings>(
     settings: Result<Layered<S>, ConfigError>,
     filter: impl FnOnce(&S) -> String,
@@ -217,7 +218,9 @@ fn with_settings<S: Settings>(
     let filter = filter(layered.settings());
     match logging::set_up(&filter) {
         Ok(()) => {
-            warn_of_strange_variables(layered.ignored());
+            warn_of_unknown_variables(layered.ignored());
+            // `detach` moves writes to standard error to another thread, so that a full pipe cannot
+            // stall the node.
             let code = exit_code(
                 smt_base::stderr::detach().map_err(anyhow::Error::new).and_then(|()| run(&layered)),
             );
@@ -230,9 +233,10 @@ fn with_settings<S: Settings>(
     }
 }
 
-/// Warns about each ignored environment variable that no other command reads either. `SMT_NODE` and
-/// `SMT_TEST_*` are exempt, because the project's tests use them.
-fn warn_of_strange_variables(ignored: &[String]) {
+/// Warns about environment variables that are probably mistakes. `ignored` lists the `SMT_*`
+/// variables that are not settings of the current command. Each gets a warning unless another
+/// command reads it. `SMT_NODE` and `SMT_TEST_*` are exempt, because the project's tests use them.
+fn warn_of_unknown_variables(ignored: &[String]) {
     fn reads(command: &clap::Command, name: &str) -> bool {
         command.get_arguments().any(|arg| arg.get_env().is_some_and(|variable| variable == name))
             || command.get_subcommands().any(|inner| reads(inner, name))
@@ -247,6 +251,7 @@ fn warn_of_strange_variables(ignored: &[String]) {
     }
 }
 
+/// Returns a command's exit code. An error is printed, and becomes exit code 1.
 fn exit_code(result: anyhow::Result<ExitCode>) -> ExitCode {
     result.unwrap_or_else(|error| {
         say(&format!("error: {error:#}"));
@@ -254,6 +259,8 @@ fn exit_code(result: anyhow::Result<ExitCode>) -> ExitCode {
     })
 }
 
+/// Sets up logging and runs a command. The log filter is `flag` (from `--log`), or else `SMT_LOG`,
+/// or else `warn`.
 fn with_logging(flag: Option<&str>, run: impl FnOnce() -> ExitCode) -> ExitCode {
     let variable = std::env::var("SMT_LOG").ok().filter(|value| !value.is_empty());
     let filter = flag.or(variable.as_deref()).unwrap_or("warn");

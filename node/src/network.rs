@@ -1,4 +1,7 @@
-//! `smt-node network`: the command line of [`smt_wallet::names`].
+//! `smt-node network`: manages the wallet's list of named networks.
+//!
+//! A name stands for a genesis hash and a list of endpoints, so that other commands need only
+//! `--network NAME`. [`smt_wallet::names`] stores the list.
 
 use crate::wallet::cli::parse_digest;
 use crate::wallet::commands::wallet_dir;
@@ -90,6 +93,8 @@ impl NetworkCommand {
     }
 }
 
+/// Reads or fetches a network's genesis, and saves it with the name and the endpoints in the wallet
+/// at `dir`.
 fn add(dir: &Path, flags: &Add) -> Result<(), Failure> {
     let file = match &flags.genesis {
         Some(path) => {
@@ -104,8 +109,9 @@ fn add(dir: &Path, flags: &Add) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Fetches the genesis file. Every endpoint is contacted, so that one that belongs to another
-/// network is rejected right away.
+/// Fetches the genesis file from the first endpoint that answers. All endpoints are contacted, so
+/// that an endpoint of another network is rejected right away. An unreachable endpoint only causes
+/// a warning, unless none answers.
 fn fetch(flags: &Add) -> Result<Vec<u8>, Failure> {
     let remote = |endpoints| {
         Remote::named(flags.name.clone(), Named { genesis_hash: flags.genesis_hash, endpoints })
@@ -113,6 +119,7 @@ fn fetch(flags: &Add) -> Result<Vec<u8>, Failure> {
     let (mut answering, mut silent) = (None, Vec::new());
     for url in &flags.endpoints {
         let remote = remote(vec![url.clone()]);
+        // `url` contacts the endpoint and checks its genesis hash.
         match remote.url() {
             Ok(_) => answering = answering.or(Some(remote)),
             Err(failure) if failure.kind == "other_genesis" => return Err(failure),
@@ -125,6 +132,7 @@ fn fetch(flags: &Add) -> Result<Vec<u8>, Failure> {
     Ok(remote.genesis(flags.genesis_hash)?.to_bytes())
 }
 
+/// Lists the named networks of the wallet at `dir`, followed by the built-in name `local`.
 fn list(dir: &Path) -> Result<Report, Failure> {
     let names = Names::read(dir)?;
     let (default, local) = (names.default_name(), NetworkName::local());

@@ -1,9 +1,10 @@
-//! Programs and shared objects on the command line: `smt-node object …`.
+//! `smt-node object …`: the commands for writing programs and using shared objects. This file
+//! dispatches each subcommand to its module.
 //!
 //! | module | what |
 //! | --- | --- |
 //! | [`cli`] | the flags |
-//! | `session` | a node and its objects |
+//! | `session` | the connection to a node, through which objects are looked up and read |
 //! | `program` | verifies an object's program and description against a signed state |
 //! | `operate` | the key that signs, and its calls through `smt-client` |
 //! | `call` | lists, reads and calls an object's methods |
@@ -48,7 +49,7 @@ pub use cli::ObjectCommand;
 pub use pool::create_pool;
 
 use crate::wallet::cli::Common;
-use build::described;
+use build::compile_program;
 use cli::{Action, Build, Signer};
 use operate::Signing;
 use serde_json::json;
@@ -68,6 +69,8 @@ impl ObjectCommand {
     }
 }
 
+/// Dispatches a subcommand. The connection and the signing key are set up lazily, because some
+/// subcommands work offline and loading a key can prompt for a passphrase.
 fn run(command: ObjectCommand) -> Result<Report, Failure> {
     let ObjectCommand { common: Common { mut choice, rpc, json }, action } = command;
     if matches!(action, Action::Dev(_)) {
@@ -105,8 +108,8 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
                 }
                 key(&session, &flags.signer)
             };
-            // On a closed network, only the owner sees an object's errors, so try to log in. The
-            // rest of the output needs no key.
+            // A closed (access-restricted) network reveals an object's errors only to its owner. So
+            // try to load the key, which also logs in. The rest of the output needs no key.
             if session.info.closed
                 && flags.holder.is_some()
                 && let Err(failure) = existing_key()
@@ -144,24 +147,23 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
             let session = session()?;
             call::run(&session, &flags, || key(&session, &flags.signer))
         }
-        Action::Watch(flags) => {
-            session()?.reading(&flags.signer, |session| inspect::watch(session, &flags, json))
-        }
-        Action::Logs(flags) => {
-            session()?.reading(&flags.signer, |session| inspect::logs(session, &flags, json))
-        }
+        Action::Watch(flags) => session()?
+            .read_with_login(&flags.signer, |session| inspect::watch(session, &flags, json)),
+        Action::Logs(flags) => session()?
+            .read_with_login(&flags.signer, |session| inspect::logs(session, &flags, json)),
         Action::Client(flags) => client::run(&flags, session),
-        Action::State(flags) => {
-            session()?.reading(&flags.signer, |session| inspect::state(session, &flags, json))
-        }
+        Action::State(flags) => session()?
+            .read_with_login(&flags.signer, |session| inspect::state(session, &flags, json)),
         Action::Replay(flags) => {
-            session()?.reading(&flags.signer, |session| inspect::replay(session, &flags))
+            session()?.read_with_login(&flags.signer, |session| inspect::replay(session, &flags))
         }
     }
 }
 
+/// Runs `object build`: compiles a program, writes the WebAssembly module to `--out` if that is
+/// given, and reports the module's size and hash.
 fn compile(flags: &Build) -> Result<Report, Failure> {
-    let (module, description) = described(&flags.folder)?;
+    let (module, description) = compile_program(&flags.folder)?;
     if let Some(out) = &flags.out {
         std::fs::write(out, &module).map_err(|error| Failure::file(out, &error))?;
     }
@@ -170,11 +172,16 @@ fn compile(flags: &Build) -> Result<Report, Failure> {
     Ok(Report::new(human, json!({ "program": program, "bytes": module.len() })))
 }
 
+/// Runs the hidden command `object dry-run`, which a program's unit tests start through the SDK's
+/// `Local::dry_run` to measure a call's exact fuel.
+///
+/// Compiles the program in the current folder, reads an object's state and one call from standard
+/// input, runs the call without a network, and reports the encoded reply in hex.
 fn dry_run() -> Result<Report, Failure> {
     let (failed, mut request) =
         (|text: String| Failure::text(Exit::Failed, "dry_run", text), Vec::new());
     std::io::stdin().read_to_end(&mut request).map_err(|error| failed(error.to_string()))?;
-    let reply = smt_ledger::objects::dry_run(&described(".".as_ref())?.0, &request);
+    let reply = smt_ledger::objects::dry_run(&compile_program(".".as_ref())?.0, &request);
     let reply = hex::encode(reply.map_err(|refusal| failed(refusal.text))?);
     Ok(Report::new(reply.clone(), json!({ "reply": reply })))
 }

@@ -27,7 +27,7 @@ pub struct ReferenceCommand {
 }
 
 impl ReferenceCommand {
-    /// Writes all pages. `program` is the whole command line.
+    /// Writes all pages. `program` is clap's definition of `smt-node` with all its subcommands.
     ///
     /// # Errors
     /// If a page cannot be written.
@@ -52,6 +52,7 @@ impl ReferenceCommand {
     }
 }
 
+/// Renders `commands.md`, the help of every command as Markdown.
 fn commands(program: Command) -> String {
     let options = MarkdownOptions::new()
         .title("Commands".to_owned())
@@ -76,6 +77,8 @@ fn with_variables(command: Command) -> Command {
     command.mut_args(add).mut_subcommands(with_variables)
 }
 
+/// Renders `settings.md`, with a table each for `run`, `dev` and the JSON-RPC endpoint. The source
+/// files of the settings are embedded, because their doc comments provide the explanations.
 fn settings() -> String {
     let (run, dev) = (include_str!("run/settings.rs"), include_str!("dev/settings.rs"));
     let endpoint = include_str!("../api/src/config.rs");
@@ -111,6 +114,8 @@ fn table<S: Settings>(prefix: &str, source: &str) -> String {
     )
 }
 
+/// Extracts the doc comment of the public field `field` from the Rust code `source`, as one line.
+/// Panics if there is no such field.
 fn doc_comment(source: &str, field: &str) -> String {
     let (before, _) =
         source.split_once(&format!("pub {field}:")).expect("each setting is a public field");
@@ -121,6 +126,7 @@ fn doc_comment(source: &str, field: &str) -> String {
     lines.join(" ")
 }
 
+/// Renders `metrics.md`, the list of all metrics that a node serves.
 fn metrics() -> String {
     format!(
         "# Metrics\n\nA node serves these at `GET /metrics`. \

@@ -1,4 +1,4 @@
-//! `smt-node run`: one replica of a network of separate processes.
+//! `smt-node run`: runs one replica or follower in this process.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -7,18 +7,22 @@
 //! | `admission` | checks the settings for admission to a closed network |
 //! | `faucet` | checks a faucet's settings against the network |
 //! | `addresses` | chooses the addresses to listen at and to announce |
-//! | `start` | the steps from reading the files to the ready line |
+//! | `start` | the steps from reading the files to reporting that the node is ready |
 //! | [`cli`] | the command line, and the loop that supervises, restarts and stops the node |
 //!
-//! A replica finds its peers in the address book, or through any running replica and the address
-//! records that replicas sign and exchange ([`smt_replica::peers`]). It keeps dialling them with
-//! back-off, so processes may start in any order. *Ready* means that the endpoint answers and peers
-//! are being dialled. A replica votes only after q − 1 members of its committee (q is the quorum)
-//! have reported what they know about its earlier votes; readiness in `smt_getNodeInfo` shows this.
+//! A replica finds its peers in the *address book*, a file that is created with the genesis. It can
+//! also ask any running replica, because replicas sign their addresses and exchange them
+//! ([`smt_replica::peers`]). It keeps dialling its peers with back-off, so the processes can start
+//! in any order.
+//!
+//! The node prints `ready` once its endpoint answers and it has begun to dial. That does not mean
+//! that it votes yet. First, q − 1 other replicas of its committee (q is the quorum) must report
+//! what they know about its earlier votes. The readiness in `smt_getNodeInfo` shows whether they
+//! have.
 //!
 //! A node that gains or loses its seat restarts inside its process. Followers and replicas connect,
-//! gossip and forward differently, and one way to start is simpler than a second way to switch
-//! roles.
+//! gossip and forward differently, and reusing the start-up code is simpler than switching roles
+//! while running.
 
 pub(crate) mod addresses;
 pub(crate) mod admission;

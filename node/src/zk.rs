@@ -1,9 +1,15 @@
-//! `smt-node zk`: the keys that proofs are made and checked with.
+//! The command `smt-node zk`, which makes, verifies, imports and exports the proving and verifying
+//! keys for the proofs of a network's state.
 //!
-//! Anybody can derive development keys. A network of value needs a key from a ceremony, which is
-//! held with snarkjs and verified by `smt_zk::ceremony`. The coordinator of a test network may make
-//! its key alone, with `smt_zk::solo`. This module has the command line, the files and the progress
-//! reports.
+//! Anybody who knows the secrets from which a key was generated can forge proofs. So the source of
+//! a key depends on the kind of network:
+//!
+//! - A development network uses keys that anybody can derive.
+//! - The person who coordinates a test network may generate its key alone, with `smt_zk::solo`.
+//! - A network with real money needs a key from a multi-party setup ceremony, which is held with
+//!   snarkjs and verified by `smt_zk::ceremony`.
+//!
+//! This module only handles the command line, the files and the progress reports.
 
 mod ceremony;
 mod cli;

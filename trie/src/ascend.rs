@@ -1,9 +1,15 @@
-//! The second half of a batch update, which recomputes sums and hashes from the leaves up.
-//! `update.rs` describes the whole algorithm.
+//! Recomputes the trie's sums and hashes from the leaves up, after a batch of keys has changed.
+//! This is the second half of an update. `update.rs` first walks down to change the structure, and
+//! then calls `ascend` for each level, deepest first.
 //!
-//! A *partition* is a subtree that is updated on its own, and a *cell* is a leaf or an inner node
-//! in memory. A *slot* is a position in the trie. An *item* is a slot that the batch has reached on
-//! its way down.
+//! - A *partition* is a subtree that is updated on its own.
+//! - A *cell* is a leaf or an inner node in memory, and a *block* is the preimage of its hash.
+//! - A *slot* is a position in the trie. A number called `slot` is that position's depth in trits
+//!   (base-3 digits). A node's hash depends on its depth.
+//! - An inner node's *skip* is the run of trits from its depth up to the trit on which it branches.
+//! - An *item* is a slot that the update has visited on its way down. Its field `at` refers to the
+//!   slot's cell, `turn` tells which child of its parent it is, and `delta` is the change of its
+//!   sum. A decrease is stored modulo 2^64, so deltas are added with wrapping.
 
 #![allow(
     clippy::indexing_slicing,
@@ -32,6 +38,8 @@ impl Partition {
                 let node = self.nodes.get_mut(number);
                 node.sum = node.sum.wrapping_add(item.delta);
                 if node.children_count() >= 2 {
+                    // Fast path: the cell itself stores all skipped trits. Otherwise `self.block`
+                    // below gets them from a key under the node.
                     if let Some(skip) = short_skip(node, node.branch - item.slot) {
                         blocks.push(inner_block(item.slot, &skip, &node.hashes, node.sum));
                         continue;
@@ -85,13 +93,17 @@ impl Partition {
             }
             Target::Node(number) => {
                 let node = self.nodes.get(number);
+                // A very long skip is hashed as two nodes, and the slot's hash is that of the upper
+                // one.
                 let levels = Levels::new(node, slot, || self.path_below(node, Moments::NOW));
                 Some(levels.top().block())
             }
         }
     }
 
-    /// Records the finished topmost `item`, whose hash is `hash`, as the partition's root.
+    /// Records the finished topmost `item`, whose hash is `hash`, as the partition's root. `apex`
+    /// is a copy of the item's cell. The number of keys, `len`, was already updated on the way
+    /// down.
     fn set_root(&mut self, item: &Item, hash: Hash) {
         let PartitionRoot { sum, len, .. } = self.root;
         self.root = PartitionRoot {

@@ -1,7 +1,10 @@
-//! The in-memory form of leaves and inner nodes, called *cells*, and references to them.
+//! The in-memory form of the trie's leaves and inner nodes, called *cells*, and references to them.
+//! Cells are stored in arenas, one for leaves and one for inner nodes, and are identified by their
+//! index there.
 //!
-//! A key's *head* is the first 40 trits (base-3 digits) of its path, as one number. A *slot* is a
-//! position in the trie.
+//! A key's *path* is the key written as 162 trits (base-3 digits). Its *head* is the first 40 trits
+//! as one number, which fits a u64 and is nearly always enough to tell keys apart. A *slot* is a
+//! position in the trie, at a depth that is counted in trits.
 //!
 //! Adding or removing a key can move a neighbouring node to a slot at another depth. The node's
 //! cell need not change for that, because it does not store its depth. A traversal derives the
@@ -18,7 +21,7 @@ use crate::values::{ValueRef, Values, padded};
 use bytemuck::{Pod, Zeroable};
 use smt_trie_proof::{Block, Content, Hash, Key, LEADING_TRITS, leaf_block};
 
-/// Powers of three up to the number of trits in a head.
+/// The powers of three from 3^0 to 3^40.
 pub(crate) const POWERS: [u64; LEADING_TRITS as usize + 1] = {
     let mut powers = [1; LEADING_TRITS as usize + 1];
     let mut i = 1;
@@ -29,7 +32,8 @@ pub(crate) const POWERS: [u64; LEADING_TRITS as usize + 1] = {
     powers
 };
 
-/// Returns how many heads share a given prefix of `depth` trits. `depth` is at most 40.
+/// Returns 3^(40 - `depth`), the number of possible heads with a given prefix of `depth` trits.
+/// Dividing a head by it gives that prefix. `depth` must be at most 40.
 #[inline]
 pub(crate) fn span(depth: u8) -> u64 {
     POWERS[usize::from(LEADING_TRITS - depth)]
@@ -54,8 +58,9 @@ pub(crate) fn trit_of_head(head: u64, branch: u8) -> usize {
     (head / span(branch + 1) % 3) as usize
 }
 
-/// A 24-bit position in the log of old cell contents. It tells when a cell last changed, and where
-/// its previous content is kept. See `past.rs`.
+/// A 24-bit position in the log that keeps cells' old contents, so that older versions of the trie
+/// stay readable. A cell's stamp tells when the cell last changed, and where its previous content
+/// is. See `past.rs`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Pod, Zeroable)]
 #[repr(transparent)]
 pub(crate) struct Stamp([u8; 3]);
@@ -82,7 +87,7 @@ impl Stamp {
 #[repr(transparent)]
 pub(crate) struct Ref(u32);
 
-/// An unpacked [`Ref`]. The number is the cell's index in the slab of its kind.
+/// An unpacked [`Ref`]. The number is the cell's index in the arena of leaves or of inner nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
     Nothing,
@@ -92,6 +97,7 @@ pub(crate) enum Target {
 
 impl Ref {
     pub(crate) const NOTHING: Self = Self(0);
+    /// The bit that marks a reference to a leaf.
     const LEAF: u32 = 1 << 31;
 
     #[inline]
@@ -104,6 +110,7 @@ impl Ref {
         Self(number)
     }
 
+    /// Unpacks the reference. No cell has the index 0, so 0 can stand for nothing.
     #[inline]
     pub(crate) fn target(self) -> Target {
         match self.0 {
@@ -119,8 +126,10 @@ impl Ref {
     }
 }
 
-/// An inner node. Unlike a hashed node, it can skip a common prefix of any length. It has two or
-/// three children, except during an update.
+/// An inner node. It has two or three children, except during an update.
+///
+/// The node skips the trits that all keys below it share. The hash format limits one node to 105
+/// skipped trits, but a cell has no such limit.
 #[derive(Clone, Copy, Debug, Pod, Zeroable)]
 #[repr(C, align(128))]
 pub(crate) struct NodeCell {
@@ -163,17 +172,18 @@ impl NodeCell {
     }
 }
 
-/// The greatest size of a value that is stored in the leaf's cell itself, in bytes.
+/// The maximum size of a value that is stored in the leaf's cell itself, in bytes.
 const SHORT_MAX: usize = 16;
 
-/// A leaf: one cache line.
+/// A leaf. It fills exactly one cache line.
 #[derive(Clone, Copy, Debug, Pod, Zeroable)]
 #[repr(C, align(64))]
 pub(crate) struct LeafCell {
     pub(crate) key: Key,
-    /// The value itself if it is short, and otherwise its number in the partition's `Values`. The
-    /// rest is zeros.
+    /// The value itself if it has at most `SHORT_MAX` bytes, and otherwise its index in `Values`,
+    /// the separate storage for long values. Either is padded with zeros.
     value: [u8; SHORT_MAX],
+    /// The amount that this leaf adds to the trie's total.
     pub(crate) sum: u64,
     /// Length of the value in bytes.
     value_len: u16,
@@ -203,12 +213,14 @@ impl LeafCell {
             .then_some(ValueRef { number: u32::from_le_bytes([a, b, c, d]), len })
     }
 
+    /// Returns the leaf's value, from the cell itself or from `long`.
     #[inline]
     pub(crate) fn value<'a>(&'a self, long: &'a Values) -> &'a [u8] {
         self.long().map_or_else(|| &self.value[..self.value_len.into()], |at| long.get(at))
     }
 
-    /// Returns the leaf's value in the form in which it is hashed.
+    /// Returns the leaf's value in the form in which it is hashed: padded to 64 bytes, or replaced
+    /// by its digest if it is longer.
     #[inline]
     pub(crate) fn content(&self, long: &Values) -> Content {
         self.long().map_or_else(|| padded(&self.value), |at| smt_trie_proof::content(long.get(at)))

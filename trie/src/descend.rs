@@ -1,11 +1,21 @@
-//! The first half of a batch update, which changes the trie's structure from the root down.
-//! `update.rs` describes the whole algorithm.
+//! Changes the trie's structure for a batch of insertions, updates and removals. This is the first
+//! half of an update. `update.rs` calls `descend` level by level from the root down, and then
+//! recomputes sums and hashes on the way up.
 //!
-//! - A *slot* is a position in the trie.
-//! - An *item* is a slot together with the sorted changes that fall below it.
-//! - A key's *head* is the first 40 trits (base-3 digits) of its path, as one number.
+//! - A *partition* is a subtree that is updated on its own. Its nodes are identified by numbers.
+//! - A key's *path* is the key written in trits (base-3 digits). Its *head* is the first 40 trits
+//!   as one number. Heads are cheaper, so full paths are computed only where 40 trits are not
+//!   enough.
 //! - A node's *branch* is the index of the trit that selects its child, and that trit's value is
-//!   the *turn*.
+//!   the *turn*. All keys below the node share the trits before the branch, the node's *prefix*.
+//! - A node's `head` is its prefix padded with zeros. The heads of its keys lie in the range of
+//!   length `span(branch)` that begins there.
+//! - A `Change` has a key's head and its position in the batch. `batch.leaf` returns the key's new
+//!   value and sum (amount), or `None` for a removal.
+//! - A *slot* is a position in the trie.
+//! - An *item* is a slot together with the range `from..to` of the sorted changes that fall below
+//!   it. Its field `at` refers to the slot's content, `slot` is its depth, and `delta` is the
+//!   change of its sum, modulo 2^64.
 
 #![allow(
     clippy::indexing_slicing,
@@ -27,7 +37,7 @@ struct Fork {
     /// The index of the trit on which the node branches.
     branch: u8,
     /// The offsets, within the slot's changes, at which those for child 1 and for child 2 begin.
-    parts: [usize; 2],
+    splits: [usize; 2],
 }
 
 impl Partition {
@@ -54,6 +64,8 @@ impl Partition {
         match item.at.target() {
             Target::Node(number) => {
                 let node = self.nodes.get(number);
+                // Check that the node branches within the first 40 trits, and that all changes have
+                // its prefix. They are sorted, so checking the first and the last is enough.
                 if node.is_shallow()
                     && first.head >= node.head
                     && last.head - node.head < span(node.branch)
@@ -61,8 +73,8 @@ impl Partition {
                     let number = self.make_node_writable(number);
                     item.at = Ref::node(number);
                     let node = self.nodes.get(number);
-                    let parts = split_changes(here, node.head, node.branch);
-                    let fork = Fork { children: node.children, branch: node.branch, parts };
+                    let splits = split_changes(here, node.head, node.branch);
+                    let fork = Fork { children: node.children, branch: node.branch, splits };
                     self.push_children(item, index, &fork, next);
                     return;
                 }
@@ -81,8 +93,9 @@ impl Partition {
     /// Appends an item to `next` for each child in `fork` that gets some of the changes of `item`.
     /// `index` is the position of `item` in its own level.
     fn push_children(&self, item: &Item, index: u32, fork: &Fork, next: &mut Vec<Item>) {
-        let &Fork { children, branch, parts } = fork;
-        let bounds = [item.from, item.from + parts[0] as u32, item.from + parts[1] as u32, item.to];
+        let &Fork { children, branch, splits } = fork;
+        let bounds =
+            [item.from, item.from + splits[0] as u32, item.from + splits[1] as u32, item.to];
         for turn in 0..3 {
             let (from, to) = (bounds[turn], bounds[turn + 1]);
             if from < to {
@@ -102,6 +115,8 @@ impl Partition {
 
     /// Gives the existing leaf `number` in the slot `item` a new value and sum, or removes it if
     /// `leaf` is `None`.
+    ///
+    /// The leaf can get a new number, if an older version of the trie still needs the old leaf.
     fn change_leaf(&mut self, item: &mut Item, number: u32, leaf: Option<(&[u8], u64)>) {
         match leaf {
             Some((value, sum)) => {
@@ -141,10 +156,13 @@ impl Partition {
         });
         let here = &here[..kept];
         item.to = item.from + kept as u32;
-        let [first, ends @ ..] = here else { return };
-        let last = ends.last().unwrap_or(first);
-        let shared = |change: &Change| self.shared(item.at, change, batch.key(change.position));
-        let (branch, pending) = match item.at.target() {
+        let [first, rest @ ..] = here else { return };
+        let last = rest.last().unwrap_or(first);
+        let shared =
+            |change: &Change| self.shared_trits(item.at, change, batch.key(change.position));
+        // Return early if the slot needs no new inner node. Otherwise find the trit on which the
+        // new node branches, and the sum of the slot's old content.
+        let (branch, old_sum) = match item.at.target() {
             Target::Nothing => {
                 if here.len() == 1 {
                     if let Some((value, sum)) = batch.leaf(first.position) {
@@ -169,26 +187,25 @@ impl Partition {
                     let number = self.make_node_writable(number);
                     item.at = Ref::node(number);
                     let node = self.nodes.get(number);
-                    let parts = split_changes_deep(here, node.head, node.branch, batch);
-                    let fork = Fork { children: node.children, branch: node.branch, parts };
+                    let splits = split_changes_deep(here, node.head, node.branch, batch);
+                    let fork = Fork { children: node.children, branch: node.branch, splits };
                     return self.push_children(item, index, &fork, next);
                 }
                 (branch, node.sum)
             }
         };
-        // The keys diverge before the prefix of the slot's old content ends. So insert a new node
-        // where they diverge, and make the old content one of its children. That child is now
-        // deeper, and its hash depends on its depth. So it needs an item even if no change falls
-        // below it.
+        // Insert a new node at the first trit in which the keys differ, and make the slot's old
+        // content, if any, one of its children. That child is now deeper, and its hash depends on
+        // its depth. So it needs an item even if no change falls below it.
         let old = item.at;
-        let node = NodeCell::new(branch, first.head, pending);
-        let parts = split_changes_deep(here, node.head, branch, batch);
+        let node = NodeCell::new(branch, first.head, old_sum);
+        let splits = split_changes_deep(here, node.head, branch, batch);
         let mut children = [Ref::NOTHING; 3];
         if let Some(turn) = self.turn_of(old, branch) {
             children[turn] = old;
-            let empty = [0, parts[0], parts[1], kept];
-            if empty[turn] == empty[turn + 1] {
-                let at = item.from + empty[turn] as u32;
+            let bounds = [0, splits[0], splits[1], kept];
+            if bounds[turn] == bounds[turn + 1] {
+                let at = item.from + bounds[turn] as u32;
                 let moved = Item {
                     at: old,
                     parent: index,
@@ -201,23 +218,23 @@ impl Partition {
                 next.push(moved);
             }
         }
-        self.push_children(item, index, &Fork { children, branch, parts }, next);
+        self.push_children(item, index, &Fork { children, branch, splits }, next);
         item.at = Ref::node(self.new_node(node));
     }
 
-    /// Whether `key` can be in the subtree `at`: it is the key of that leaf, or shares the prefix
-    /// of that node. `change` supplies the key's head.
+    /// Returns whether `key` can be in the subtree `at`. For a leaf, the keys must be equal. For an
+    /// inner node, `key` must have the node's prefix. `change` supplies the key's head.
     fn may_hold(&self, at: Ref, change: &Change, key: &Key) -> bool {
         match at.target() {
             Target::Nothing => false,
             Target::Leaf(leaf) => self.leaves.get(leaf).key == *key,
-            Target::Node(node) => self.shared(at, change, key) >= self.nodes.get(node).branch,
+            Target::Node(node) => self.shared_trits(at, change, key) >= self.nodes.get(node).branch,
         }
     }
 
     /// Returns how many leading trits `key` shares with all keys in the subtree `at`. For an inner
     /// node, this is at most its branch. `change` supplies the key's head.
-    fn shared(&self, at: Ref, change: &Change, key: &Key) -> u8 {
+    fn shared_trits(&self, at: Ref, change: &Change, key: &Key) -> u8 {
         let (head, branch) = match at.target() {
             Target::Nothing => return 0,
             Target::Leaf(leaf) => {
@@ -229,6 +246,8 @@ impl Partition {
         if shared < LEADING_TRITS || branch <= LEADING_TRITS {
             return shared.min(branch);
         }
+        // The heads are equal and the prefix is longer than a head, so compare full paths. An inner
+        // node stores only its head, so use the path of any key that is now below it.
         let path = match at.target() {
             Target::Leaf(leaf) => KeyPath::new(&self.leaves.get(leaf).key),
             Target::Node(node) => self.path_below(self.nodes.get(node), Moments::NOW),

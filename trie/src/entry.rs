@@ -1,11 +1,12 @@
-//! The value and sum that a key maps to, in the forms that updates take and reads return.
+//! The data that the trie stores under a key: a value, and an amount called its *sum*, such as an
+//! account's balance. Callers pass a `Leaf` to an update, and get an `Entry` from a read.
 
 /// The value and sum that an update stores under a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leaf<V = Vec<u8>> {
     /// The value, which has at most [`crate::VALUE_BYTES_MAX`] bytes.
     pub value: V,
-    /// The leaf's share of the root's sum.
+    /// The amount that this key adds to the trie's total.
     pub sum: u64,
 }
 
@@ -14,6 +15,6 @@ pub struct Leaf<V = Vec<u8>> {
 pub struct Entry<'a> {
     /// The value.
     pub value: &'a [u8],
-    /// The leaf's share of the root's sum.
+    /// The amount that this key adds to the trie's total.
     pub sum: u64,
 }

@@ -1,4 +1,4 @@
-//! Why a batch is refused.
+//! The error that the trie returns when it refuses a batch of changes.
 
 use smt_trie_proof::{Key, VALUE_BYTES_MAX};
 
@@ -6,7 +6,7 @@ use smt_trie_proof::{Key, VALUE_BYTES_MAX};
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum UpdateError {
-    /// Two items of the batch have one key; the trie will not guess which is meant.
+    /// The batch has two changes for the same key.
     #[error("batch names key {} twice", hex(key))]
     DuplicateKey {
         /// The key.
@@ -20,7 +20,8 @@ pub enum UpdateError {
         /// The value's length, in bytes.
         got: usize,
     },
-    /// A key does not share the first root-depth trits with the other keys of batch and trie.
+    /// A key does not belong in this trie. All keys of the trie and the batch must share their
+    /// first `root_depth` trits (base-3 digits).
     #[error("key {} shares {got} leading trits with the trie's keys, {want} are needed", hex(key))]
     ForeignKey {
         /// The key.
@@ -30,7 +31,7 @@ pub enum UpdateError {
         /// The trie's root depth.
         want: u8,
     },
-    /// The total would not fit u64.
+    /// The total of all leaves' sums would overflow a u64.
     #[error("the sums would add up to {total}, more than u64 holds")]
     SumOverflow {
         /// What all leaves would add up to.

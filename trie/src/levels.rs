@@ -1,8 +1,16 @@
-//! Converts an inner node's cell in memory to the one or two nodes that are hashed for it.
+//! Converts an inner node from its form in memory, a *cell*, to the form that hashes and proofs
+//! use.
 //!
-//! A node's *skip* is the run of trits between its *slot* (its position in the trie) and the trit
-//! on which it branches. A cell can skip any number of trits, but a hashed node holds at most 105.
-//! A longer skip is hashed as a *chain*: a node with one child, above the node that branches.
+//! A key's *path* is the key written in trits (base-3 digits). A node sits at the depth `slot`, and
+//! selects its child by the trit at index `branch`. All keys below the node share the trits in
+//! between, which are the node's *skip*.
+//!
+//! Usually a cell becomes one hashed node, and the skip is read from the cell's `head`, which holds
+//! the first 40 trits of its keys' common prefix as a number. There are two exceptions:
+//!
+//! - If the skip reaches beyond these 40 trits, it is read from the path of a key below the node.
+//! - A hashed node can skip at most 105 trits. A longer skip is hashed as a *chain*: a node with
+//!   one child, above the node that branches.
 
 use crate::cell::NodeCell;
 use smt_trie_proof::{
@@ -28,6 +36,8 @@ impl Levels {
             return Self { chain: None, last: node(slot, skip, cell.hashes) };
         }
         let path = path();
+        // The upper node of a chain skips 105 trits, and uses one more to select its only child.
+        // The lower node skips the `rest`.
         let Some(rest) = len.checked_sub(SKIP_TRITS_MAX.saturating_add(1)) else {
             return Self {
                 chain: None,
@@ -42,7 +52,8 @@ impl Levels {
         Self { chain: Some(node(slot, Skip::of_path(&path, slot, SKIP_TRITS_MAX), only)), last }
     }
 
-    /// Returns the upper node, whose hash is the slot's hash.
+    /// Returns the upper node of a chain, or else the only node. Its hash is the one that the
+    /// cell's parent stores.
     pub(crate) fn top(&self) -> &InnerNode {
         self.chain.as_ref().unwrap_or(&self.last)
     }
@@ -55,6 +66,8 @@ pub(crate) fn short_skip(cell: &NodeCell, len: u8) -> Option<Skip> {
     match len {
         0 => Some(Skip::NONE),
         _ if cell.branch <= LEADING_TRITS => {
+            // The division drops the trits from `branch` on. The skip is the last `len` trits of
+            // what remains.
             let prefix = cell.head.checked_div(crate::cell::span(cell.branch))?;
             Some(Skip::of_number(prefix, len))
         }
@@ -62,7 +75,7 @@ pub(crate) fn short_skip(cell: &NodeCell, len: u8) -> Option<Skip> {
     }
 }
 
-/// Hash of one node.
+/// Computes the hash of one node.
 pub(crate) fn hash(node: &InnerNode) -> Hash {
     block_hash(&node.block())
 }

@@ -1,4 +1,5 @@
-//! A ternary, path-compressed Merkle *sum* trie over BLAKE3.
+//! A ternary, path-compressed Merkle *sum* trie over BLAKE3. The ledger keeps a shard's state in
+//! it.
 //!
 //! A [`Trie`] maps 32-byte keys to a value (0 to [`VALUE_BYTES_MAX`] bytes) and a sum (u64). Its
 //! [`Root`] commits to all entries and to the total of their sums. The root depends only on the
@@ -11,11 +12,15 @@
 //!
 //! # In memory
 //!
-//! Keys are divided by their first trits (base-3 digits) into *partitions*. Each partition has its
-//! own arenas of *cells*, 128 bytes for an inner node and 64 for a leaf, which are identified by
-//! 32-bit numbers. A batch is sorted once and then applied to each partition level by level: first
-//! downwards, prefetching the next level's cells, and then upwards, hashing many nodes at a time.
-//! Partitions are spread over threads. See `update.rs`.
+//! Keys are divided by their first trits (base-3 digits) into *partitions*, which can be updated on
+//! different threads. A node in memory is called a *cell*, and takes 128 bytes for an inner node or
+//! 64 for a leaf. Each partition keeps its cells in its own arenas, and identifies them by 32-bit
+//! numbers.
+//!
+//! The trie is updated with a *batch* of changes at a time. A batch is sorted once, and then
+//! applied to each partition level by level. The pass downwards changes the structure, and
+//! prefetches the next level's cells. The pass upwards hashes many nodes at a time. See
+//! `update.rs`.
 //!
 //! [`Trie::retain`] keeps the current state as a *version*. Later updates copy a cell's old content
 //! into a log before they change it, and [`Trie::prune`] frees that memory again. [`Trie::view`]

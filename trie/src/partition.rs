@@ -1,19 +1,29 @@
-//! A *partition* of the trie, which holds all keys with one prefix. It owns their *cells* (leaves
-//! and inner nodes in memory), their root, and the retained versions.
+//! Manages the memory and the old versions of one *partition*: the subtree of the trie that holds
+//! all keys with one prefix. Partitions share nothing, so the trie can update them in parallel.
 //!
-//! A *version* is an old state that can still be read. Two mechanisms keep it readable:
+//! A *cell* is a leaf or an inner node in memory, identified by its number in an arena (`Slab`). A
+//! *long* value does not fit its leaf's cell, and is stored separately. Keys are read as trits
+//! (base-3 digits), and `slot` is a depth in trits.
+//!
+//! # Versions
+//!
+//! A *version* is an old state that can still be read, although updates change cells in place. Two
+//! mechanisms keep it readable:
 //!
 //! - Before an update changes a cell that a version can see, it copies the old content into a log
-//!   ([`Partition::make_node_writable`]; see `past.rs`). The cell's *stamp* is the position of that
-//!   copy in the log. A version's *moment* is the position that the log had reached when the
-//!   version was retained. So comparing the two tells whether the cell has changed since.
+//!   ([`Partition::make_node_writable`]; see `past.rs`).
 //! - If a cell is removed while a version can still reach it, the cell is not freed. It is added to
-//!   a list of the newest version instead.
+//!   the newest version's list of removed cells instead.
 //!
 //! Versions are pruned oldest first. Pruning a version frees its part of the log and the cells in
 //! its list.
 //!
-//! A *long* value is one that does not fit its leaf's cell, and is stored separately.
+//! # Stamps and moments
+//!
+//! A version's *moment* is the position that the log had reached when the version was retained. A
+//! cell's *stamp* is the log position of its previous content. A new cell has no previous content,
+//! so its stamp equals the newest version's moment. `moment.is_before(stamp)` therefore tells
+//! whether a cell was changed or created after a version was retained.
 
 #![allow(
     clippy::indexing_slicing,
@@ -39,24 +49,31 @@ pub(crate) struct Partition {
     pub(crate) slot: u8,
     pub(crate) nodes: Slab<NodeCell>,
     pub(crate) leaves: Slab<LeafCell>,
+    /// The storage for long values.
     pub(crate) long: Values,
     pub(crate) root: PartitionRoot,
+    /// The retained versions, oldest first.
     versions: VecDeque<Version>,
+    /// The log of the inner nodes' old contents.
     past_nodes: Past,
+    /// The log of the leaves' old contents.
     past_leaves: Past,
     /// The moments of the newest version, in the log of nodes and in the log of leaves. That
     /// version may still see any cell that has not changed since.
     newest: Moments,
 }
 
-/// A summary of a partition's content. It includes a copy of the topmost cell, because that cell
-/// moves up if the neighbouring partitions are empty, and must then be hashed again for its new
-/// depth.
+/// A summary of a partition's content, from which the trie computes its own root.
+///
+/// It includes a copy of the topmost cell. If the neighbouring partitions are empty, that cell
+/// moves up in the trie. A node's hash depends on its depth, so the cell must then be hashed again.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PartitionRoot {
+    /// The reference to the topmost cell.
     pub(crate) at: Ref,
     /// The hash of the topmost node at the partition's own depth.
     pub(crate) hash: Hash,
+    /// The total of the amounts in all leaves.
     pub(crate) sum: u64,
     /// Number of keys.
     pub(crate) len: u64,
@@ -67,9 +84,10 @@ pub(crate) struct PartitionRoot {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Apex {
     Empty,
+    /// A leaf, with its value in the form in which it is hashed.
     Leaf(LeafCell, Content),
-    /// An inner node, with the path of some key below it if its prefix is longer than the cell
-    /// stores.
+    /// An inner node. A cell stores only the first 40 trits of its keys' common prefix. If the
+    /// prefix is longer, the second field has all trits of some key below the node.
     Node(NodeCell, Option<KeyPath>),
 }
 
@@ -90,7 +108,8 @@ impl PartitionRoot {
         }
     }
 
-    /// Returns the first 40 trits of the topmost leaf's key, or of the topmost node's prefix.
+    /// Returns the first 40 trits of the topmost leaf's key, or of the topmost node's prefix, as
+    /// one number. Returns 0 if the partition is empty.
     pub(crate) fn head(&self) -> u64 {
         match &self.apex {
             Apex::Empty => 0,
@@ -107,26 +126,27 @@ impl PartialEq for PartitionRoot {
     }
 }
 
+/// A retained version, with the memory that can be freed when it is pruned.
 #[derive(Clone, Debug)]
 struct Version {
     epoch: u64,
     moments: Moments,
-    /// The number of old node contents that were logged while this version was the newest.
-    /// `past_leaves` is the same for leaves. Cells that are also in `last_nodes` or `last_leaves`
-    /// are not counted.
+    /// The number of old node contents that were logged while this version was the newest, not
+    /// counting nodes that are also in `removed_nodes`. It is used only for statistics.
     past_nodes: usize,
+    /// The same count for leaves.
     past_leaves: usize,
     /// The removed cells that this version can reach, but no newer one can. They are freed when
     /// this version is pruned.
-    last_nodes: Vec<u32>,
-    last_leaves: Vec<u32>,
+    removed_nodes: Vec<u32>,
+    removed_leaves: Vec<u32>,
     /// The removed long values that this version can reach, but no newer one can. They are freed
     /// when this version is pruned.
-    last_long: Vec<ValueRef>,
+    removed_long: Vec<ValueRef>,
 }
 
 impl Partition {
-    /// An empty partition whose slot is at depth `slot`.
+    /// Creates an empty partition whose root is at depth `slot`.
     pub(crate) fn new(slot: u8, huge_pages: bool) -> Self {
         Self {
             slot,
@@ -150,9 +170,9 @@ impl Partition {
             moments: self.newest,
             past_nodes: 0,
             past_leaves: 0,
-            last_nodes: Vec::new(),
-            last_leaves: Vec::new(),
-            last_long: Vec::new(),
+            removed_nodes: Vec::new(),
+            removed_leaves: Vec::new(),
+            removed_long: Vec::new(),
         });
     }
 
@@ -175,13 +195,13 @@ impl Partition {
     /// only those versions reach.
     pub(crate) fn prune(&mut self, before: u64) {
         while let Some(version) = self.versions.pop_front_if(|version| version.epoch < before) {
-            for node in version.last_nodes {
+            for node in version.removed_nodes {
                 self.nodes.free(node);
             }
-            for leaf in version.last_leaves {
+            for leaf in version.removed_leaves {
                 self.leaves.free(leaf);
             }
-            for long in version.last_long {
+            for long in version.removed_long {
                 self.long.free(long);
             }
         }
@@ -203,17 +223,18 @@ impl Partition {
         }
     }
 
-    /// Bytes of memory held.
+    /// Returns the number of bytes that the partition has allocated, including those for old
+    /// versions.
     pub(crate) fn resident_bytes(&self) -> usize {
-        let stale = |version: &Version| {
-            let Version { last_nodes, last_leaves, last_long, .. } = version;
-            4 * (last_nodes.capacity() + last_leaves.capacity())
-                + size_of::<ValueRef>() * last_long.capacity()
+        let list_bytes = |version: &Version| {
+            let Version { removed_nodes, removed_leaves, removed_long, .. } = version;
+            4 * (removed_nodes.capacity() + removed_leaves.capacity())
+                + size_of::<ValueRef>() * removed_long.capacity()
         };
         self.nodes.bytes()
             + self.leaves.bytes()
             + self.long.bytes()
-            + self.versions.iter().map(stale).sum::<usize>()
+            + self.versions.iter().map(list_bytes).sum::<usize>()
             + size_of::<Self>()
     }
 
@@ -231,7 +252,10 @@ impl Partition {
     ///
     /// If a version can see the node's content, that content is first copied into the log. If the
     /// log is full, the old cell stays unchanged for the versions, and the returned number is that
-    /// of a new copy. The caller must hold an open [`crate::stream::Stream`].
+    /// of a new copy.
+    ///
+    /// The log is written with stores that bypass the cache. So the caller must hold a
+    /// [`crate::stream::Stream`], the guard that issues the necessary memory fence afterwards.
     #[inline]
     pub(crate) fn make_node_writable(&mut self, number: u32) -> u32 {
         let node = *self.nodes.get(number);
@@ -241,7 +265,7 @@ impl Partition {
         let newest =
             self.versions.back_mut().expect("without versions every stamp is after the newest");
         let Some((stamp, index)) = self.past_nodes.push(&mut self.nodes) else {
-            newest.last_nodes.push(number);
+            newest.removed_nodes.push(number);
             return self.new_node(node);
         };
         newest.past_nodes += 1;
@@ -264,18 +288,18 @@ impl Partition {
             Some(_) if stamp == self.newest.nodes.stamp() => self.nodes.free(number),
             Some(newest) => {
                 // A version finds the node's old contents by starting at this cell, so keep the
-                // cell until the newest version is pruned. If the node has changed since that
-                // version, `past_nodes` already counts it. Take it off that count, because it now
-                // counts as a kept cell.
+                // cell until the newest version is pruned. If the node also has a copy in the log,
+                // `node_count` would count it twice, so subtract the copy.
                 newest.past_nodes -= usize::from(self.newest.nodes.is_before(stamp));
-                newest.last_nodes.push(number);
+                newest.removed_nodes.push(number);
             }
             None => self.nodes.free(number),
         }
     }
 
-    /// Releases a leaf that was removed from the current content. It is freed at once unless a
-    /// version can still reach it.
+    /// Releases a leaf that was removed from the current content, and its long value if it has one.
+    /// Each is freed at once unless a version can still reach it. The cases are the same as in
+    /// `drop_node`.
     pub(crate) fn drop_leaf(&mut self, number: u32) {
         let leaf = self.leaves.get(number);
         let (long, stamp) = (leaf.long(), leaf.stamp);
@@ -284,7 +308,7 @@ impl Partition {
             Some(_) if stamp == self.newest.leaves.stamp() => self.leaves.free(number),
             Some(newest) => {
                 newest.past_leaves -= usize::from(changed);
-                newest.last_leaves.push(number);
+                newest.removed_leaves.push(number);
             }
             None => self.leaves.free(number),
         }
@@ -296,7 +320,7 @@ impl Partition {
     fn drop_long(&mut self, long: Option<ValueRef>, changed: bool) {
         let Some(long) = long else { return };
         match self.versions.back_mut() {
-            Some(newest) if !changed => newest.last_long.push(long),
+            Some(newest) if !changed => newest.removed_long.push(long),
             _ => self.long.free(long),
         }
     }
@@ -311,8 +335,9 @@ impl Partition {
     /// version can see it.
     ///
     /// Returns the leaf's number and its old sum. The number changes only if the log is full. The
-    /// old cell then stays unchanged for the versions, and the leaf gets a new cell. The caller
-    /// must hold an open [`crate::stream::Stream`].
+    /// old cell then stays unchanged for the versions, and the leaf gets a new cell.
+    ///
+    /// As for `make_node_writable`, the caller must hold a [`crate::stream::Stream`].
     #[inline]
     pub(crate) fn set_leaf(&mut self, number: u32, value: &[u8], sum: u64) -> (u32, u64) {
         let old = *self.leaves.get(number);
@@ -336,8 +361,9 @@ impl Partition {
     }
 }
 
-/// Returns the child that `key` belongs to in a node that branches on trit `branch`. `head` is the
-/// key's first 40 trits, which usually saves computing its whole path.
+/// Returns the index of the child (the *turn*, 0 to 2) that `key` belongs to in a node that
+/// branches on trit `branch`. `head` is the key's first 40 trits, which usually saves converting
+/// the whole key to trits.
 #[inline]
 pub(crate) fn turn(key: &Key, head: u64, branch: u8) -> usize {
     if branch < LEADING_TRITS {

@@ -1,14 +1,21 @@
-//! A log of the old contents of *cells* (the trie's nodes in memory), from which retained versions
-//! are read.
+//! An undo log that keeps older versions of the trie readable while the trie is updated in place.
 //!
-//! A cell keeps its number for as long as anything refers to it, and is changed in place. Before
-//! its first change after a version was retained, its content is appended to this log as a
-//! *record*, and the cell's *stamp* is set to that record's position. The record keeps the cell's
-//! previous stamp, so the stamps form a chain back through the cell's past. A version that was
-//! retained at a [`Moment`] sees the first content in that chain whose stamp is below the moment.
+//! A *cell* is a trie node in memory, identified by its number in an arena (`Slab`). The trie's
+//! user can *retain* the current state as a version, and later *prune* that version. A version is
+//! identified by its [`Moment`], the position that the log had reached when it was retained.
 //!
-//! This is cheaper than writing the new content to a new cell. The cell's memory has just been read
-//! and is in the cache, and the log is written sequentially, which the processor predicts.
+//! Before a cell first changes after a version was retained, its content is appended to the log as
+//! a *record*. The cell's *stamp* is then set to that record's position. The record keeps the
+//! cell's previous stamp, so the stamps link the cell's contents from newest to oldest.
+//!
+//! A reader of a version follows these links until it finds a stamp below the version's moment. For
+//! example, a cell has stamp 3, and a version is retained at moment 7. An update copies the cell to
+//! position 8, and sets its stamp to 8. The reader sees that 8 is not below 7, so it reads record
+//! 8, which has the old content with stamp 3.
+//!
+//! This is cheaper than copy-on-write, which would put the new content into a new cell. The
+//! existing cell has just been read and is in the cache, and the log is written sequentially, which
+//! the processor handles well.
 
 #![allow(
     clippy::indexing_slicing,
@@ -25,8 +32,9 @@ use std::collections::VecDeque;
 /// The number of log positions that records may not use. Each new version takes one position as its
 /// moment, so this reserve lets versions be retained even when the log is full.
 const RESERVED: u32 = 1 << 20;
-/// How many positions must have been pruned before they are reclaimed. Reclaiming shifts all
-/// positions down, which takes a pass over all cells, so it should be rare.
+/// How many positions must have been pruned before they are reused. Stamps have only 24 bits, so
+/// positions would otherwise run out. Reusing them means *rebasing*: shifting all positions down.
+/// That takes a pass over all cells, so it should be rare.
 const REBASE_FROM: u32 = 1 << 22;
 
 /// The position in a log at which a version was retained. Nodes and leaves have separate logs.
@@ -77,8 +85,9 @@ impl Moments {
     pub(crate) const START: Self = Self { nodes: Moment::START, leaves: Moment::START };
 }
 
-/// The log for a partition's nodes, or for its leaves. The records are stored in the same slab as
-/// the live cells, in *runs* of consecutive cells.
+/// The log for the inner nodes, or for the leaves, of one partition (subtree) of the trie. The
+/// records are stored in the same arena as the live cells, and are allocated in *runs* of
+/// `RUN_CELLS` consecutive cells.
 #[derive(Clone, Debug)]
 pub(crate) struct Past {
     /// The number of the first cell of each run, in the order of the runs' positions.
@@ -125,7 +134,8 @@ impl Past {
         Moment(self.next - 1)
     }
 
-    /// Takes the next position, allocating runs as needed, and returns the number of its cell.
+    /// Advances the log by one position, allocating runs as needed. Returns the number of the cell
+    /// for the record at that position.
     #[inline]
     fn append<T: Pod>(&mut self, cells: &mut Slab<T>) -> u32 {
         let index = self.next - self.base;
@@ -143,7 +153,8 @@ impl Past {
         self.runs[index as usize / RUN_CELLS] + index % RUN_CELLS as u32
     }
 
-    /// Frees the runs whose records all lie before `moment`. With [`Moment::NOW`], frees all runs.
+    /// Frees the runs whose records all lie before `moment`, which is that of the oldest remaining
+    /// version. If no version remains, the caller passes [`Moment::NOW`], which frees all runs.
     pub(crate) fn drop_before<T: Pod>(&mut self, moment: Moment, cells: &mut Slab<T>) {
         let all = moment == Moment::NOW;
         while all || self.base + RUN_CELLS as u32 <= moment.0 {

@@ -1,6 +1,8 @@
-//! Prefetch hints, which the compiler does not make by itself.
+//! Asks the processor to load memory into its cache ahead of use. The trie's nodes are scattered in
+//! memory, so updates and proofs prefetch the nodes that they will visit next. On processors other
+//! than x86-64, these functions do nothing.
 
-/// Bytes of a cache line.
+/// The size of a cache line, in bytes.
 const LINE: usize = 64;
 
 /// Prefetches the cache line at `offset` bytes into `cell`. This never faults and affects only
@@ -24,7 +26,8 @@ fn prefetch_line<T>(cell: &T, offset: usize) {
     let _ = (cell, offset);
 }
 
-/// Prefetches the one or two cache lines of `cell`.
+/// Prefetches the first cache line of `cell`, and also the second if the type's size and alignment
+/// allow it to extend beyond one line.
 #[inline]
 pub(crate) fn prefetch<T>(cell: &T) {
     prefetch_line(cell, 0);

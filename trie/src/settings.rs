@@ -1,33 +1,36 @@
-//! The settings of a trie. Except for the root depth, they only choose the layout in memory, and do
-//! not affect the root.
+//! The settings with which a trie is created. Only the root depth affects the hashes. The other
+//! settings affect speed and memory use.
+//!
+//! The trie reads keys as trits (base-3 digits). It is divided into *partitions*: subtrees that
+//! hold the keys with one prefix each, and that can be updated in parallel. A key's partition is
+//! computed from its first 40 trits, which fit a u64.
 
 use smt_trie_proof::{LEADING_TRITS, ROOT_DEPTH_MAX};
 
-/// The greatest value of `Settings::partition_trits`.
+/// The maximum value of `Settings::partition_trits`.
 pub const PARTITION_TRITS_MAX: u8 = 6;
 
-/// Layout of a [`crate::Trie`].
+/// The settings of a [`crate::Trie`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// The depth of the trie's root below the network's root, in trits: 0 to [`ROOT_DEPTH_MAX`].
-    /// All keys must share this many leading trits. Unlike the other settings, it affects the
-    /// hashes.
+    /// The number of leading trits that all keys must share, from 0 to [`ROOT_DEPTH_MAX`]. For a
+    /// shard's trie, this is the length of the shard's address. Unlike the other settings, it
+    /// affects the hashes.
     pub root_depth: u8,
     /// The number of trits that select a partition, at most [`PARTITION_TRITS_MAX`]. The trie has
-    /// `3^partition_trits` partitions, which are the units of parallel work. If the partitions
-    /// would start deeper than trit 40, there is only one.
+    /// `3^partition_trits` partitions, or only one if `root_depth + partition_trits` exceeds 40.
     pub partition_trits: u8,
-    /// Whether batches are spread over threads.
+    /// Whether a batch of changes is spread over threads.
     pub parallel: Parallel,
-    /// Whether to ask Linux for 2 MiB pages. They make a trie about a quarter faster from a million
-    /// keys on.
+    /// Whether to ask Linux for 2 MiB pages. They make a trie with a million keys or more about a
+    /// quarter faster.
     pub huge_pages: bool,
 }
 
 /// Whether work on partitions is spread over rayon's threads. Results are the same.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Parallel {
-    /// The calling thread alone.
+    /// All work runs on the calling thread.
     Never,
     /// Batches of a few thousand changes or more use all threads of rayon's current thread pool.
     #[default]
@@ -35,14 +38,15 @@ pub enum Parallel {
 }
 
 impl Default for Settings {
-    /// Root depth 0, 27 partitions, threads and huge pages where they help.
+    /// Returns settings for a large trie: root depth 0, 27 partitions, threads and huge pages.
     fn default() -> Self {
         Self { root_depth: 0, partition_trits: 3, parallel: Parallel::Auto, huge_pages: true }
     }
 }
 
 impl Settings {
-    /// For tries of some hundred keys: one partition, no threads.
+    /// Returns settings for a trie of a few hundred keys: one partition, and no threads or huge
+    /// pages.
     pub fn small(root_depth: u8) -> Self {
         Self { root_depth, partition_trits: 0, parallel: Parallel::Never, huge_pages: false }
     }
@@ -52,8 +56,8 @@ impl Settings {
     ///
     /// # Panics
     ///
-    /// If the root depth or the number of partition trits is out of range. Both are constants of a
-    /// program, never input.
+    /// If the root depth or the number of partition trits is out of range. That is a bug in the
+    /// caller, because neither comes from untrusted input.
     pub(crate) fn checked(mut self) -> Self {
         let Self { root_depth, partition_trits, .. } = self;
         assert!(
@@ -70,7 +74,7 @@ impl Settings {
         self
     }
 
-    /// Depth of the partitions' slots.
+    /// Returns the depth of the partitions' roots, in trits.
     pub(crate) fn partition_slot(&self) -> u8 {
         self.root_depth.saturating_add(self.partition_trits)
     }

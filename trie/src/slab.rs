@@ -1,6 +1,7 @@
-//! An arena for *cells* of equal size, which are identified by numbers.
+//! The arena in which the trie stores its nodes, to avoid one allocation per node.
 //!
-//! A trie makes no allocation per node. Its cells are stored in *chunks* of [`CHUNK_BYTES`].
+//! The arena holds *cells* of equal size, which are identified by numbers. It grows in *chunks* of
+//! [`CHUNK_BYTES`].
 //!
 //! With random keys, every step down the trie is a cache miss, and with 4 KiB pages it is also a
 //! TLB miss. To avoid the TLB misses, a chunk is moved to a huge page if the settings allow it.
@@ -17,7 +18,7 @@
 use bytemuck::Pod;
 use memmap2::{MmapMut, MmapOptions};
 
-/// Bytes of a chunk: one huge page.
+/// The size of a chunk in bytes, which is the size of one huge page.
 const CHUNK_BYTES: usize = 2 << 20;
 /// The first chunk grows by doubling, like any vector, until it has this many cells. Then it
 /// reserves its full size.
@@ -27,7 +28,7 @@ const EARLY_CELLS: usize = 1 << 10;
 pub(crate) const RUN_CELLS: usize = 64;
 /// How many allocations ahead a free cell is prefetched.
 const FETCH_AHEAD: usize = 12;
-/// The greatest number of cells in a slab. A reference to a cell has 32 bits, and needs one of them
+/// The maximum number of cells in a slab. A reference to a cell has 32 bits, and needs one of them
 /// to tell leaves from inner nodes.
 const CELLS_MAX: usize = 1 << 31;
 
@@ -40,16 +41,19 @@ pub(crate) struct Slab<T> {
     len: u32,
     /// The numbers of freed cells.
     free: Vec<u32>,
-    /// The number of runs in use. `free_runs` has the first cell of each freed run.
+    /// The number of runs in use.
     runs: usize,
+    /// The number of the first cell of each freed run.
     free_runs: Vec<u32>,
     huge_pages: bool,
 }
 
+/// The memory for `CHUNK_CELLS` consecutive cells.
 #[derive(Debug)]
 enum Chunk<T> {
     /// A chunk on the ordinary heap, which grows up to the full size.
     Heap(Vec<T>),
+    /// A chunk in its own anonymous memory mapping.
     Mapped(Mapped),
 }
 
@@ -57,12 +61,15 @@ enum Chunk<T> {
 /// page.
 #[derive(Debug)]
 struct Mapped {
+    /// A mapping of twice the chunk's size, so that it always contains an aligned chunk.
     map: MmapMut,
+    /// The offset of the aligned chunk in `map`.
     start: usize,
 }
 
 impl Mapped {
-    /// Maps a chunk. Returns `None` if the system refuses, in which case the caller uses the heap.
+    /// Maps a chunk. `is_huge` tells the kernel whether to use a huge page for it. Returns `None`
+    /// if the system refuses the mapping, in which case the caller uses ordinary memory.
     #[cfg_attr(
         not(target_os = "linux"),
         expect(unused_variables, reason = "only Linux takes the hint")
@@ -83,6 +90,8 @@ impl Mapped {
 }
 
 impl<T: Pod> Chunk<T> {
+    /// Returns the chunk's cells. For a mapped chunk, this includes cells that are not allocated
+    /// yet.
     #[inline]
     fn cells(&self) -> &[T] {
         match self {
@@ -93,6 +102,7 @@ impl<T: Pod> Chunk<T> {
         }
     }
 
+    /// Returns the same cells as `cells`, for writing.
     #[inline]
     fn cells_mut(&mut self) -> &mut [T] {
         match self {
@@ -150,8 +160,8 @@ impl<T: Pod> Slab<T> {
         }
     }
 
-    /// Appends `cell` after the last allocated cell and returns its number. A chunk that this fills
-    /// is moved to a huge page, if the settings allow it.
+    /// Appends `cell` after the last allocated cell and returns its number. If the cell fills its
+    /// chunk, the chunk is moved to a huge page, provided that the settings allow it.
     fn push(&mut self, cell: T) -> u32 {
         let number = self.len;
         let index = number as usize;
@@ -161,6 +171,7 @@ impl<T: Pod> Slab<T> {
         );
         if index / Self::CHUNK_CELLS == self.chunks.len() {
             let chunk = if index < Self::CHUNK_CELLS {
+                // The first chunk starts small, with only the unused cell 0.
                 Chunk::Heap(vec![T::zeroed()])
             } else {
                 self.whole_chunk(false)
@@ -193,6 +204,8 @@ impl<T: Pod> Slab<T> {
 
     /// Allocates a full-size chunk: as a mapping if huge pages are enabled and the system allows
     /// it, and otherwise on the heap.
+    ///
+    /// `is_huge` tells whether a mapping should use a huge page right away.
     fn whole_chunk(&self, is_huge: bool) -> Chunk<T> {
         match self.huge_pages.then(|| Mapped::new(is_huge)).flatten() {
             Some(mapped) => Chunk::Mapped(mapped),
@@ -232,7 +245,7 @@ impl<T: Pod> Slab<T> {
         self.free_runs.push(run);
     }
 
-    /// Changes every cell, in use or not.
+    /// Calls `change` on every cell that was ever allocated, including freed cells.
     pub(crate) fn for_each_mut(&mut self, change: impl FnMut(&mut T)) {
         self.chunks.iter_mut().flat_map(Chunk::cells_mut).take(self.len as usize).for_each(change);
     }
@@ -248,7 +261,7 @@ impl<T: Pod> Slab<T> {
         self.len as usize - 1 - self.free.len() - (self.runs + self.free_runs.len()) * RUN_CELLS
     }
 
-    /// Bytes of memory held, in use or not.
+    /// Returns the number of bytes that the arena has allocated, whether in use or not.
     pub(crate) fn bytes(&self) -> usize {
         let chunk = |chunk: &Chunk<T>| match chunk {
             Chunk::Heap(cells) => cells.capacity() * size_of::<T>(),
@@ -260,6 +273,8 @@ impl<T: Pod> Slab<T> {
 }
 
 impl<T: Pod> Clone for Slab<T> {
+    /// Copies all cells, keeping their numbers. A mapping cannot be cloned, so each mapped chunk is
+    /// copied into a newly allocated chunk.
     fn clone(&self) -> Self {
         let mut clone = Self {
             chunks: Vec::with_capacity(self.chunks.len()),

@@ -5,9 +5,10 @@
 //! versions stay readable. That doubles the data that is written. With ordinary writes, the log
 //! would evict data from the caches that the update needs next.
 
-/// A guard that must be held during calls of [`write`]. The function that holds it must have
-/// exclusive access to the target memory. Nobody may read the written memory until the guard is
-/// dropped.
+/// A guard that makes the results of [`write`] visible when it is dropped.
+///
+/// Hold the guard during all such writes, along with exclusive access to the target memory. That
+/// memory must not be read until the guard has been dropped.
 #[derive(Debug)]
 pub(crate) struct Stream(());
 
@@ -18,8 +19,8 @@ impl Stream {
 }
 
 impl Drop for Stream {
-    /// Issues a store fence, because non-temporal writes are not ordered with other writes.
-    /// Afterwards all threads see them. This also runs during unwinding.
+    /// Issues a store fence, because non-temporal writes are not ordered with other writes. After
+    /// the fence, all threads see the written data. This also runs during unwinding.
     #[inline]
     #[allow(unsafe_code, reason = "the fence that has to follow `write`")]
     fn drop(&mut self) {
@@ -31,8 +32,9 @@ impl Drop for Stream {
     }
 }
 
-/// Writes `cell` to `to`. A [`Stream`] must be open, and be dropped before `to` is read or written
-/// again.
+/// Copies `cell`, a node of the trie, to `to`. On x86-64 the write bypasses the caches.
+///
+/// The caller must hold a [`Stream`], and must drop it before `to` is read or written again.
 #[inline]
 #[allow(unsafe_code, reason = "the compiler has no other way to write past the caches")]
 pub(crate) fn write<T: bytemuck::Pod>(to: &mut T, cell: &T) {

@@ -1,9 +1,11 @@
-//! The few levels of the trie above its *partitions*, the subtrees that are updated independently.
-//! These levels are rebuilt after every batch.
+//! Builds the top levels of the trie and computes its root, after every batch of updates.
 //!
-//! A *slot* is a position in the trie, and a node's hash depends on its slot's depth. If a
-//! partition's neighbours are empty, path compression moves its topmost node up to a higher slot,
-//! so that node is hashed again for its actual depth.
+//! The trie divides its keys by their first few trits (base-3 digits) into *partitions*, which are
+//! subtrees that are updated independently. The few nodes in this file join their roots.
+//!
+//! A *slot* is a position in the trie, and a node's hash includes the depth of its slot. If a
+//! partition's neighbours are empty, path compression moves the partition's topmost node up to a
+//! higher slot. That node must then be hashed again for its actual depth.
 
 #![allow(
     clippy::indexing_slicing,
@@ -18,13 +20,14 @@ use crate::partition::PartitionRoot;
 use smt_trie_proof::{EMPTY_HASH, Hash, Root};
 use std::ops::Range;
 
-/// The root of a trie and what lies between it and the partitions.
+/// The root of a trie, and the inner nodes between that root and the partitions.
 #[derive(Clone, Debug)]
 pub(crate) struct Top {
     /// The inner nodes above the partitions. Their children are other such nodes, or partitions. A
     /// child that is a partition is stored as a [`Ref`] to a leaf, whose number is the partition's
     /// index. Index 0 of this vector is unused.
     pub(crate) nodes: Vec<NodeCell>,
+    /// The root of each partition, in key order.
     pub(crate) parts: Vec<PartitionRoot>,
     /// The node or partition in the root slot.
     pub(crate) at: Ref,
@@ -41,14 +44,15 @@ impl Top {
         let nodes = Vec::new();
         let mut top = Self { nodes, parts, at: Ref::NOTHING, root: Root::EMPTY, len };
         top.nodes.push(NodeCell::new(0, 0, 0));
-        let (at, hash, sum) = top.slot(0..top.parts.len(), root_depth, root_depth, trits);
+        let (at, hash, sum) = top.build_subtree(0..top.parts.len(), root_depth, root_depth, trits);
         (top.at, top.root) = (at, Root { hash, sum });
         top
     }
 
-    /// Builds the subtree over the partitions in `range`, for a slot at depth `slot`. Returns its
-    /// reference, hash and sum.
-    fn slot(
+    /// Builds the subtree over the partitions in `range`, for a slot at depth `slot`. Returns a
+    /// reference to the subtree's topmost node, with that node's hash and sum. `root_depth` and
+    /// `trits` are as in `new`.
+    fn build_subtree(
         &mut self,
         range: Range<usize>,
         slot: u8,
@@ -58,6 +62,7 @@ impl Top {
         let mut filled = range.filter(|&part| self.parts[part].len > 0);
         let Some(first) = filled.next() else { return (Ref::NOTHING, EMPTY_HASH, 0) };
         let Some(last) = filled.next_back() else {
+            // A single non-empty partition needs no node above it, so it takes this slot itself.
             let part = &self.parts[first];
             let hash = if slot == root_depth + trits { part.hash } else { part.hash_at(slot) };
             return (Ref::leaf(first as u32), hash, part.sum);
@@ -72,13 +77,16 @@ impl Top {
         let mut cell = NodeCell::new(branch, self.parts[first].head(), 0);
         for turn in 0..3 {
             let from = start + turn * width;
-            let (at, hash, sum) = self.slot(from..from + width, branch + 1, root_depth, trits);
+            let (at, hash, sum) =
+                self.build_subtree(from..from + width, branch + 1, root_depth, trits);
             cell.children[turn] = at;
             cell.hashes[turn] = hash;
             // This never wraps for a state that an update has checked. It may wrap for a state read
             // from files, whose root then does not match.
             cell.sum = cell.sum.wrapping_add(sum);
         }
+        // Convert the node to the form that is hashed. The closure would be called only for a key
+        // prefix that is too long to be stored in the node.
         let levels = Levels::new(&cell, slot, || {
             unreachable!("prefixes above partitions have at most 40 trits")
         });

@@ -1,8 +1,12 @@
-//! The trie's public interface: batch updates, reads and retained versions.
+//! The public interface of the Merkle sum trie: batch updates, reads and old versions.
 //!
-//! The keys are divided by their first trits (base-3 digits) into *partitions*, which are updated
-//! independently, and `Top` holds the few nodes above them. A key's *head* is the first 40 trits of
-//! its path, as one number.
+//! The trie maps each key to a value and a *sum*, such as an account's balance. Its root commits to
+//! all entries and to the total of their sums. A state can be *retained*, so that it stays readable
+//! after later updates.
+//!
+//! A key's *path* is the key written in trits (base-3 digits), and its *head* is the first 40 of
+//! these trits as one number. The keys are divided by their first few trits into *partitions*,
+//! which are subtrees that are updated independently. `Top` holds the few nodes above them.
 
 #![allow(
     clippy::arithmetic_side_effects,
@@ -24,8 +28,8 @@ use smt_trie_proof::{Key, KeyPath, LEADING_TRITS, Proof, Root, VALUE_BYTES_MAX, 
 use std::collections::VecDeque;
 use std::ops::Range;
 
-/// The smallest batch that is applied on several threads. The ledger executes a cut in many batches
-/// that are smaller than this. Waking threads for each of those would cost more than it saves.
+/// The minimum size of a batch that is applied on several threads. The ledger executes a cut in
+/// many smaller batches, for which waking threads would cost more than it saves.
 const PARALLEL_FROM: usize = 4_096;
 /// The smallest batch that is also sorted on several threads.
 const PARALLEL_SORT_FROM: usize = 50_000;
@@ -50,9 +54,11 @@ pub struct Trie {
     settings: Settings,
     pub(crate) partitions: Vec<Partition>,
     top: Top,
+    /// The epoch and the top nodes of each retained version, oldest first.
     versions: VecDeque<(u64, Top)>,
     /// Reusable buffers, one for each job that can run in parallel.
     scratch: Vec<Scratch>,
+    /// A reusable buffer in which a batch is sorted.
     changes: Vec<Change>,
 }
 
@@ -68,31 +74,29 @@ impl std::fmt::Debug for Trie {
 }
 
 impl Default for Trie {
-    /// The empty trie with root depth 0.
+    /// Creates an empty trie with root depth 0.
     fn default() -> Self {
         Self::new(0)
     }
 }
 
 impl Trie {
-    /// An empty trie with default settings whose root slot is at `root_depth` trits from the
-    /// network's root.
-    ///
-    /// All keys it will hold must share their first `root_depth` trits.
+    /// Creates an empty trie with default settings, for keys that all share their first
+    /// `root_depth` trits. For a shard's accounts, this prefix is the shard's address.
     ///
     /// # Panics
     ///
-    /// If `root_depth` is above [`crate::ROOT_DEPTH_MAX`]. It is a constant of the network, never
-    /// input.
+    /// If `root_depth` is above [`crate::ROOT_DEPTH_MAX`]. The depth is a constant of the network,
+    /// and never comes from untrusted input.
     pub fn new(root_depth: u8) -> Self {
         Self::with_settings(Settings { root_depth, ..Settings::default() })
     }
 
-    /// An empty trie.
+    /// Creates an empty trie with these settings.
     ///
     /// # Panics
     ///
-    /// If the settings are out of range. They are constants of a program, never input.
+    /// If the settings are out of range. They must not come from untrusted input.
     pub fn with_settings(settings: Settings) -> Self {
         let settings = settings.checked();
         let count =
@@ -132,12 +136,12 @@ impl Trie {
         Ok(trie)
     }
 
-    /// Depth of the root slot, in trits from the network's root.
+    /// Returns the number of leading trits that all keys in this trie must share.
     pub fn root_depth(&self) -> u8 {
         self.settings.root_depth
     }
 
-    /// The trie as it is now.
+    /// Returns a read-only view of the current state.
     pub fn current(&self) -> View<'_> {
         View { settings: &self.settings, partitions: &self.partitions, top: &self.top, epoch: None }
     }
@@ -147,12 +151,12 @@ impl Trie {
         self.top.root
     }
 
-    /// Number of keys.
+    /// Returns the number of keys.
     pub fn len(&self) -> usize {
         self.current().len()
     }
 
-    /// Whether there is no key.
+    /// Returns whether the trie has no keys.
     pub fn is_empty(&self) -> bool {
         self.current().is_empty()
     }
@@ -187,15 +191,15 @@ impl Trie {
         })
     }
 
-    /// Puts (`Some`) and removes (`None`) keys, all or nothing, and returns the new root.
+    /// Stores (`Some`) and removes (`None`) keys atomically, and returns the new root.
     ///
-    /// The order within the batch does not matter; removing a key that is absent does nothing.
-    /// Cost: O(b log b) for a batch of b, and each node above a changed leaf hashed once.
+    /// The order within the batch does not matter, and removing an absent key does nothing. Sorting
+    /// a batch of b changes takes O(b log b), and each node above a changed leaf is hashed once.
     ///
     /// # Errors
     ///
-    /// A key named twice, a value too long, a key outside the root's prefix, or a total that does
-    /// not fit u64; the trie is then as it was.
+    /// Fails if a key occurs twice, a value is too long, a key lacks the prefix that all keys must
+    /// share, or the total of all sums would not fit a u64. The trie is then unchanged.
     pub fn update<V: AsRef<[u8]> + Sync>(
         &mut self,
         batch: &[(Key, Option<Leaf<V>>)],
@@ -241,6 +245,8 @@ impl Trie {
         twice.map_or(Ok(()), |key| Err(UpdateError::DuplicateKey { key }))
     }
 
+    /// Returns whether to use several threads for `len` changes. `from` is the minimum number of
+    /// changes for which that pays off.
     fn is_parallel(&self, len: usize, from: usize) -> bool {
         self.settings.parallel == Parallel::Auto && len >= from && rayon::current_num_threads() > 1
     }
@@ -254,6 +260,8 @@ impl Trie {
     ) -> Result<(), UpdateError> {
         let (Some(first), Some(last)) = (changes.first(), changes.last()) else { return Ok(()) };
         let want = self.root_depth();
+        // The prefix is not stored, so take it from the topmost node (`apex`) of any non-empty
+        // partition. In an empty trie, the batch's first key defines the prefix.
         let prefix = self.top.parts.iter().find(|root| root.len > 0);
         // The batch is sorted, so if its first and last keys have the prefix, all keys do.
         for change in [first, last] {
@@ -280,22 +288,23 @@ impl Trie {
         let new = |(_, leaf): &(Key, Option<Leaf<V>>)| {
             leaf.as_ref().map_or(0, |leaf| u128::from(leaf.sum))
         };
-        let most = u128::from(self.root().sum) + batch.iter().map(new).sum::<u128>();
-        if u64::try_from(most).is_ok() {
+        // First try an upper bound that ignores the replaced sums, because it needs no lookups.
+        let upper_bound = u128::from(self.root().sum) + batch.iter().map(new).sum::<u128>();
+        if u64::try_from(upper_bound).is_ok() {
             return Ok(());
         }
         let old = |(key, _): &(Key, Option<Leaf<V>>)| {
             self.get(key).map_or(0, |entry| u128::from(entry.sum))
         };
-        let total = most - batch.iter().map(old).sum::<u128>();
+        let total = upper_bound - batch.iter().map(old).sum::<u128>();
         match u64::try_from(total) {
             Ok(_) => Ok(()),
             Err(_) => Err(UpdateError::SumOverflow { total }),
         }
     }
 
-    /// Splits the sorted and validated `changes` by partition, applies each share, and rebuilds the
-    /// levels above the partitions.
+    /// Splits the sorted and validated `changes` by partition, applies them to each partition, and
+    /// rebuilds the levels above the partitions.
     fn apply<B: Batch + ?Sized>(&mut self, batch: &B, changes: &mut [Change]) {
         let parallel = self.is_parallel(changes.len(), PARALLEL_FROM);
         let mut rest = changes;
@@ -318,12 +327,15 @@ impl Trie {
             self.scratch.resize_with(self.scratch.len().max(jobs), Scratch::default);
             work.par_chunks_mut(share)
                 .zip(&mut self.scratch)
-                .for_each(|(work, scratch)| run(work, batch, scratch));
+                .for_each(|(work, scratch)| apply_to_partitions(work, batch, scratch));
         } else {
             self.scratch.resize_with(self.scratch.len().max(1), Scratch::default);
-            self.scratch.iter_mut().take(1).for_each(|scratch| run(&mut work, batch, scratch));
+            self.scratch
+                .iter_mut()
+                .take(1)
+                .for_each(|scratch| apply_to_partitions(&mut work, batch, scratch));
         }
-        self.renew_top();
+        self.rebuild_top();
     }
 
     /// Returns the range of heads that each partition covers. `head` is the head of any key in the
@@ -338,7 +350,7 @@ impl Trie {
         (start..start + count).map(move |part| part * width..(part + 1).saturating_mul(width))
     }
 
-    fn renew_top(&mut self) {
+    fn rebuild_top(&mut self) {
         let parts = self.partitions.iter().map(|partition| partition.root).collect();
         self.top = Top::new(parts, self.settings.root_depth, self.settings.partition_trits);
     }
@@ -360,7 +372,8 @@ impl Trie {
         self.versions.push_back((epoch, self.top.clone()));
     }
 
-    /// Drops retained versions of epochs before `before`. Cost: the nodes that only they reach.
+    /// Drops the retained versions of all epochs before `before`. The cost grows with the number of
+    /// nodes that only these versions use.
     pub fn prune(&mut self, before: u64) {
         for partition in &mut self.partitions {
             partition.prune(before);
@@ -368,7 +381,7 @@ impl Trie {
         while self.versions.pop_front_if(|(epoch, _)| *epoch < before).is_some() {}
     }
 
-    /// Retained epochs, oldest first.
+    /// Iterates over the retained epochs, oldest first.
     pub fn retained(&self) -> impl Iterator<Item = u64> {
         self.versions.iter().map(|(epoch, _)| *epoch)
     }
@@ -386,8 +399,8 @@ impl Trie {
     }
 }
 
-/// Applies each partition's share of the batch to that partition.
-fn run<B: Batch + ?Sized>(
+/// Applies each list of changes in `work` to the partition that it is paired with.
+fn apply_to_partitions<B: Batch + ?Sized>(
     work: &mut [(&mut Partition, &mut [Change])],
     batch: &B,
     scratch: &mut Scratch,

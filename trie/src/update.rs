@@ -1,21 +1,18 @@
-//! Applies one batch of changes to one partition of the trie, level by level.
+//! Applies a batch of changes to one *partition* of the trie, which is the subtree of all keys with
+//! a given prefix. `Trie::update` calls this for each partition that the batch touches.
+//!
+//! Updating one key at a time would wait for a cache miss at every node. So all changes move
+//! through the trie together, level by level, and the nodes of the next level are prefetched.
 //!
 //! A *slot* is a position in the trie, and an *item* is a slot together with the changes that fall
-//! below it. Level 0 has one item, the partition's root with all changes. The update has two
-//! phases.
+//! below it. Level 0 has one item, the partition's root with all changes. There are two phases:
 //!
-//! *Descent.* Each item passes its changes on to items for its children in the next level. All
-//! structure is built on the way down. Leaves are inserted and removed, and a new node is inserted
-//! where keys diverge. If a retained version of the trie can see a node, the node's old content is
-//! saved in a log first.
-//!
-//! The items of one level are independent of each other. So the next level's nodes are prefetched
-//! while the changes are divided, and the batch's cache misses overlap.
-//!
-//! *Ascent.* This phase runs from the deepest level up. It removes a node that has no children
-//! left, and replaces a node that has one by that child. It adjusts the sums by the changes below,
-//! and hashes many nodes at a time. It does not prefetch the next partition's nodes, because that
-//! was slower in measurements.
+//! 1. The *descent* changes the structure. Each item distributes its changes among new items for
+//!    its children. Leaves are inserted and removed, and a new node is inserted where keys diverge.
+//!    If an old version of the trie still needs a node, the node's content is first saved in a log.
+//! 2. The *ascent* runs from the deepest level up, adjusts the sums, and hashes many nodes at a
+//!    time. A node without children is removed, and a node with one child is replaced by that
+//!    child. Prefetching the next partition's nodes during this phase was slower in measurements.
 //!
 //! Each node above a change is touched once in each direction. Nothing here can fail, because the
 //! batch has been validated before.
@@ -46,6 +43,7 @@ const ASCEND_ITEMS: usize = 64;
 
 /// Access to the changes of a batch by their position in it.
 pub(crate) trait Batch: Sync {
+    /// Returns the key of the change at `position`.
     fn key(&self, position: u32) -> &Key;
     /// Returns the value and sum to store, or `None` if the change removes its key.
     fn leaf(&self, position: u32) -> Option<(&[u8], u64)>;
@@ -73,7 +71,7 @@ impl<V: AsRef<[u8]> + Sync> Batch for [(Key, Option<Leaf<V>>)] {
 /// A compact, sortable reference to one change of a batch.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Change {
-    /// First 40 trits of the key.
+    /// The first 40 trits (base-3 digits) of the key, as one number.
     pub(crate) head: u64,
     /// Position in the batch.
     pub(crate) position: u32,
@@ -84,9 +82,9 @@ pub(crate) struct Change {
 pub(crate) struct Item {
     /// The slot's content: the old one on the way down, and the new one on the way up.
     pub(crate) at: Ref,
-    /// The index of the parent's item in the level above. `turn` is which child of that parent this
-    /// slot is.
+    /// The index of the parent's item in the level above.
     pub(crate) parent: u32,
+    /// Which child of its parent this slot is: 0, 1 or 2.
     pub(crate) turn: u8,
     /// Depth of the slot.
     pub(crate) slot: u8,
@@ -112,7 +110,7 @@ pub(crate) struct Scratch {
     buffers: Buffers,
 }
 
-/// Inputs and outputs of the hash kernel.
+/// The inputs and outputs of the function that hashes many nodes at once.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Buffers {
     pub(crate) blocks: Vec<Block>,
@@ -120,8 +118,8 @@ pub(crate) struct Buffers {
 }
 
 impl Partition {
-    /// Applies `changes` to this partition. They must be sorted by key, without duplicates, and all
-    /// belong to this partition.
+    /// Applies `changes`, which refer to the entries of `batch`, to this partition. The changes
+    /// must be sorted by key, have no duplicates, and all belong to this partition.
     pub(crate) fn apply<B: Batch + ?Sized>(
         &mut self,
         changes: &mut [Change],
@@ -145,12 +143,12 @@ impl Partition {
             next.clear();
             let mut index = 0;
             for items in here[depth].chunks_mut(DESCEND_ITEMS) {
-                let handed = next.len();
+                let first_new = next.len();
                 for item in items {
                     self.descend(item, index, changes, batch, next);
                     index += 1;
                 }
-                self.fetch(&next[handed..], changes, batch);
+                self.prefetch_items(&next[first_new..], changes, batch);
             }
             depth += 1;
         }
@@ -163,9 +161,9 @@ impl Partition {
         }
     }
 
-    /// Prefetches the cells and changes that `items` will need when they descend.
+    /// Prefetches the nodes and changes that `items` will need when they descend.
     #[inline]
-    fn fetch<B: Batch + ?Sized>(&self, items: &[Item], changes: &[Change], batch: &B) {
+    fn prefetch_items<B: Batch + ?Sized>(&self, items: &[Item], changes: &[Change], batch: &B) {
         for item in items {
             self.prefetch(item.at);
         }

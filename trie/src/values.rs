@@ -1,5 +1,8 @@
-//! Storage for values that are too long for their leaf's cell. Values of up to 64 bytes, such as
-//! hashes, go into slabs and need no allocation of their own.
+//! Stores the trie's values that are too long to fit into their fixed-size leaves. Such a leaf
+//! holds a `ValueRef` instead of its value.
+//!
+//! Values of up to 64 bytes, such as hashes, go into slabs (arenas of equally sized elements), so
+//! they need no allocation of their own. Longer values are boxed.
 
 #![allow(
     clippy::indexing_slicing,
@@ -9,20 +12,23 @@
 
 use crate::slab::Slab;
 
-/// A reference to a value in [`Values`]. The length determines which store the number refers to.
+/// A reference to a value in [`Values`]. The length selects one of the two slabs or the list of
+/// boxes, and `number` is the value's index there.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ValueRef {
     pub(crate) number: u32,
     pub(crate) len: u16,
 }
 
-/// The long values of one partition.
+/// The long values of one partition, a subtree of the trie that is updated independently.
 #[derive(Clone, Debug)]
 pub(crate) struct Values {
     up_to_32: Slab<[u8; 32]>,
     up_to_64: Slab<[u8; 64]>,
     boxed: Vec<Box<[u8]>>,
+    /// The indices in `boxed` that have been freed and can be reused.
     free_boxes: Vec<u32>,
+    /// The total length of the values in `boxed`.
     boxed_bytes: usize,
 }
 
@@ -32,7 +38,7 @@ impl Values {
         Self { up_to_32, up_to_64, boxed: Vec::new(), free_boxes: Vec::new(), boxed_bytes: 0 }
     }
 
-    /// Stores a value and returns its number.
+    /// Stores a value, and returns the `number` for its `ValueRef`.
     pub(crate) fn put(&mut self, value: &[u8]) -> u32 {
         match value.len() {
             ..=32 => self.up_to_32.alloc(padded(value)),
@@ -50,6 +56,7 @@ impl Values {
         }
     }
 
+    /// Returns a stored value, without the padding that it has in a slab.
     #[inline]
     pub(crate) fn get(&self, ValueRef { number, len }: ValueRef) -> &[u8] {
         match len {
@@ -59,6 +66,7 @@ impl Values {
         }
     }
 
+    /// Removes a value, so that `put` can reuse its number.
     pub(crate) fn free(&mut self, ValueRef { number, len }: ValueRef) {
         match len {
             ..=32 => self.up_to_32.free(number),
@@ -76,7 +84,7 @@ impl Values {
             && self.free_boxes.len() == self.boxed.len()
     }
 
-    /// Bytes of memory held.
+    /// Returns the allocated memory in bytes, including unused capacity.
     pub(crate) fn bytes(&self) -> usize {
         self.up_to_32.bytes()
             + self.up_to_64.bytes()

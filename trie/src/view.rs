@@ -1,8 +1,14 @@
-//! Read-only access to one state of a trie: the current one, or that of a retained epoch.
+//! Lookups, iteration and Merkle proofs for one state of a trie. This is either the current state,
+//! or an old state that the trie has retained for an epoch.
 //!
-//! A trie consists of *partitions*, which are the subtrees for the keys' first few trits (base-3
-//! digits), and a few nodes above them. A *slot* is a position in the trie. A node whose skipped
-//! prefix is too long for the hash format is presented as a *chain* of two nodes.
+//! The keys are divided by their first few trits (base-3 digits) into subtrees called *partitions*,
+//! and `Top` holds the few nodes above them. A *slot* is a position in the trie, and a *cell* is a
+//! node as it is stored in memory.
+//!
+//! The trie is path-compressed: an inner node *skips* the trits that all its keys share. A cell can
+//! skip any number of trits, but a node in a proof can skip at most 105. So a cell with a longer
+//! skip appears in proofs as a *chain* of two nodes: an upper node with a single child, and a lower
+//! node that branches.
 
 use crate::cell::{NodeCell, Ref, Target, span};
 use crate::entry::Entry;
@@ -37,12 +43,12 @@ impl<'a> View<'a> {
         self.top.root
     }
 
-    /// Number of keys.
+    /// Returns the number of keys.
     pub fn len(&self) -> usize {
         usize::try_from(self.top.len).unwrap_or(usize::MAX)
     }
 
-    /// Whether there is no key.
+    /// Returns whether this state has no keys.
     pub fn is_empty(&self) -> bool {
         self.top.len == 0
     }
@@ -65,8 +71,8 @@ impl<'a> View<'a> {
         self.iter_from(Key::default())
     }
 
-    /// Iterates in key order over the entries from the key `first` on. Finding the start costs one
-    /// walk down each partition before it.
+    /// Iterates in key order over the entries whose key is `first` or greater. Finding the start
+    /// costs one descent into each partition up to the one that covers `first`.
     pub fn iter_from(&self, first: Key) -> impl Iterator<Item = (&'a Key, Entry<'a>)> + use<'a> {
         let view = *self;
         let filled = self.top.parts.iter().enumerate().filter(|(_, root)| root.len > 0);
@@ -76,7 +82,7 @@ impl<'a> View<'a> {
         })
     }
 
-    /// The proof that `key` has its value and sum, or that it is absent.
+    /// Builds a Merkle proof of the value and sum of `key`, or of the key's absence.
     pub fn prove(&self, key: &Key) -> Proof {
         smt_trie_proof::prove(self, key)
     }
@@ -100,7 +106,7 @@ impl<'a> View<'a> {
         (head / span(self.settings.partition_slot()) % self.partitions.len() as u64) as usize
     }
 
-    /// The partition with this number.
+    /// Returns the partition with the index `part`.
     fn partition(&self, part: usize) -> &'a Partition {
         self.partitions.get(part).expect("partitions are named by numbers that they have")
     }
@@ -117,9 +123,10 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Returns the handle for the slot at depth `slot`, whose content is `at`. `at` must come from
-    /// the nodes above the partitions. Those nodes store a partition as a reference to a leaf, so
-    /// for such a reference the handle points to the partition's root.
+    /// Returns a handle for the slot at depth `slot`, whose content `at` is a reference from `Top`.
+    ///
+    /// `Top` has no real leaves, and uses a reference to leaf i to mean partition i. For such a
+    /// reference, the handle points to the root of that partition.
     fn enter(&self, at: Ref, slot: u8) -> At {
         let above = At { part: None, at, slot, lower: false, moments: Moments::NOW };
         let Target::Leaf(number) = at.target() else { return above };
@@ -135,28 +142,31 @@ impl<'a> View<'a> {
 pub struct At {
     /// The index of the slot's partition, or `None` above the partitions.
     part: Option<usize>,
+    /// The slot's content: nothing, a leaf or an inner node.
     at: Ref,
+    /// The slot's depth, in trits.
     slot: u8,
     /// Whether this is the lower node of a chain.
     lower: bool,
-    /// The positions in the partition's logs of old node contents at which this view's version was
-    /// retained. They select the version.
+    /// Selects the version to read. A partition logs the old contents of the cells that it changes,
+    /// and these are the positions that its logs had reached when the version was retained.
     moments: Moments,
 }
 
 impl At {
-    /// Whether the skip of `cell` in this slot is too long for one node of the hash format.
+    /// Returns whether `cell`, in this slot, skips so many trits that it appears as a chain.
     fn has_chain(&self, cell: &NodeCell) -> bool {
         cell.branch.saturating_sub(self.slot) > SKIP_TRITS_MAX
     }
 }
 
-/// Returns the path of some key below `cell`, for a node whose prefix is longer than the cell
-/// stores.
+/// Returns all trits of some key below `cell`. A cell stores only the first 40 trits that its keys
+/// share, so any further skipped trits have to be read from a key.
 fn path(at: At, cell: &NodeCell, partition: Option<&Partition>) -> KeyPath {
     partition.expect("prefixes above partitions have at most 40 trits").path_below(cell, at.moments)
 }
 
+/// The interface through which `smt_trie_proof` walks down the trie to build a proof.
 impl Nodes for View<'_> {
     type At = At;
 
@@ -168,6 +178,7 @@ impl Nodes for View<'_> {
         self.enter(self.top.at, self.root_depth())
     }
 
+    /// Returns the content of the slot `at`, in the form in which it is hashed.
     #[inline]
     fn open(&self, at: At) -> Slot<'_> {
         match at.at.target() {
@@ -194,12 +205,15 @@ impl Nodes for View<'_> {
         }
     }
 
+    /// Returns the slot of child number `turn` (0, 1 or 2) of the node in `at`. That slot is empty
+    /// if there is no such child.
     #[inline]
     fn child(&self, at: At, turn: u8) -> At {
         let nothing = At { at: Ref::NOTHING, ..at };
         let Target::Node(number) = at.at.target() else { return nothing };
         let Some((cell, partition)) = self.cell(at, number) else { return nothing };
         if at.has_chain(cell) && !at.lower {
+            // The upper node of a chain has one child, at the trit that follows its skip.
             let on = path(at, cell, partition).trit(at.slot.saturating_add(SKIP_TRITS_MAX));
             return if on == turn { At { lower: true, ..at } } else { nothing };
         }

@@ -1,8 +1,11 @@
-//! Reads and writes the files of a compiled circuit and its keys. The keys may be in another
-//! folder, because an installed circuit is read-only.
+//! Reads and writes the files that a prover needs: a compiled circuit and its Groth16 keys.
 //!
-//! A network either has its *own key*, or uses the *development key*, which anybody can derive from
-//! a public seed.
+//! A compiled circuit consists of its constraints and its *witness program*, which computes all of
+//! the circuit's variables from the inputs. The keys can be in a different folder from the circuit,
+//! because an installed circuit is read-only.
+//!
+//! A network either has its *own key* from a trusted setup, or uses the *development key*, which
+//! anybody can derive from a public seed.
 //!
 //! | file | contents | made by |
 //! | --- | --- | --- |
@@ -18,9 +21,9 @@
 //! Neither the witness program nor the key has to be trusted. Each witness is checked against all
 //! constraints, and a proof under another key does not verify.
 //!
-//! A release contains the compiled circuits, because compiling needs Node and takes minutes, and
-//! constraints compress well. It contains no keys, because a proving key has 400 MB and does not
-//! compress.
+//! A release contains the compiled circuits, because compiling needs Node.js and takes minutes, and
+//! constraints compress well. A release contains no proving keys, because such a key takes 400 MB
+//! and does not compress.
 
 use crate::prover::{ProveError, Prover, compressed, fits};
 use crate::r1cs::R1cs;
@@ -105,6 +108,7 @@ pub fn is_there(folder: &Path, name: &str) -> bool {
     ["r1cs", "r1cs.br"].iter().any(|kind| folder.join(format!("{name}.{kind}")).is_file())
 }
 
+/// Reads a whole file, and names the file in any error.
 fn read(file: &Path) -> Result<Vec<u8>, ArtefactError> {
     fs::read(file).map_err(|source| ArtefactError::File {
         operation: "reading",
@@ -113,6 +117,7 @@ fn read(file: &Path) -> Result<Vec<u8>, ArtefactError> {
     })
 }
 
+/// Reads and decompresses a Brotli file.
 fn unpack(file: &Path) -> Result<Vec<u8>, ArtefactError> {
     let mut bytes = Vec::new();
     brotli_decompressor::BrotliDecompress(&mut read(file)?.as_slice(), &mut bytes).map_err(
@@ -129,6 +134,8 @@ fn development_key_file(folder: &Path, name: &str) -> PathBuf {
     folder.join(format!("{name}-{constraints}.key"))
 }
 
+/// Generates the development key for `r1cs`, and caches it in `file`. A failure to write the file
+/// is only reported to `progress`, because the key in memory is still usable.
 fn make_key(
     file: &Path,
     r1cs: &R1cs,
@@ -218,11 +225,15 @@ pub fn r1cs_file(folder: &Path, name: &str) -> Result<Vec<u8>, ArtefactError> {
     Ok(bytes)
 }
 
+/// Reads a circuit's constraints without verifying their hash, from the compressed file if there is
+/// one. Returns the uncompressed bytes and the path of the file that was read.
 fn unchecked_r1cs_file(folder: &Path, name: &str) -> Result<(Vec<u8>, PathBuf), ArtefactError> {
     let [plain, packed] = ["r1cs", "r1cs.br"].map(|kind| folder.join(format!("{name}.{kind}")));
     Ok(if packed.is_file() { (unpack(&packed)?, packed) } else { (read(&plain)?, plain) })
 }
 
+/// Checks that `bytes` have the SHA-256 hash that `circuits/hashes.json` lists for the circuit
+/// `name`. `file` is used only in the error.
 fn check_hash(bytes: &[u8], file: PathBuf, name: &str) -> Result<(), ArtefactError> {
     let want = hash_of(name).unwrap_or("that of no circuit");
     let got = hex(&Sha256::digest(bytes));

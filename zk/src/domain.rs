@@ -2,14 +2,18 @@
 //!
 //! The *domain* is the group of n-th roots of 1, where n is a power of two. Its *odd coset*
 //! consists of the n-th roots of -1. The prover knows a polynomial's values on the domain, and
-//! needs those on the odd coset.
+//! needs its values on the odd coset. An inverse FFT yields the coefficients, and a forward FFT
+//! then yields the new values.
 //!
-//! Both FFTs are computed by repeated division. A polynomial modulo X^2m - s^2 is split into its
-//! remainders modulo X^m - s and X^m + s, until only single values are left. Each such split is a
-//! *block*, and needs just one root s. The blocks form a binary tree in which block b has the
-//! children 2b and 2b + 1. The FFT over the domain starts at block 0, and that over the odd coset
-//! at block 1, so one table of roots serves both. The values come out in the order of the
-//! remainders, which is bit-reversed.
+//! The forward FFT is computed by repeated division, because a polynomial's value at s is its
+//! remainder modulo X - s. Take a remainder modulo X^(2m) - s^2, and write it as low + high X^m.
+//! Its remainder modulo X^m - s is low + s high, and its remainder modulo X^m + s is low - s high.
+//! Both are split again, until only single values are left. These come out in bit-reversed order.
+//! The inverse FFT undoes the splits.
+//!
+//! Each split is called a *block*, and needs just one root s. The two halves of block b are split
+//! by the blocks 2b and 2b + 1. The domain starts at block 0 (modulo X^n - 1), and the odd coset at
+//! block 1 (modulo X^n + 1). So one table of roots serves both.
 //!
 //! Source: Gentleman and Sande (1966). For the view as remainders: Fiduccia, "Polynomial evaluation
 //! via the division algorithm" (1972).
@@ -19,7 +23,7 @@
 use ark_bn254::Fr;
 use ark_ff::{AdditiveGroup as _, FftField as _, Field as _};
 
-/// The shortest half of a block for which the two halves are processed on separate threads.
+/// The minimum length of a block's halves at which they are processed on separate threads.
 const PARALLEL_MIN: usize = 1 << 14;
 
 /// The precomputed roots for FFTs of one size n.
@@ -65,22 +69,23 @@ impl Domain {
     /// Replaces a polynomial's values on the domain with n times its values on the odd coset. Both
     /// are in bit-reversed order.
     pub(crate) fn to_odd_coset(&self, values: &mut [Fr]) {
-        self.combine(values, 0);
-        self.divide(values, 1);
+        self.inverse_fft(values, 0);
+        self.fft(values, 1);
     }
 
     /// Computes the inverse FFT of a block in place. It turns the values of a remainder into its
     /// coefficients, multiplied by the number of values.
-    fn combine(&self, values: &mut [Fr], block: usize) {
+    fn inverse_fft(&self, values: &mut [Fr], block: usize) {
         let Some((low, high)) = halves(values) else { return };
-        in_parallel(low, high, |half, side| self.combine(half, 2 * block + side));
+        in_parallel(low, high, |half, side| self.inverse_fft(half, 2 * block + side));
         if block == 0 {
             for (low, high) in low.iter_mut().zip(high) {
                 (*low, *high) = (*low + *high, *low - *high);
             }
         } else {
-            // No table of inverses is needed: 1 / s is the negated root of the block at the
-            // mirrored position on the same level of the tree.
+            // No table of inverses is needed. Among the blocks 2^k to 2^(k+1) - 1, the roots of the
+            // i-th from the start and the i-th from the end multiply to -1. So the opposite block's
+            // root is -1 / s.
             let opposite = 3 * (1usize << block.ilog2()) - 1 - block;
             let root = self.roots.get(opposite).copied().unwrap_or(Fr::ZERO);
             for (low, high) in low.iter_mut().zip(high) {
@@ -91,14 +96,14 @@ impl Domain {
 
     /// Computes the FFT of a block in place. It turns the coefficients of a remainder into its
     /// values.
-    fn divide(&self, values: &mut [Fr], block: usize) {
+    fn fft(&self, values: &mut [Fr], block: usize) {
         let Some((low, high)) = halves(values) else { return };
         let root = self.roots.get(block).copied().unwrap_or(Fr::ZERO);
         for (low, high) in low.iter_mut().zip(high.iter_mut()) {
             let product = *high * root;
             (*low, *high) = (*low + product, *low - product);
         }
-        in_parallel(low, high, |half, side| self.divide(half, 2 * block + side));
+        in_parallel(low, high, |half, side| self.fft(half, 2 * block + side));
     }
 }
 
@@ -107,6 +112,7 @@ fn halves(values: &mut [Fr]) -> Option<(&mut [Fr], &mut [Fr])> {
     (values.len() > 1).then(|| values.split_at_mut(values.len() / 2))
 }
 
+/// Calls `work(low, 0)` and `work(high, 1)`, in parallel if the halves are long enough.
 fn in_parallel(low: &mut [Fr], high: &mut [Fr], work: impl Fn(&mut [Fr], usize) + Sync) {
     if low.len() < PARALLEL_MIN {
         work(low, 0);

@@ -1,5 +1,9 @@
 //! Converts keys, signatures, committees and Merkle paths into the named inputs of the circom
-//! templates in `circuits/`.
+//! templates in `circuits/`. `Step` builds its inputs from these parts, and tests use them to check
+//! single templates.
+//!
+//! The signatures are EdDSA on BabyJubJub (`Jub` in type names), a curve that is cheap to use
+//! inside a circuit.
 
 use smt_types::crypto::{Field, JubSecretKey};
 use smt_types::header::HeaderSignature;
@@ -43,19 +47,22 @@ impl Inputs {
         self.put(name, [Field::from_u128(value.into())]);
     }
 
+    /// Appends the values of each input in `other` to the input with the same name.
     pub(crate) fn extend(&mut self, other: Inputs) {
         for (name, values) in other.0 {
             self.put(name, values);
         }
     }
 
-    /// All elements, in order.
+    /// Returns the elements of all inputs as one list, in order.
     #[must_use]
     pub fn elements(&self) -> Vec<Field> {
         self.0.iter().flat_map(|(_, values)| values).copied().collect()
     }
 }
 
+/// Decompresses a BabyJubJub point into its coordinates x and y. `what` names the point in an
+/// error.
 fn point(what: &'static str, bytes: [u8; 32]) -> Result<[Field; 2], InputError> {
     let key = JubPublicKey::from_bytes(bytes).map_err(|_| InputError::Point { what })?;
     let (x, y) = key.coordinates().ok_or(InputError::Point { what })?;
@@ -63,21 +70,22 @@ fn point(what: &'static str, bytes: [u8; 32]) -> Result<[Field; 2], InputError> 
 }
 
 /// Splits a signature (R, S) into the coordinates of the point R and the scalar S.
-fn parts(signature: &JubSignature) -> Result<([Field; 2], Field), InputError> {
+fn split_signature(signature: &JubSignature) -> Result<([Field; 2], Field), InputError> {
     let (r, s) = signature.0.split_at(32);
     let mut bytes = [[0; 32]; 2];
     bytes[0].copy_from_slice(r);
     bytes[1].copy_from_slice(s);
     let [r, mut s] = bytes;
+    // A signature stores S in little-endian order, but `Field` expects big-endian bytes.
     s.reverse();
     Ok((point("R", r)?, Field::from_bytes(s).map_err(|_| InputError::Scalar)?))
 }
 
 /// Returns the inputs of the template `EdDSAPoseidon`, with `enabled` = 1.
 ///
-/// The circuit accepts these inputs if and only if [`JubPublicKey::verify`] accepts the signature.
-/// The only exceptions are 60 values of the signature's challenge hash, which the template
-/// documents.
+/// The circuit never accepts a signature that [`JubPublicKey::verify`] rejects. It accepts every
+/// valid signature, unless the signature's challenge hash is one of 60 special values, which is too
+/// unlikely to happen. The template documents these values.
 ///
 /// # Errors
 /// [`InputError::Point`] or [`InputError::Scalar`]. Native verification rejects these signatures
@@ -88,7 +96,7 @@ pub fn signature(
     signature: &JubSignature,
 ) -> Result<Inputs, InputError> {
     let [ax, ay] = point("the key", *key.as_bytes())?;
-    let ([rx, ry], s) = parts(signature)?;
+    let ([rx, ry], s) = split_signature(signature)?;
     let mut inputs = Inputs::default();
     inputs.put_number("enabled", 1u8);
     for (name, value) in
@@ -99,13 +107,16 @@ pub fn signature(
     Ok(inputs)
 }
 
+/// Returns x and y of each member's BabyJubJub key, in the order of the seats.
 fn keys(committee: &Committee) -> Result<Vec<Field>, InputError> {
     let keys = committee.indices().filter_map(|position| committee.keys(position));
     let points = keys.map(|keys| point("a replica's key", *keys.jub.as_bytes()));
     Ok(points.collect::<Result<Vec<_>, _>>()?.concat())
 }
 
-/// Returns the inputs of the template `Committee(n)`, whose output is [`Committee::element`].
+/// Returns the inputs of the template `Committee(n)`, which computes the committee's hash,
+/// [`Committee::element`]. They are the two halves of the committee's digest, and the members'
+/// keys.
 ///
 /// # Errors
 /// [`InputError::Point`]. This cannot happen if the committee's proofs of possession were verified.
@@ -131,7 +142,7 @@ pub(crate) fn signers(
                 .indices()
                 .map(|position| Field::from_u64(u64::from(position == signature.replica))),
         );
-        let (point, scalar) = parts(&signature.jub)?;
+        let (point, scalar) = split_signature(&signature.jub)?;
         r.extend(point);
         s.push(scalar);
     }
@@ -156,8 +167,8 @@ pub fn quorum(
     Ok(inputs)
 }
 
-/// Returns placeholder inputs for the committee and the signatures of a shard that keeps its old
-/// header.
+/// Returns placeholder inputs for the committee and the signatures of a shard that has no new
+/// header in a `Step`. `replicas` is the size of a committee.
 ///
 /// The circuit does not verify these signatures, but it still needs curve points as keys, and
 /// distinct signers. The placeholders are constant, so that the prover can reuse its work on them
@@ -175,7 +186,9 @@ pub(crate) fn no_signers(replicas: usize) -> Result<Inputs, InputError> {
     Ok(inputs)
 }
 
-/// Returns the inputs of the template `TernaryPath(level)`, whose output is [`GlobalPath::root`].
+/// Returns the inputs of the template `TernaryPath(level)`, which computes [`GlobalPath::root`]
+/// from a shard's `leaf` and its Merkle path. Each trit of the shard's index, lowest first, is
+/// passed as two flags: whether it is 1, and whether it is 2.
 #[must_use]
 pub fn ternary_path(path: &GlobalPath, leaf: Field) -> Inputs {
     let mut index = path.shard.index();

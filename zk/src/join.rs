@@ -1,17 +1,19 @@
-//! The native counterpart of the circuit `Join` (`circuits/lib/join.circom`), which combines the
-//! proofs of three triangles into a proof of their parent. The circuit proves that:
+//! Prepares the inputs of the circuit `Join` (`circuits/lib/join.circom`) for a prover, and repeats
+//! the circuit's checks *natively*, that is, in plain Rust.
+//!
+//! `Join` combines the proofs of three triangles into a proof of their parent. It proves that:
 //!
 //! 1. Three claims are proven, all by `Step`s or all by `Join`s. Each claim is *balanced*, which
 //!    means that its proof has checked the sums of money.
-//! 2. None of the three triangles has received more from another than that one has sent.
-//! 3. The new claim's root and its *origin*, the root at genesis, are the Merkle parents of the
-//!    three roots and the three origins. Its sums are the totals of the three claims' sums.
+//! 2. No triangle has received more money from a sibling than the sibling has sent to it.
+//! 3. The new claim's root is the Merkle parent of the three roots. Likewise its *origin*, the root
+//!    at genesis, is the parent of the three origins. Its sums are the totals of the three claims.
 //!
 //! The circuit joins any three triangles, but only siblings in their proper order give an origin
 //! that a verifier accepts.
 //!
-//! A `Join` does not verify the previous `Join` of its triangle. Each `Step` verifies its
-//! predecessor, which already ties the committees to genesis.
+//! A `Join` does not need to verify the previous `Join` of its triangle. Each `Step` verifies the
+//! previous `Step`, and that chain already proves that the committees descend from genesis.
 
 use crate::inputs::Inputs;
 use crate::keys::Keys;

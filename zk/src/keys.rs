@@ -1,8 +1,8 @@
-//! A network's verifying keys for the two circuits, `Step` and `Join`, and the native verification
-//! of a triangle's proof.
+//! Holds a network's verifying keys for the two circuits, `Step` and `Join`. Nodes and provers use
+//! them to verify the proof of a triangle.
 //!
-//! A claim's *origin* is the root over its triangle's headers at genesis. *Hints* are the extra
-//! inputs that a circuit needs to verify another proof.
+//! The circuits verify such proofs too. For that they need *hints*, extra inputs that the prover
+//! precomputes from the key and the proof.
 
 use crate::recursion::{self, KeyError};
 use crate::statement_error::StatementError;
@@ -23,16 +23,21 @@ pub struct Keys {
     join: Option<Arc<Key>>,
 }
 
+/// One circuit's verifying key, in the three forms in which it is needed.
 #[derive(Debug, PartialEq)]
 struct Key {
+    /// The curve points, from which hints are computed.
     points: VerifyingKey<Bn254>,
+    /// The light client's form, which verifies proofs.
     verifier: smt_verify::VerifyingKey,
+    /// The key's hash, as the circuits compute it.
     hash: Field,
 }
 
 impl Eq for Key {}
 
 impl Key {
+    /// Decodes, validates and hashes a compressed verifying key.
     fn read(bytes: &[u8]) -> Result<Arc<Key>, KeyError> {
         // Reading the key this way checks that its points are in their groups, so the second
         // decoding below can skip that check.
@@ -62,19 +67,19 @@ impl Keys {
         self.tiling
     }
 
-    /// The hash of the key of `Step`.
+    /// Returns the hash of the key of `Step`.
     #[must_use]
     pub fn step_hash(&self) -> Field {
         self.step.hash
     }
 
-    /// The hash of the key of `Join`, if the network has one.
+    /// Returns the hash of the key of `Join`, if the network has such a key.
     #[must_use]
     pub fn join_hash(&self) -> Option<Field> {
         self.join.as_ref().map(|key| key.hash)
     }
 
-    /// The hash of both keys, which the genesis hash and every claim commit to.
+    /// Returns the hash of both keys, which the genesis hash and every claim commit to.
     #[must_use]
     pub fn hash(&self) -> Field {
         poseidon(&self.hashes())
@@ -132,6 +137,8 @@ impl Keys {
         [self.step_hash(), self.join_hash().unwrap_or_default()]
     }
 
+    /// Selects the key of `Step` for a triangle of a `Step`'s size, and the key of `Join` for a
+    /// larger triangle, which has a lower level. Returns `None` for a smaller triangle.
     fn key_for(&self, triangle: ShardAddress) -> Option<&Key> {
         if self.tiling.is_step(triangle) {
             return Some(&self.step);

@@ -1,18 +1,19 @@
-//! Proofs of the network's state: statements, circuit inputs, and a Groth16 prover.
+//! Makes the recursive proofs of the network's state. This crate turns shards' headers and earlier
+//! proofs into inputs for the circuits, and proves them with its own Groth16 prover.
 //!
 //! | item | does |
 //! | --- | --- |
-//! | [`Step`], [`Join`] | the two circuits: each decides natively what its circuit decides, and makes a [`Statement`] to prove |
+//! | [`Step`], [`Join`] | the two circuits: each repeats its circuit's checks in Rust, and makes a [`Statement`] to prove |
 //! | [`Keys`] | a network's two verifying keys; verifies the proof of a triangle |
-//! | [`Origin`] | what the genesis hash is made of; writes the proof file |
-//! | [`Inputs`] | the inputs of a circuit, from the node's records. Wrong records give inputs without a witness |
+//! | [`Origin`] | the inputs of the genesis hash; writes the proof file for light clients |
+//! | [`Inputs`] | the inputs of a circuit, from the node's records. Wrong records give inputs that the circuit rejects |
 //! | [`Prover`], [`artefacts`] | Groth16 proofs from circom's files |
 //! | [`recursion`] | the hash of a verifying key |
 //! | [`ceremony`] | keys from a trusted set-up |
 //! | [`solo`] | keys that one person makes, for test networks |
-//! | [`verifier`] | hints for the circuits that verify a Groth16 proof |
+//! | [`verifier`] | the precomputed inputs of the circuits that verify a Groth16 proof |
 //!
-//! What a proof says is in [`smt_types::claim`].
+//! [`smt_types::claim`] defines what a proof states.
 //!
 //! `tests/` compares `circuits/vectors` with this code, and `scripts/test constraints` compares the
 //! compiled circuits with those files.

@@ -1,20 +1,24 @@
-//! Multi-scalar multiplication, Σ sᵢ Pᵢ, of a proving key's points by a witness.
+//! Computes multi-scalar multiplications, Σ sᵢ Pᵢ, for the Groth16 prover. The points Pᵢ come from
+//! the proving key, and the scalars sᵢ from the witness.
 //!
-//! This is Pippenger's method. Each scalar is split into signed *digits* of equal width. For each
-//! digit position, a *window*, the points are added into *buckets* by their digit. The method is
-//! tuned for witnesses in three ways:
+//! This is Pippenger's method. Each scalar is split into signed *digits* of equal width, and each
+//! digit position is called a *window*. Within a window, all points with the same digit are added
+//! into one *bucket*, so that only the bucket's sum has to be multiplied by the digit.
 //!
-//! - Most scalars are bits. A scalar of 1 or -1 is not split into digits, and its point is simply
-//!   added or subtracted.
+//! The method is tuned in three ways:
+//!
+//! - Most scalars of a witness are bits. A scalar of 1 or -1 is not split into digits, and its
+//!   point is simply added or subtracted.
 //! - One witness multiplies several lists of points, so its digits are computed only once.
-//! - Buckets are kept in affine coordinates. An addition then needs an inversion, but a *batch* of
-//!   additions shares one, which leaves 6 field multiplications per addition instead of 10.
+//! - Buckets are kept in affine coordinates. An addition then needs a field inversion, but a whole
+//!   *batch* of additions shares one inversion. That leaves 6 field multiplications per addition
+//!   instead of 10.
 //!
-//! A batch cannot add to the same bucket twice. So each bucket has an *overflow* bucket, whose
-//! coordinates need no inversion. A point goes there if its bucket is already in the batch, or if
-//! it has the same x as the bucket, a case that the affine formula does not cover.
+//! A point cannot join the batch if the batch already adds to its bucket. Nor can it join if it has
+//! the same x as the bucket's sum, because the affine formula would divide by 0. Such a point goes
+//! into the bucket's *overflow*, a second sum whose coordinates need no inversion.
 //!
-//! [`FixedBase`] computes the points of a new key with the same digits and batches.
+//! Key generation uses the same digits and batches, through [`FixedBase`].
 //!
 //! Source: Pippenger, "On the evaluation of powers and related problems" (1976). The affine batches
 //! follow gnark-crypto.
@@ -41,8 +45,8 @@ use std::iter::successors;
 const BITS: u32 = 254;
 /// The widest digit, in bits. A wider one would not fit an `i16` together with its sign.
 const WIDTH_MAX: u32 = 15;
-/// The most additions that share one inversion. In a larger batch, points would hit the same bucket
-/// too often.
+/// The maximum number of additions that share one inversion. In a larger batch, points would hit
+/// the same bucket too often.
 const BATCH_MAX: usize = 512;
 /// The number of buckets for the points whose scalar is 1 or -1. One bucket would give the same
 /// sum, but a batch can add to each bucket only once. So the points are spread over many buckets.
@@ -62,13 +66,14 @@ pub(crate) struct Scalars {
     width: u32,
 }
 
-/// Estimates the field multiplications needed to sum `count` multiples with digits of `width` bits.
+/// Estimates the field multiplications needed for `count` scalars with digits of `width` bits. Each
+/// window costs 6 per point to fill the buckets, and 26 per bucket to add them up.
 fn cost(count: usize, width: u32) -> usize {
     let buckets = 1usize << (width - 1);
     (6 * count + 26 * buckets) * BITS.div_ceil(width) as usize
 }
 
-/// Returns the digit width with the lowest cost for `count` multiples.
+/// Returns the digit width with the lowest cost for `count` scalars.
 fn width_for(count: usize) -> u32 {
     (2..=WIDTH_MAX).min_by_key(|width| cost(count, *width)).unwrap_or(WIDTH_MAX)
 }
@@ -90,6 +95,8 @@ impl Scalars {
         )
     }
 
+    /// Sets aside the scalars that are 0, 1 or -1, and splits the others into signed digits of
+    /// `width` bits.
     fn with_width(scalars: &[Fr], width: u32) -> Scalars {
         let (mut ones, mut minus_ones, mut others) = (Vec::new(), Vec::new(), Vec::new());
         for (index, scalar) in (0u32..).zip(scalars) {
@@ -113,6 +120,7 @@ impl Scalars {
                 carry = u64::from(digit > half);
                 let digit = (digit as i64 - ((carry << width) as i64)) as i16;
                 window.push(if is_negative { -digit } else { digit });
+                // Shift the 256-bit number right by one digit.
                 a = a >> width | b << (64 - width);
                 b = b >> width | c << (64 - width);
                 c = c >> width | d << (64 - width);
@@ -140,6 +148,7 @@ impl Scalars {
         let window = |digits: &Vec<i16>| {
             let mut buckets = Buckets::new(1usize << (self.width - 1));
             for (index, digit) in self.others.iter().zip(digits) {
+                // Bucket i collects the digits ±(i + 1). The digit 0 adds nothing.
                 let Some(bucket) = usize::from(digit.unsigned_abs()).checked_sub(1) else {
                     continue;
                 };
@@ -152,6 +161,7 @@ impl Scalars {
             || plain(&self.ones) - plain(&self.minus_ones),
             || self.digits.par_iter().map(window).collect(),
         );
+        // Combine the windows by Horner's rule, starting with the highest.
         let shifted = |sum: Projective<P>, window: &Projective<P>| {
             (0..self.width).fold(sum, |sum, _| sum.double()) + window
         };
@@ -161,7 +171,7 @@ impl Scalars {
 
 /// A table for multiplying a group's generator by many scalars.
 pub(crate) struct FixedBase<P: SWCurveConfig> {
-    /// For each window, the multiples of the generator that the digits 1, 2, 3, … stand for.
+    /// For each window w, the generator times d · 2^(w · width), for the digits d = 1, 2, 3, ….
     windows: Vec<Vec<Affine<P>>>,
     width: u32,
 }
@@ -231,6 +241,7 @@ struct Buckets<P: SWCurveConfig> {
 }
 
 impl<P: SWCurveConfig> Buckets<P> {
+    /// Creates `count` empty buckets.
     fn new(count: usize) -> Buckets<P> {
         // With this size, about one point in sixteen finds its bucket already in the batch.
         let batch_size = (count / 8).clamp(1, BATCH_MAX);
@@ -244,6 +255,8 @@ impl<P: SWCurveConfig> Buckets<P> {
         }
     }
 
+    /// Adds `point` to a bucket. The addition is normally queued, and runs when the batch is full.
+    /// A point that cannot join the batch is added to the bucket's overflow at once.
     fn add(&mut self, bucket: usize, point: Affine<P>) {
         let indices =
             (self.sums.get_mut(bucket), self.busy.get_mut(bucket), self.overflow.get_mut(bucket));
@@ -283,6 +296,7 @@ impl<P: SWCurveConfig> Buckets<P> {
         }
     }
 
+    /// Finishes the pending additions, and returns the sum of all buckets with their overflows.
     fn total(mut self) -> Projective<P> {
         self.finish_batch();
         let mut total = Bucket::ZERO;
@@ -294,6 +308,9 @@ impl<P: SWCurveConfig> Buckets<P> {
     }
 
     /// Returns 1 times the first bucket, plus 2 times the second, and so on.
+    ///
+    /// This needs no multiplications. A running sum collects the buckets from the last to the
+    /// first, and is added to the total after each bucket. So the k-th bucket is counted k times.
     fn weighted_total(mut self) -> Projective<P> {
         self.finish_batch();
         let (mut above, mut total) = (Bucket::ZERO, Bucket::ZERO);

@@ -1,5 +1,8 @@
-//! The values from genesis on which all of a network's proofs are based, and the encoding of the
-//! proof file that light clients read.
+//! Writes the *proof file*, with which a light client verifies the state of the whole network.
+//!
+//! The client knows only the genesis hash. So besides the state and its proof, the file has an
+//! *opening*: the other values that the client needs to recompute this hash. `Origin` holds all
+//! inputs of the hash.
 
 use crate::keys::Keys;
 use smt_ledger::GenesisState;
@@ -40,7 +43,7 @@ impl Origin {
         }
     }
 
-    /// The genesis hash, equal to [`GenesisState::hash_with`] for these keys.
+    /// Computes the genesis hash, which equals [`GenesisState::hash_with`] for these keys.
     #[must_use]
     pub fn hash(&self) -> Field {
         let (high, low) = Field::from_digest_halves(&self.file);

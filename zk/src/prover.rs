@@ -1,14 +1,17 @@
 //! A Groth16 prover and verifier on BN254, for circuits that circom has compiled.
 //!
 //! A *signal* is one variable of a circuit, and the witness holds the values of all signals. Each
-//! constraint is a · b = c, where a, b and c are linear forms in the signals.
+//! constraint is a · b = c, where a, b and c are linear combinations of signals.
+//!
+//! A proof consists of three curve points A, B and C. Most of the work goes into their *sums*:
+//! multi-scalar multiplications, in which each signal multiplies a point of the proving key.
 //!
 //! The prover differs from that of Groth's paper in two ways, neither of which is visible in a
 //! proof:
 //!
-//! - The multi-scalar multiplications over the signals are linear. So the prover keeps the previous
-//!   proof's sums, and adds only the *changes* of the signals. Inputs that stay the same then cost
-//!   nothing, such as placeholder shards, unchanged headers and the verifying key.
+//! - The sums are linear in the signals. So the prover keeps the previous proof's sums, and adds
+//!   only the *changes* of the signals. Inputs that stay the same then cost nothing, such as
+//!   placeholder shards, unchanged headers and the verifying key.
 //! - A proof is first made without random blinding, which saves the sum for B in G1, and is
 //!   randomised afterwards. This gives the same distribution. Source: Baghery, Kohlweiss, Siim and
 //!   Volkhov, "Another Look at Extraction and Randomization of Groth's zk-SNARK" (2020).
@@ -38,11 +41,12 @@ pub struct Prover {
     /// The fast way to compute a witness, directly from the constraints. It is `None` if the solver
     /// cannot handle this circuit.
     solver: Option<Solver>,
-    /// Circom's witness program, which is the fallback if the solver fails.
+    /// The program that circom generates to compute a witness. It is used if the solver fails.
     program: Option<WitnessProgram>,
     /// The proving key, with two changes: `h_query` is in the bit-reversed order in which `domain`
     /// produces values, and the points for B in G1 are dropped.
     key: ProvingKey<Bn254>,
+    /// The precomputed roots of unity for the FFTs.
     domain: Domain,
     /// The signals and sums of the previous proof, which the next proof updates.
     sums: Mutex<Sums>,
@@ -99,7 +103,7 @@ impl From<SynthesisError> for ProveError {
     }
 }
 
-/// The canonical bytes of a point or a record of points.
+/// Serialises a point, a proof or a key in the compressed form of arkworks.
 #[must_use]
 pub fn compressed(value: &impl CanonicalSerialize) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(value.compressed_size());
@@ -188,7 +192,7 @@ impl Prover {
         Verifier(prepare_verifying_key(&self.key.vk))
     }
 
-    /// The verifying key.
+    /// Returns the verifying key.
     #[must_use]
     pub fn verifying_key(&self) -> &VerifyingKey<Bn254> {
         &self.key.vk
@@ -210,7 +214,7 @@ impl Prover {
     }
 
     /// Works like [`Prover::prove`], and calls `done` with the name of each stage when that stage
-    /// ends.
+    /// finishes, so that the caller can measure the stages.
     ///
     /// # Errors
     /// As for `prove`.
@@ -295,8 +299,8 @@ impl Prover {
     /// the *odd coset*. The FFT's domain consists of the n-th roots of 1, and its odd coset of the
     /// n-th roots of -1.
     ///
-    /// This is the quotient polynomial times the domain's vanishing polynomial. No division is
-    /// needed, because the key's points already account for that factor.
+    /// Groth16 needs the quotient of a · b - c by the domain's vanishing polynomial. No division is
+    /// done here, because the key's points in `h_query` already account for the divisor.
     #[expect(clippy::arithmetic_side_effects, reason = "field elements have no overflow")]
     fn quotient(&self, signals: &[Fr], mut values: [Vec<Fr>; 3]) -> Vec<Fr> {
         // Add one constraint for each public signal, as the key's setup does.
@@ -306,6 +310,7 @@ impl Prover {
             reverse_bits(values);
             self.domain.to_odd_coset(values);
         }
+        // `to_odd_coset` has multiplied each value by n, so divide a · b by n² and c by n.
         let ([mut a, b, c], scale) = (values, self.domain.size_inverse());
         for ((a, b), c) in a.iter_mut().zip(b).zip(c) {
             *a = (*a * b * scale - c) * scale;

@@ -1,9 +1,9 @@
 //! Reads and evaluates rank-1 constraint systems in circom's format (`.r1cs`, version 1, over
-//! BN254).
+//! BN254). The prover and the key generator both work from this form of a circuit.
 //!
-//! Each constraint is a · b = c. Here a, b and c are *linear forms*: sums of *terms*, each a
-//! constant *factor* times a *signal*. Signal 0 is the constant 1, and the outputs and public
-//! inputs come next.
+//! A *signal* is a variable of the circuit. Signal 0 is the constant 1, and the outputs and public
+//! inputs come next. Each constraint is a · b = c. Here a, b and c are *linear forms*: sums of
+//! *terms*, each a constant *factor* times a signal.
 //!
 //! A file consists of "r1cs", the version, the number of sections, and the sections. A section
 //! consists of its type, its length and its content. Numbers are little endian.
@@ -28,7 +28,7 @@ use std::ops::Range;
 
 /// The size limit for a file, in bytes. The largest circuit has 270 MB.
 const MAX_BYTES: usize = 1 << 30;
-/// The fewest constraints that are handed to one thread.
+/// The minimum number of constraints that are handed to one thread.
 const CONSTRAINTS_MIN: usize = 1 << 12;
 
 /// One term of a linear form.
@@ -39,8 +39,7 @@ pub(crate) struct Term {
     pub(crate) signal: u32,
 }
 
-/// The a forms of all constraints, stored back to back. The b forms and the c forms each have such
-/// a list too.
+/// One of the three linear forms (a, b or c) of every constraint, stored back to back.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Forms {
     terms: Vec<Term>,
@@ -79,6 +78,7 @@ pub struct R1csError(&'static str);
 struct Rest<'a>(&'a [u8]);
 
 impl<'a> Rest<'a> {
+    /// Consumes and returns the next `count` bytes.
     fn take(&mut self, count: usize) -> Result<&'a [u8], R1csError> {
         let (taken, rest) = self.0.split_at_checked(count).ok_or(R1csError("it ends early"))?;
         self.0 = rest;
@@ -89,11 +89,13 @@ impl<'a> Rest<'a> {
         self.take(N)?.try_into().map_err(|_| R1csError("it ends early"))
     }
 
+    /// Reads a 32-bit number.
     fn count(&mut self) -> Result<usize, R1csError> {
         usize::try_from(u32::from_le_bytes(self.array()?))
             .map_err(|_| R1csError("a count is too large"))
     }
 
+    /// Reads a 64-bit number.
     fn length(&mut self) -> Result<usize, R1csError> {
         usize::try_from(u64::from_le_bytes(self.array()?))
             .map_err(|_| R1csError("a length is too large"))
@@ -108,6 +110,8 @@ struct Factors {
 }
 
 impl Factors {
+    /// Creates a table with the factors 1 and -1 at their fixed indices. `R1cs::value` recognises
+    /// these indices, and skips the multiplication.
     fn new() -> Factors {
         let mut indices = HashMap::default();
         for (index, factor) in [(ONE, Fr::ONE), (MINUS_ONE, -Fr::ONE)] {
@@ -246,12 +250,12 @@ impl R1cs {
         }
     }
 
-    /// The terms of a, b and c in one constraint.
+    /// Returns the terms of a, b and c in one constraint.
     pub(crate) fn constraint(&self, constraint: usize) -> [&[Term]; 3] {
         self.forms.each_ref().map(|forms| forms.constraint(constraint))
     }
 
-    /// The value of a linear form.
+    /// Evaluates the linear form `terms` for the values in `signals`.
     pub(crate) fn value(&self, terms: &[Term], signals: &[Fr]) -> Fr {
         terms.iter().fold(Fr::ZERO, |sum, Term { factor, signal }| {
             let signal = signals.get(*signal as usize).copied().unwrap_or_default();
@@ -272,7 +276,7 @@ impl R1cs {
         a * b == c
     }
 
-    /// The values of a, b and c in one constraint.
+    /// Evaluates a, b and c in one constraint.
     pub(crate) fn constraint_values(&self, constraint: usize, signals: &[Fr]) -> [Fr; 3] {
         let [a, b, c] = self.constraint(constraint);
         let left = self.value(a, signals);
@@ -291,6 +295,7 @@ impl R1cs {
 }
 
 impl Forms {
+    /// Returns this form's terms in the constraint with the given index.
     fn constraint(&self, constraint: usize) -> &[Term] {
         let end = |constraint: usize| self.ends.get(constraint).map_or(0, |end| *end as usize);
         let start = constraint.checked_sub(1).map_or(0, end);

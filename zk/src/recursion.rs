@@ -1,13 +1,17 @@
 //! Support for recursive proofs: the hash of a verifying key, and the *hints*, the extra inputs
 //! with which a circuit verifies a proof under that key.
 //!
-//! A circuit cannot contain its own verifying key. So it takes the key as a hint, and its claim
-//! commits to the key's hash. A light client compares that hash with the one in genesis, and then
-//! has to verify only one proof.
+//! A recursive circuit verifies earlier proofs of itself. But it cannot contain its own verifying
+//! key, because the key is derived from the circuit. So the key is passed in as a hint, and the
+//! circuit's claim commits to the key's hash. A light client checks that hash against genesis, and
+//! then has to verify only the latest proof.
 //!
-//! The hash does not cover the key's points themselves, but values that are precomputed from them.
-//! This spares the circuit the Miller loops for alpha, beta and delta. Every key must have gamma =
-//! 1 and one public input.
+//! A Groth16 verifying key consists of the points alpha, beta, gamma and delta, and the points IC0
+//! and IC1 for the public input. The circuits support only one public input, and require gamma to
+//! be the generator of G2.
+//!
+//! The hash covers values that are precomputed from these points, rather than the points
+//! themselves. So the circuit can skip the parts of the pairings that depend only on the key.
 //!
 //! Anybody can re-randomise a proof into other valid bytes, so a proof must never serve as an id.
 
@@ -27,8 +31,7 @@ pub enum KeyError {
     /// The key's delta equals its gamma, which lets anybody forge proofs.
     #[error("delta is equal to gamma")]
     Delta,
-    /// A point of the key is the point at infinity, or so is a table entry that the circuit derives
-    /// from the key.
+    /// A point of the key, or a point that is precomputed from the key, is the point at infinity.
     #[error("{0} is the point at infinity")]
     Identity(&'static str),
     /// The key is not for exactly one public input.

@@ -1,16 +1,19 @@
-//! Groth16's setup for keys that one party makes: development keys, and those of [`crate::solo`].
+//! Generates Groth16 keys without a ceremony: development keys from a public seed, and the keys for
+//! test networks in [`crate::solo`].
 //!
-//! It makes the same keys as ark-groth16's generator does from the same secrets, and a test
-//! compares them. We do not use that generator, because it first builds its own constraint system,
-//! which takes about 3 KB per constraint, and because it reports no progress.
+//! ark-groth16's generator makes the same keys from the same secrets, and a test compares them. We
+//! do not use that generator, because it first builds its own constraint system, which takes about
+//! 3 KB per constraint, and because it reports no progress.
 //!
-//! In the paper's notation, t is the secret evaluation point, and u_i, v_i and w_i are the
-//! polynomials of signal i. Their values at t are called `a`, `b` and `c` here. Gamma is 1, and the
-//! groups have their usual generators.
+//! Each constraint is a · b = c, for three linear combinations of the circuit's variables, its
+//! *signals*. Each constraint is assigned one point of the *domain*, the n-th roots of 1.
+//! Interpolating a signal's coefficients over the domain gives three polynomials, which the paper
+//! calls u_i, v_i and w_i. The key is built from their values at a secret point t, which are called
+//! `a`, `b` and `c` here. Gamma is 1, and the groups have their usual generators.
 //!
-//! The points for the quotient polynomial follow snarkjs. They multiply the polynomial's values on
-//! the odd coset of the domain, while the paper's multiply its coefficients. This saves one FFT in
-//! each proof.
+//! The key's points for the quotient polynomial follow snarkjs instead of the paper. In the paper,
+//! the prover multiplies these points by the polynomial's coefficients. Here it multiplies them by
+//! values on the *odd coset*, the n-th roots of -1, which saves one FFT in each proof.
 //!
 //! Source: Groth, "On the Size of Pairing-based Non-interactive Arguments" (2016), section 3.2.
 
@@ -27,7 +30,7 @@ use ark_std::rand::{self, RngCore};
 use smt_types::{Domain, hash};
 
 /// The number of points that are computed between two reports of progress.
-const PART: usize = 1 << 17;
+const CHUNK_POINTS: usize = 1 << 17;
 
 /// A deterministic random number generator that expands a seed with BLAKE3.
 pub struct Seeded(blake3::OutputReader);
@@ -102,13 +105,15 @@ struct Multiples<'a, P: SWCurveConfig> {
     table: FixedBase<P>,
     /// The cost of one point in this group, relative to a point in G1.
     weight: usize,
+    /// Called after each chunk of points, with their number times `weight`.
     done: &'a mut dyn FnMut(usize),
 }
 
 impl<P: SWCurveConfig> Multiples<'_, P> {
+    /// Returns the generator times each scalar. Works in chunks, so that it can report progress.
     fn of(&mut self, scalars: &[Fr]) -> Vec<Affine<P>> {
         let mut points = Vec::with_capacity(scalars.len());
-        for part in scalars.chunks(PART) {
+        for part in scalars.chunks(CHUNK_POINTS) {
             points.extend(self.table.multiples(part));
             (self.done)(part.len().saturating_mul(self.weight));
         }
@@ -169,6 +174,7 @@ pub(crate) fn key_of(
     let mut quotient = odd_coset.evaluate_all_lagrange_coefficients(t);
     quotient.iter_mut().for_each(|at| *at *= scale);
 
+    // Measure progress in points of G1. Each signal needs three points in G1 and one in G2.
     let total = r1cs.signals.saturating_mul(3 + G2_WEIGHT).saturating_add(domain.size());
     let mut made = 0usize;
     let mut done = |more: usize| {

@@ -1,14 +1,16 @@
-//! Generates a proving key without a ceremony, for a test network.
+//! Generates a Groth16 proving key for a test network, without a multi-party setup ceremony.
 //!
 //! The secrets come from the operating system's random numbers, and exist only in the memory of the
 //! process. Nobody else can check that, so users of the key's proofs have to trust the person who
 //! made it.
 //!
-//! **The mark.** Such a key must not be mistaken for a ceremony's key, wherever its 296-byte
-//! verifying key is copied. So alpha, beta and delta are each incremented from a random start until
-//! the x coordinate of their point ends in ten zero bits. A ceremony's key has this mark by chance
-//! once in 2³⁰ times. Each secret keeps more than 240 bits of entropy. The mark prevents mistakes,
-//! not fraud: only a transcript shows that a ceremony took place.
+//! Such a key must not be mistaken for a ceremony's key, even if only its 296-byte verifying key is
+//! copied. So the key itself carries a *mark*: the x coordinates of its points alpha, beta and
+//! delta each end in ten zero bits. To produce the mark, each secret is incremented from a random
+//! start until its point qualifies. The secret keeps more than 240 bits of entropy.
+//!
+//! A ceremony's key has the mark by chance once in 2³⁰ times. The mark prevents mistakes, but not
+//! fraud: only a ceremony's transcript proves that the ceremony took place.
 #![allow(clippy::arithmetic_side_effects, reason = "field elements and points have no overflow")]
 
 use crate::prover::ProveError;
@@ -74,6 +76,8 @@ fn marked<P: AffineRepr<ScalarField = Fr, BaseField: ark_ff::Field<BasePrimeFiel
     secret
 }
 
+/// Returns whether the point's x coordinate ends in `MARK_BITS` zero bits. In G2, where a
+/// coordinate has two components, only the first is examined.
 fn has_mark<P: AffineRepr<BaseField: ark_ff::Field<BasePrimeField = Fq>>>(point: &P) -> bool {
     let first = point.x().and_then(|x| x.to_base_prime_field_elements().next());
     first.is_some_and(|x| {

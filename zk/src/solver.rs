@@ -1,22 +1,29 @@
-//! Computes a witness directly from the constraints, without circom's witness program.
+//! Computes a witness for the prover directly from a circuit's constraints. The witness holds the
+//! values of all *signals*, the circuit's variables.
 //!
-//! That program computes with 32-bit words, and takes longer than all the rest of a proof. But each
-//! constraint is a · b = c, for three linear *forms* in the circuit's *signals*, and a constraint
-//! with only one unknown signal determines that signal. This leaves the *hints*, the signals that
-//! the templates assign with `<--`. Our circuits have only three kinds of them:
+//! Circom generates a program for this job. But that program computes with 32-bit words, and takes
+//! longer than all the rest of a proof.
 //!
-//! - A *quotient* is the one unknown signal in a or b. If the other factor is 0, any value
-//!   satisfies the constraint. The solver then chooses 1 if c has no terms, which is what `IsZero`
-//!   needs, and 0 otherwise.
-//! - The *bits* of a number are signals b with b (b - 1) = 0. One constraint contains their sum,
-//!   weighted by powers of two.
-//! - The *signs* in `MinusKeyTimesOdd` are signals s with s² = v², so each is v or -v. One
-//!   constraint contains their weighted sum too.
+//! Each constraint is a · b = c, where the *forms* a, b and c are linear combinations of signals. A
+//! constraint with only one unknown signal can be solved for that signal. So the solver starts from
+//! the inputs, and solves one constraint after another. Their order does not depend on the values,
+//! so `Search` finds it once, and `Solver` follows it for each proof.
 //!
-//! The order in which constraints determine signals does not depend on the values, so it is
-//! computed once. **A bug here cannot cause a false proof**, because every witness is checked
-//! against all constraints. If one is violated, or if a circuit has other hints, circom's program
-//! computes the witness instead.
+//! *Hints* need special treatment. They are the signals that a circom template computes outside the
+//! constraints, with `<--`. Our circuits have three kinds:
+//!
+//! - A *quotient* is an unknown signal in a or b, so solving for it takes a division. If the
+//!   divisor is 0, the constraint does not determine the signal. The solver then chooses 1 if c has
+//!   no terms, which is what the template `IsZero` needs, and 0 otherwise.
+//! - The *bits* of a number are signals x with x (x - 1) = 0. Another constraint equates the number
+//!   with their sum, weighted by powers of two, and so determines all bits at once.
+//! - *Signs* are signals s with s² = v² for a known v. They work like bits, with v for 1 and -v
+//!   for 0. They occur in `MinusKeyTimesOdd`, the template that multiplies a public key by a
+//!   scalar.
+//!
+//! **A bug here cannot cause a false proof**, because the prover checks every witness against all
+//! constraints. If a constraint is violated, or if a circuit has other kinds of hints, the prover
+//! falls back to circom's program.
 
 #![allow(
     clippy::arithmetic_side_effects,
@@ -36,9 +43,9 @@ use std::collections::{HashMap, VecDeque};
 /// The smallest number that the signs of the template `MinusKeyTimesOdd` can encode, when they are
 /// read as bits. It is 12 l - 2^254, where l is the order of BabyJubJub's subgroup.
 ///
-/// The encoded number is this constant plus a field element, so it may exceed the modulus. The
-/// solver learns the number only modulo the modulus. If that remainder is below this constant, the
-/// solver adds the modulus back.
+/// The encoded number lies between this constant and this constant plus the field's modulus. The
+/// constraint yields only the number's remainder by the modulus. If that remainder is below this
+/// constant, the solver adds the modulus to recover the number.
 const SIGNS_MIN: BigInt<4> =
     ark_ff::BigInt!("3884341998429863977476862365713935669604271499492666100538191929403086066508");
 /// The number of signs in `MinusKeyTimesOdd`.
@@ -57,22 +64,22 @@ enum Step {
     /// Solves the constraint for its one unknown signal. That signal occurs in `form` (0, 1 or 2
     /// for a, b or c), and `factor` is the index of its coefficient.
     Signal { constraint: u32, signal: u32, factor: u32, form: u8 },
-    /// Splits a number into bits. The weighted sum of `digits` equals the sum of the constraint's
-    /// other terms. That sum is negated first if `is_positive` is set.
-    ///
-    /// If `has_lowest` is set, the lowest bit has no signal of its own. The circuit expresses that
-    /// bit as x, a linear form in the number and the other bits, and the constraint is x
-    /// (x - 1) = 0.
-    ///
-    /// `borrow` is an extra bit that is set if the number is negative.
+    /// Splits a number into the bits `digits`. The number is given by the constraint's known terms.
     Bits {
         constraint: u32,
         digits: Vec<Digit>,
+        /// Whether the bits have positive coefficients. All terms add up to 0, so the number is
+        /// then the negated sum of the known terms.
         is_positive: bool,
+        /// An extra top bit with a negative weight, which is set if the number is negative.
         borrow: Option<Digit>,
+        /// Whether there is a lowest bit without a signal of its own. The circuit expresses that
+        /// bit as x, the difference between the number and its higher bits. The constraint is then
+        /// `x (x - 1) = 0`.
         has_lowest: bool,
     },
     /// Splits a number into signs, each of which is the value of the signal `root` or its negative.
+    /// The other fields are as in `Bits`.
     Signs { constraint: u32, digits: Vec<Digit>, is_positive: bool, root: u32 },
 }
 
@@ -165,6 +172,7 @@ impl Solver {
             Step::Signal { constraint, signal, factor, form } => {
                 let terms = r1cs.constraint(*constraint as usize);
                 let [a, b, c] = r1cs.constraint_values(*constraint as usize, signals);
+                // The unknown signal still counts as 0, so `rest` is what its term must contribute.
                 let rest = match form {
                     0 => quotient(c, b, terms[2]) - a,
                     1 => quotient(c, a, terms[2]) - b,
@@ -179,7 +187,7 @@ impl Solver {
             }
             Step::Bits { constraint, digits, is_positive, borrow, has_lowest } => {
                 let [a, b, c] = r1cs.constraint_values(*constraint as usize, signals);
-                // The constraint is x (x - 1) = 0, so x is the factor that is larger by 1.
+                // With `has_lowest`, a and b are x and x - 1 in either order. The larger one is x.
                 let rest = match has_lowest {
                     true if b - a == Fr::ONE => b,
                     true => a,
@@ -234,6 +242,7 @@ impl Solver {
     }
 }
 
+/// Sets the value of a signal. An index out of range is ignored.
 fn put(signals: &mut [Fr], signal: u32, value: Fr) {
     if let Some(index) = signals.get_mut(signal as usize) {
         *index = value;
@@ -254,13 +263,13 @@ struct Search<'a> {
     r1cs: &'a R1cs,
     kinds: Vec<Kind>,
     is_known: Vec<bool>,
-    /// For each signal, the index at which its entries in `constraints` begin. That list names the
-    /// constraints in which the signal occurs, with one entry per term.
+    /// For each signal, the index at which its entries in `constraints` begin.
     starts: Vec<u32>,
+    /// The constraints in which each signal occurs, grouped by signal, with one entry per term.
     constraints: Vec<u32>,
-    /// For each constraint, the number of terms whose signal is still unknown. `unrestricted`
-    /// counts those among them whose signal is neither a bit nor a sign.
+    /// For each constraint, the number of terms whose signal is still unknown.
     unknown: Vec<u32>,
+    /// For each constraint, the number of unknown terms whose signal is neither a bit nor a sign.
     unrestricted: Vec<u32>,
     /// The constraints that may have become solvable.
     ready: Vec<u32>,
@@ -276,6 +285,8 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
+    /// Prepares a search in which no signal is known yet. Finds each signal's `Kind`, and indexes
+    /// the constraints by the signals that occur in them.
     fn new(r1cs: &'a R1cs) -> Search<'a> {
         let all = || (0..r1cs.constraints()).map(|constraint| r1cs.constraint(constraint));
         let mut kinds = vec![Kind::Any; r1cs.signals];
@@ -404,11 +415,13 @@ impl<'a> Search<'a> {
                     form: form as u8,
                 })
             }
+            // Several unknown signals, all in c, may be a weighted sum of bits or signs.
             [a, b, c] if a.is_empty() && b.is_empty() && !c.is_empty() => {
-                self.sum(constraint, c, false)
+                self.weighted_sum_step(constraint, c, false)
             }
+            // This may be x (x - 1) = 0, where x is a number minus its unknown higher bits.
             [a, b, c] if a.len() == b.len() && c.is_empty() && terms[2].is_empty() => {
-                self.sum(constraint, a, true)
+                self.weighted_sum_step(constraint, a, true)
             }
             _ => None,
         };
@@ -427,8 +440,9 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the step that solves a constraint whose unknown `terms` are bits or signs weighted
-    /// by distinct powers of two. Returns `None` for any other terms.
-    fn sum(&self, constraint: u32, terms: &[Term], has_lowest: bool) -> Option<Step> {
+    /// by distinct powers of two. Returns `None` for any other terms. `has_lowest` is as in
+    /// `Step::Bits`.
+    fn weighted_sum_step(&self, constraint: u32, terms: &[Term], has_lowest: bool) -> Option<Step> {
         let kind = self.kinds[terms.first()?.signal as usize];
         if kind == Kind::Any || terms.iter().any(|term| self.kinds[term.signal as usize] != kind) {
             return None;
@@ -440,16 +454,17 @@ impl<'a> Search<'a> {
             let side = if is_positive { &mut positive } else { &mut negative };
             side.push(Digit { signal: term.signal, exponent });
         }
+        // The digits' coefficients are all positive or all negative. Only a borrow bit may differ.
         let is_positive = positive.len() > negative.len();
         let (mut digits, mut others) =
             if is_positive { (positive, negative) } else { (negative, positive) };
         digits.sort_unstable_by_key(|digit| digit.exponent);
-        let is_once = digits.is_sorted_by(|a, b| a.exponent < b.exponent);
-        if !is_once || (has_lowest && digits.first()?.exponent == 0) {
+        let are_distinct = digits.is_sorted_by(|a, b| a.exponent < b.exponent);
+        if !are_distinct || (has_lowest && digits.first()?.exponent == 0) {
             return None;
         }
         let borrow = others.pop();
-        let fits = borrow.is_none_or(|borrow| {
+        let is_borrow_valid = borrow.is_none_or(|borrow| {
             has_lowest && !is_positive && borrow.exponent > digits.last().map_or(0, |d| d.exponent)
         });
         match kind {
@@ -461,7 +476,7 @@ impl<'a> Search<'a> {
                     root: *self.roots.get(&square)?,
                 })
             }
-            Kind::Bit if others.is_empty() && fits => {
+            Kind::Bit if others.is_empty() && is_borrow_valid => {
                 Some(Step::Bits { constraint, digits, is_positive, borrow, has_lowest })
             }
             _ => None,
@@ -473,6 +488,7 @@ impl<'a> Search<'a> {
 /// bit or to a square root. Returns that signal and its kind.
 fn kind(r1cs: &R1cs, [a, b, c]: [&[Term]; 3]) -> Option<(u32, Kind)> {
     let factor = |term: &Term| r1cs.factors.get(term.factor as usize).copied();
+    // Parses a form m x + k into (x, m, k). Signal 0 is the constant 1.
     let split = |terms: &[Term]| match terms {
         [x] if x.signal != 0 => Some((x.signal, factor(x)?, Fr::ZERO)),
         [one, x] if one.signal == 0 => Some((x.signal, factor(x)?, factor(one)?)),

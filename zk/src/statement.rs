@@ -1,4 +1,5 @@
-//! A claim that is ready to be proven.
+//! A claim that is ready to be proven. `Step::statement` and `Join::statement` create it, and a
+//! prover turns it into the proof of a triangle.
 
 use crate::inputs::Inputs;
 use crate::prover::{ProveError, Prover, compressed};
@@ -7,7 +8,8 @@ use ark_groth16::Proof;
 use smt_types::ShardAddress;
 use smt_types::claim::{Claim, PROOF_BYTES, TriangleProof};
 
-/// A claim that has been checked natively, with all inputs of the circuit that proves it.
+/// A claim that has been checked outside the circuit, with all inputs of the circuit that proves
+/// it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Statement {
     /// The triangle that the claim is about.

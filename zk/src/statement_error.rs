@@ -1,4 +1,7 @@
-//! Why a `Step` or a `Join` cannot be proven.
+//! The errors of checking a `Step` or a `Join` before it is proven.
+//!
+//! A `Step` advances a triangle's proof from its shards' *old* headers to *new* ones. An *update*
+//! is one shard's new header with its signatures.
 
 use crate::inputs::InputError;
 use smt_types::ShardAddress;
@@ -27,8 +30,8 @@ pub enum StatementError {
     /// it names.
     #[error("the new header of shard {0} names another network or committee")]
     Foreign(ShardAddress),
-    /// The new header's committee is not the one that the old header names as the next. Either a
-    /// closing header was skipped, or the committee was never appointed.
+    /// The new header's committee is not the successor that the old header names. Either the header
+    /// that hands over to this committee was skipped, or the committee was never appointed.
     #[error(
         "the new header of shard {0} is not by the committee that the old one names as the next"
     )]

@@ -1,17 +1,24 @@
-//! The native counterpart of the circuit `Step` (`circuits/lib/step.circom`), which advances the
-//! proof of a triangle of shards from old headers to new ones. A claim's *origin* is the root over
-//! the triangle's headers at genesis. The circuit proves that:
+//! Prepares the inputs of the circuit `Step` (`circuits/lib/step.circom`) for a prover, and repeats
+//! the circuit's checks *natively*, that is, in plain Rust.
 //!
-//! 1. The old headers are either those under the origin, or those of a proven `Step` with the same
-//!    origin.
-//! 2. Each new header either equals the old one, or has a higher epoch and a quorum of signatures
-//!    from the committee that the old one names as the next. So a committee's closing header cannot
-//!    be skipped.
+//! `Step` advances the proof of a triangle from its shards' old headers to new ones. It proves
+//! that:
+//!
+//! 1. The old headers are the result of a proven `Step` with the same *origin*, the Merkle root
+//!    over the triangle's headers at genesis. In the first step, they are those genesis headers.
+//! 2. Each shard either keeps its old header, or has a new header with a higher epoch. A new header
+//!    is signed by a quorum of the committee that the old header names as the next.
 //! 3. The claim's root and sums are those of the new headers. If the claim is marked as *balanced*,
-//!    no part of the triangle has received more from a sibling than that sibling has sent.
+//!    no part of the triangle has received more money from a sibling than that sibling has sent.
+//!
+//! A step can skip epochs. But it cannot skip a committee's last header, the *closing header*,
+//! because only that header names the succeeding committee.
 //!
 //! The circuit does not compare the origin and the money with genesis, so the verifier must do
-//! that. It checks only the BabyJubJub signatures, while a node also requires the ed25519 ones.
+//! that.
+//!
+//! Replicas sign a header with both a BabyJubJub key and an ed25519 key. A node requires both
+//! signatures, but the circuit checks only the BabyJubJub signature.
 
 use crate::inputs::{self, InputError, Inputs};
 use crate::keys::Keys;
@@ -31,7 +38,7 @@ pub struct Step {
     pub triangle: ShardAddress,
     /// The proof of the headers in `old`, or `None` if they are the genesis headers.
     pub previous: Option<TriangleProof>,
-    /// The headers from which this step starts, in shard order and without padding.
+    /// The headers from which this step starts, one for each shard of the triangle, in order.
     pub old: Vec<SnapshotHeader>,
     /// Later headers, at most one for each shard. The other shards keep their old ones.
     pub updates: Vec<Update>,
@@ -116,6 +123,7 @@ impl Step {
         inputs.put_number("money", claim.money);
         inputs.put_number("oldest", claim.oldest_us);
 
+        // The circuit has a fixed number of shards, so pad a smaller network with placeholders.
         let shards = self.old.iter().map(|old| (old.leaf(), self.update(old.shard)));
         let padded = shards.chain(std::iter::repeat((Leaf::padding(), None)));
         let unsigned = inputs::no_signers(keys.tiling().replicas())?;
@@ -161,6 +169,9 @@ impl Update {
         }
     }
 
+    /// Checks that this header may follow `old`, the same shard's old header. It must belong to the
+    /// same network, have a higher epoch, and be signed by a quorum of the committee that `old`
+    /// names as the next. That committee must have the size for which the circuit was built.
     fn check(&self, old: &SnapshotHeader, tiling: Tiling) -> Result<(), StatementError> {
         let Update { header, committee, .. } = self;
         let is_named =
@@ -193,6 +204,7 @@ impl Update {
             && signatures.iter().all(is_valid)
     }
 
+    /// Returns the circuit's inputs for this header's committee and signatures.
     fn signers(&self) -> Result<Inputs, InputError> {
         let mut inputs = inputs::committee(&self.committee)?;
         inputs.extend(inputs::signers(&self.committee, &self.signatures)?);

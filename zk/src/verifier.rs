@@ -1,15 +1,23 @@
-//! Computes the *hints*, the prover's extra inputs, for the circuits that verify a Groth16 proof on
-//! BN254 (`circuits/lib/closing.circom` and the templates that build on it). It is also a second
-//! implementation of their formulas, against which they are tested.
+//! Computes the prover's inputs for the circuits that verify a Groth16 proof on BN254, which make
+//! recursive proofs possible. These circuits are `circuits/lib/closing.circom` and the templates
+//! that build on it.
 //!
-//! The circuits work in the scalar field Fr, but the curve's coordinates are in the base field Fp.
-//! So an element of Fp is passed as a *word*, an integer below 2^254. A *claim* is a list of words
-//! with *relations*, which are formulas in the words that must be 0 mod p.
+//! The circuits work in the scalar field Fr, but the curve's coordinates are in the base field Fp,
+//! whose arithmetic is expensive to emulate. So the prover supplies the intermediate results as
+//! extra inputs, called *hints*, and the circuit only checks them. Soundness does not depend on
+//! this code, because the circuit rejects a wrong hint.
 //!
-//! Each formula is written once, for any [`Ring`]. Over Fp it tells whether a claim is true. Over
-//! [`Polynomial`] it gives the quotients that the prover supplies, and over [`Weight`] the bounds
-//! that the circuit asserts. Soundness does not depend on this code, because the circuit rejects a
-//! wrong hint.
+//! An element of Fp is passed as a *word*, an integer below 2^254. A *relation* is a formula over
+//! words that must be 0 mod p, such as a b - c for a product c. In this module, a *claim* is a list
+//! of words with their relations.
+//!
+//! Each formula is written once, for any [`Ring`]:
+//!
+//! - Over Fp, it tells whether a claim is true.
+//! - Over [`Polynomial`], it gives the quotient by p, which the prover supplies as a hint.
+//! - Over [`Weight`], it gives the bounds with which the circuit rules out overflow.
+//!
+//! This is also a second implementation of the circuits' formulas, against which they are tested.
 //!
 //! | module | circuit |
 //! | --- | --- |

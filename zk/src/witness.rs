@@ -1,10 +1,12 @@
-//! Runs the witness programs that circom generates, which are WebAssembly modules with version 2 of
-//! circom's interface. A program runs in Node if it is a file and Node is installed, and otherwise
-//! in an interpreter.
+//! Runs the *witness program* that circom generates for a circuit. From the circuit's inputs, this
+//! program computes the witness: the values of all *signals*, the circuit's variables.
 //!
-//! The prover normally solves the witness from the constraints (`solver.rs`), and falls back to
-//! these programs only if that fails. So the slow interpreter is enough, and we avoid a WebAssembly
-//! compiler, which would be our largest dependency.
+//! The program is a WebAssembly module with version 2 of circom's interface. It runs in Node.js if
+//! that is installed and the program was loaded from a file. Otherwise it runs in an interpreter.
+//!
+//! The prover normally solves the witness from the constraints (`solver.rs`), and uses the program
+//! only if that fails. So the slow interpreter is enough, and we avoid a WebAssembly compiler,
+//! which would be our largest dependency.
 
 mod node;
 
@@ -19,6 +21,7 @@ use wasmi::{Engine, Error, Instance, Linker, Module, Store, WasmParams, WasmResu
 pub struct WitnessProgram {
     engine: Engine,
     module: Module,
+    /// The file from which Node.js can run the program, if there is one.
     file: Option<PathBuf>,
 }
 
@@ -67,13 +70,15 @@ struct Code(i32);
 /// The error code with which a witness program reports a failed assertion.
 const ASSERTION: i32 = 4;
 
-/// One run of the program.
+/// One run of the program in the interpreter.
 struct Run {
     store: Store<Code>,
     instance: Instance,
 }
 
 impl Run {
+    /// Calls the program's exported function `name`. If the call traps, the code that the program
+    /// has passed to its exception handler determines the error.
     fn call<P: WasmParams, R: WasmResults>(
         &mut self,
         name: &str,
@@ -118,6 +123,8 @@ impl WitnessProgram {
         Ok(WitnessProgram { file: Some(file.to_owned()), ..WitnessProgram::read(bytes)? })
     }
 
+    /// Instantiates the program in the interpreter, with the imports that circom expects. The
+    /// exception handler records its code and traps, and the functions for printing do nothing.
     fn start(&self) -> Result<Run, WitnessError> {
         let mut linker = <Linker<Code>>::new(&self.engine);
         linker
@@ -157,6 +164,7 @@ impl WitnessProgram {
                 return Err(WitnessError::Size { name, got: values.len(), want });
             }
             for (index, value) in (0i32..).zip(values) {
+                // Pass the value through the shared buffer as eight 32-bit words, lowest first.
                 for (word, bytes) in (0i32..).zip(value.as_bytes().as_rchunks::<4>().1.iter().rev())
                 {
                     run.call::<_, ()>("writeSharedRWMemory", (word, i32::from_be_bytes(*bytes)))?;
@@ -174,9 +182,9 @@ impl WitnessProgram {
         let index: i32 = run.call("getSharedRWMemoryStart", ())?;
         let index = usize::try_from(index).map_err(|_| WitnessError::Element)?;
         let memory = run.instance.get_memory(&run.store, "memory").ok_or(WitnessError::Element)?;
-        let show = run.instance.get_typed_func::<i32, ()>(&run.store, "getWitness")?;
+        let get_witness = run.instance.get_typed_func::<i32, ()>(&run.store, "getWitness")?;
         let signal = |signal: i32| {
-            show.call(&mut run.store, signal)?;
+            get_witness.call(&mut run.store, signal)?;
             let mut bytes = [0u8; 32];
             memory.read(&run.store, index, &mut bytes).map_err(|_| WitnessError::Element)?;
             bytes.reverse();

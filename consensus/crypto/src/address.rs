@@ -1,14 +1,18 @@
-//! Account addresses, their text form, and the names of shards.
+//! Addresses of accounts and of shards, their text forms, and the rule that assigns each account to
+//! a shard. Nodes and wallets both use this rule, so finding a shard needs no look-up.
 //!
-//! A *trit* is a digit in base 3. An address, a number of 256 bits, is read as a fraction in
-//! base 3. The first n trits of that fraction are its *key path*: floor(address · 3ⁿ / 2²⁵⁶), with
-//! the most significant trit first. A shard is named by a *word* of trits, and holds the accounts
-//! whose key paths begin with that word. So an account's shard follows from its address.
+//! A shard's address is a string of trits (digits in base 3), such as `0.2.1`. This file calls such
+//! a string a *word*, and its length its *level*.
 //!
-//! An object's address has a recognisable form, which leaves it only 128 bits of hash. The form is
-//! needed because a cut can contain a payment to an object before any cut contains the log entry
-//! that created the object. The ledger cannot look such an object up, so it must see from the
-//! address alone that a program has to receive the payment.
+//! An account's address is a number of 256 bits. Dividing it by 2²⁵⁶ gives a fraction between 0 and
+//! 1, whose digits in base 3 are the account's *key path*. So the first n trits have the value
+//! floor(address · 3ⁿ / 2²⁵⁶). A shard holds the accounts whose key paths begin with its word. For
+//! example, shard `0` holds the lowest third of all addresses.
+//!
+//! The address of a shared object has a special form, so that the ledger can tell from the address
+//! alone that a program has to receive a payment. Looking the object up would not work, because a
+//! cut can contain a payment to an object before any cut contains the object's creation. The
+//! special form leaves only 128 bits for the hash.
 
 use crate::codec::invalid;
 use bech32::primitives::decode::{CheckedHrpstring, CheckedHrpstringError};
@@ -52,7 +56,7 @@ pub enum AddressError {
 /// The human-readable prefix of a bech32m address, which identifies the kind of network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Hrp {
-    /// `smt`: networks of value.
+    /// `smt`: production networks, whose money has real value.
     Main,
     /// `smttest`: test networks.
     Test,
@@ -70,7 +74,7 @@ impl Hrp {
         Hrp::ALL.into_iter().find(|hrp| hrp.as_str() == text)
     }
 
-    /// The prefix as it is written.
+    /// Returns the prefix as it is written.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -101,7 +105,7 @@ impl Address {
         Address(hash)
     }
 
-    /// Whether this address has the form of an object's address. The object need not exist.
+    /// Returns whether this address has the form of an object's address. The object need not exist.
     #[must_use]
     pub fn is_object(&self) -> bool {
         Address::of_object(self.0) == *self
@@ -114,7 +118,7 @@ impl Address {
         self.shard(ShardAddress::MAX_LEVEL)
     }
 
-    /// The text form: bech32m, lower case.
+    /// Returns the text form: bech32m, lower case.
     #[must_use]
     pub fn to_bech32(&self, hrp: Hrp) -> String {
         let text = bech32::encode_lower::<Bech32m>(Prefix::parse_unchecked(hrp.as_str()), &self.0);
@@ -124,7 +128,8 @@ impl Address {
     /// Parses the text form of an address, which must be all lower case or all upper case.
     ///
     /// # Errors
-    /// [`AddressError`]: prefix, form, checksum, length or spare bits, asked in this order.
+    /// The first [`AddressError`] found. The checks run in this order: prefix, form, checksum,
+    /// length, spare bits.
     pub fn parse(text: &str) -> Result<(Hrp, Address), AddressError> {
         let prefix = text.rsplit_once('1').map(|(prefix, _)| prefix.to_ascii_lowercase());
         let prefix = prefix.ok_or(AddressError::Form("no separator \"1\""))?;
@@ -154,8 +159,8 @@ impl Address {
         }
     }
 
-    /// The shard of `level` (at most 9) that holds this account: the first `level` trits of its key
-    /// path.
+    /// Returns the shard that holds this account in a network of 3^`level` shards. Its word is the
+    /// first `level` trits of the account's key path. A level above 9 counts as 9.
     #[must_use]
     #[inline]
     pub fn shard(&self, level: u8) -> ShardAddress {
@@ -164,8 +169,8 @@ impl Address {
         }
         let level = level.min(ShardAddress::MAX_LEVEL);
         let count = ShardAddress::count(level);
-        // Compute key · 3^level, 64 bits at a time from the low end. The final carry is the integer
-        // part of key · 3^level / 2²⁵⁶, which is the shard's index.
+        // Compute address · 3^level, 64 bits at a time from the low end. The final carry is the
+        // integer part of address · 3^level / 2²⁵⁶, which is the shard's index.
         let mut carry = 0u128;
         for limb in self.0.as_chunks::<8>().0.iter().rev() {
             // This cannot overflow: count ≤ 3⁹ and carry < count, so the result is below 2^64 · 3⁹.
@@ -187,8 +192,8 @@ impl fmt::Debug for Address {
     }
 }
 
-/// A shard, or a triangle above it: a word of up to 9 trits, written `0.2.1`; the empty word is
-/// `root`.
+/// The address of a shard or of a triangle of shards. It is a word of up to 9 trits, written like
+/// `0.2.1`. The empty word is written `root`.
 ///
 /// Ordered by level, then as a number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize)]
@@ -198,7 +203,7 @@ pub struct ShardAddress {
 }
 
 impl ShardAddress {
-    /// The greatest number of trits in a word.
+    /// The maximum number of trits in a word.
     pub const MAX_LEVEL: u8 = 9;
 
     /// The empty word, which names the whole network. In a network with one shard, it also names
@@ -235,7 +240,7 @@ impl ShardAddress {
         }
     }
 
-    /// All words of `level` (at most 9), in order.
+    /// Returns all words of `level` (at most 9), in order.
     pub fn all(level: u8) -> impl Iterator<Item = ShardAddress> {
         let level = level.min(Self::MAX_LEVEL);
         (0..Self::count(level)).map(move |index| ShardAddress { level, index })
@@ -250,7 +255,8 @@ impl ShardAddress {
         first..first.saturating_add(count)
     }
 
-    /// The words of `level` that begin with this one, in order.
+    /// Returns the words of `level` trits that begin with this word, in order. These are the shards
+    /// inside a triangle.
     pub fn shards(self, level: u8) -> impl Iterator<Item = ShardAddress> {
         self.indices(level)
             .filter_map(move |index| ShardAddress::new(level, u32::try_from(index).ok()?))
@@ -274,13 +280,13 @@ impl ShardAddress {
         found.into_values().collect()
     }
 
-    /// Number of trits.
+    /// Returns the number of trits.
     #[must_use]
     pub const fn level(&self) -> u8 {
         self.level
     }
 
-    /// The word's value in base 3, below 3^level.
+    /// Returns the word's value in base 3, below 3^level.
     #[must_use]
     pub const fn index(&self) -> u32 {
         self.index
@@ -294,7 +300,7 @@ impl ShardAddress {
         u8::try_from(trit).ok()
     }
 
-    /// The word without its last trit; `None` at the root.
+    /// Returns the word without its last trit, or `None` at the root.
     #[must_use]
     pub fn parent(&self) -> Option<ShardAddress> {
         Some(ShardAddress { level: self.level.checked_sub(1)?, index: self.index / 3 })
@@ -311,7 +317,7 @@ impl ShardAddress {
         ShardAddress::new(self.level.checked_add(1)?, index)
     }
 
-    /// The other two children of the parent, in order; `None` at the root.
+    /// Returns the other two children of the parent, in order, or `None` at the root.
     #[must_use]
     pub fn siblings(&self) -> Option<[ShardAddress; 2]> {
         let parent = self.parent()?;
@@ -323,15 +329,15 @@ impl ShardAddress {
         Some([parent.child(first)?, parent.child(second)?])
     }
 
-    /// The first `level` trits; `None` if the word is shorter.
+    /// Returns the first `level` trits, or `None` if the word is shorter.
     #[must_use]
     pub fn prefix(&self, level: u8) -> Option<ShardAddress> {
         let dropped = self.level.checked_sub(level)?;
         Some(ShardAddress { level, index: self.index.checked_div(Self::count(dropped))? })
     }
 
-    /// Whether `address` belongs to this shard, that is, whether this word is a prefix of its key
-    /// path.
+    /// Returns whether `address` belongs to this shard, that is, whether this word is a prefix of
+    /// its key path.
     #[must_use]
     #[inline]
     pub fn contains(&self, address: &Address) -> bool {
@@ -378,6 +384,7 @@ impl FromStr for ShardAddress {
                 "0" => 0,
                 "1" => 1,
                 "2" => 2,
+                // 3 is not a trit, so `child` rejects it below.
                 _ => 3,
             };
             let wrong = || AddressError::ShardWord(text.chars().take(32).collect());

@@ -1,10 +1,16 @@
-//! EdDSA-Poseidon signatures on BabyJubJub, compatible with circomlib's `EdDSAPoseidonVerifier` and
-//! with circomlibjs.
+//! EdDSA-Poseidon signatures on the curve BabyJubJub. Replicas sign snapshot headers with this
+//! scheme, because a zero-knowledge circuit can verify it cheaply. It is compatible with
+//! circomlib's `EdDSAPoseidonVerifier` and with circomlibjs.
 //!
-//! The curve is a·x² + y² = 1 + d·x²·y² over the scalar field of BN254, with a = 168700, d = 168696
-//! and a group of order 8·l. B₈ generates the subgroup of order l. A signature (R, S) of m under
-//! the key A is valid iff S < l, S·B₈ = R + Poseidon(Rx, Ry, Ax, Ay, m)·(8·A), and 8·A ≠ 0. The
-//! circuit refuses keys of small order in the same way.
+//! The curve is a·x² + y² = 1 + d·x²·y², with a = 168700 and d = 168696. Its coordinates lie in the
+//! scalar field of BN254, whose modulus is p. The curve has 8·l points, where l is prime, and the
+//! base point B₈ generates the subgroup of order l.
+//!
+//! A signature (R, S) of the message m under the key A is valid if and only if:
+//!
+//! - S < l,
+//! - S·B₈ = R + Poseidon(Rx, Ry, Ax, Ay, m)·(8·A), and
+//! - 8·A ≠ 0, which excludes keys of small order, as the circuit does.
 //!
 //! The arithmetic comes from arkworks' `ark-ed-on-bn254`, which writes the same curve with a = 1 by
 //! substituting X = √a·x. The substitution preserves point addition, so coordinates are converted
@@ -42,12 +48,14 @@ const SQRT_A_INVERSE: Base =
 /// The coefficient d of the curve in arkworks' form, which is d / a.
 const D_OVER_A: Base =
     MontFp!("9706598848417545097372247223557719406784115219466060233080913168975159366771");
-/// circomlib's B₈.
+/// The coordinates of the base point B₈, as circomlib defines them.
 const BASE8_X: Base =
     MontFp!("5299619240641551281634865583518297030282874472190772894086521144482721001553");
 const BASE8_Y: Base =
     MontFp!("16950150798460657717958625567821834550301663161624707787222815936182638968203");
 
+/// Lets `comb.rs` build combs for this curve. Each table look-up covers 6 bits of the scalar
+/// (`TEETH`), which lie 42 bits apart (`SPACING`).
 impl Point for EdwardsProjective {
     type TableEntry = EdwardsAffine;
     const TEETH: usize = 6;
@@ -69,6 +77,7 @@ const _: () = assert!(
     EdwardsProjective::TEETH * EdwardsProjective::SPACING >= Scalar::MODULUS_BIT_SIZE as usize
 );
 
+/// The precomputed multiples of the base point B₈.
 static BASE: LazyLock<Comb<EdwardsProjective>> = LazyLock::new(|| Comb::new(base8()));
 
 /// A point in circomlib's coordinates.
@@ -77,19 +86,22 @@ struct Circom {
     y: Base,
 }
 
+/// Returns the base point B₈ in arkworks' coordinates.
 fn base8() -> EdwardsProjective {
     EdwardsAffine::new_unchecked(BASE8_X * SQRT_A, BASE8_Y).into_group()
 }
 
+/// Converts a point from arkworks' coordinates to circomlib's.
 fn coordinates(point: &EdwardsAffine) -> Circom {
     Circom { x: point.x * SQRT_A_INVERSE, y: point.y }
 }
 
-/// Whether x counts as negative, which means that it is above (p − 1)/2.
+/// Returns whether x counts as negative, which means that it is above (p − 1)/2.
 fn is_negative(x: &Base) -> bool {
     x.into_bigint() > Base::MODULUS_MINUS_ONE_DIV_TWO
 }
 
+/// Reads a 256-bit integer from little-endian bytes.
 fn little_endian(bytes: &[u8; 32]) -> BigInt<4> {
     let mut limbs = [0; 4];
     for (limb, chunk) in limbs.iter_mut().zip(bytes.as_chunks::<8>().0) {
@@ -98,6 +110,7 @@ fn little_endian(bytes: &[u8; 32]) -> BigInt<4> {
     BigInt::new(limbs)
 }
 
+/// Encodes a 256-bit integer as little-endian bytes.
 fn to_little_endian(number: &BigInt<4>) -> [u8; 32] {
     let mut bytes = [0; 32];
     for (chunk, limb) in bytes.as_chunks_mut::<8>().0.iter_mut().zip(number.0) {
@@ -121,8 +134,8 @@ fn pack(point: &EdwardsAffine) -> [u8; 32] {
     bytes
 }
 
-/// Splits a packed point into the sign of x and the coordinate y. Returns `None` if y is not below
-/// p, or if the sign bit is set although x = 0.
+/// Splits a packed point into whether x is negative, and the coordinate y. Returns `None` if y is
+/// not below p, or if the sign bit is set although x = 0.
 fn split(packed: &[u8; 32]) -> Option<(bool, Base)> {
     let mut bytes = *packed;
     let last = bytes.last_mut()?;
@@ -170,7 +183,8 @@ impl Prepared {
         (!eight.is_zero()).then(|| Prepared { key, eight: Comb::new(eight) })
     }
 
-    /// Evaluates the verification equation. Returns `None` if the signature is malformed.
+    /// Returns whether the signature satisfies the equation in the module header, or `None` if the
+    /// signature is malformed.
     fn check(&self, message: &Field, signature: &JubSignature) -> Option<bool> {
         let r = unpack(signature.0.first_chunk()?)?;
         // `from_bigint` refuses S ≥ l. Otherwise S and S + l would both satisfy the equation.
@@ -213,14 +227,14 @@ impl JubPublicKey {
         }
     }
 
-    /// The packed form.
+    /// Returns the packed form.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8; 32] {
         &self.0
     }
 
-    /// Whether this key is a curve point in the prime-order subgroup, other than the neutral point.
-    /// The check runs when a committee is built, and takes well under 1 ms.
+    /// Returns whether this key is a curve point in the prime-order subgroup, other than the
+    /// neutral point. The check runs when a committee is built, and takes well under 1 ms.
     #[must_use]
     pub fn is_valid(&self) -> bool {
         unpack(&self.0).is_some_and(|point| {
@@ -228,15 +242,16 @@ impl JubPublicKey {
         })
     }
 
-    /// The point's x and y as the circuit takes them; `None` if the bytes are no curve point.
+    /// Returns the key's x and y in circomlib's coordinates, which are the circuit's inputs.
+    /// Returns `None` if the bytes are not a curve point.
     #[must_use]
     pub fn coordinates(&self) -> Option<(Field, Field)> {
         let Circom { x, y } = coordinates(&unpack(&self.0)?);
         Some((x.into(), y.into()))
     }
 
-    /// Whether `signature` is valid for `message`, exactly as the circuit decides it. Cost: well
-    /// under 1 ms.
+    /// Returns whether `signature` is valid for `message`, exactly as the circuit decides it. Cost:
+    /// well under 1 ms.
     #[must_use]
     pub fn verify(&self, message: &Field, signature: &JubSignature) -> bool {
         Prepared::new(self).is_some_and(|key| key.check(message, signature).unwrap_or(false))
@@ -297,7 +312,7 @@ impl JubSecretKey {
     pub fn from_seed(mut seed: [u8; 32]) -> JubSecretKey {
         let mut counter = 0u8;
         let scalar = loop {
-            let scalar = wide(CONTEXT_JUB_SCALAR, &[&seed, &[counter]]);
+            let scalar = hash_to_scalar(CONTEXT_JUB_SCALAR, &[&seed, &[counter]]);
             if !scalar.is_zero() {
                 break scalar;
             }
@@ -309,7 +324,7 @@ impl JubSecretKey {
         secret
     }
 
-    /// The public key, always a valid one.
+    /// Returns the public key, which is always valid.
     #[must_use]
     pub fn public(&self) -> JubPublicKey {
         self.public
@@ -319,7 +334,7 @@ impl JubSecretKey {
     /// randomness and no two messages share a nonce.
     #[must_use]
     pub fn sign(&self, message: &Field) -> JubSignature {
-        let nonce = wide(CONTEXT_JUB_NONCE, &[&self.seed, message.as_bytes()]);
+        let nonce = hash_to_scalar(CONTEXT_JUB_NONCE, &[&self.seed, message.as_bytes()]);
         let r = multiples([(&BASE, scalar_bytes(nonce))]).into_affine();
         // S = r + h·8·k satisfies the verification equation S·B₈ = R + h·(8·A), where r is the
         // nonce, h the challenge and k the secret scalar.
@@ -338,7 +353,7 @@ impl JubSecretKey {
 
 /// Hashes `parts` to a scalar: 64 bytes of BLAKE3 output in `context`, read as little endian, mod
 /// l. The bias is below 2⁻²⁶⁰.
-fn wide(context: &str, parts: &[&[u8]]) -> Scalar {
+fn hash_to_scalar(context: &str, parts: &[&[u8]]) -> Scalar {
     let mut hasher = blake3::Hasher::new_derive_key(context);
     for part in parts {
         hasher.update(part);

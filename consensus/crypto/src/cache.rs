@@ -1,24 +1,27 @@
-//! A bounded cache of values that are computed from 32 bytes, such as a public key or a digest.
+//! A bounded, thread-safe cache of values that are computed from 32 bytes, such as a public key or
+//! a digest. Signature verification uses it to avoid repeating work, such as decompressing a key.
 
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+/// The content of one slot of the cache: a key with its value, or `None` if the slot is empty.
 type Entry<V> = Option<([u8; 32], V)>;
 
 /// A direct-mapped cache: a fixed number of slots, each with its own lock. The first bytes of a key
 /// choose its slot, and a new key evicts the slot's previous entry.
 ///
-/// The cache holds only what `compute` returned for the same bytes, so an attacker cannot make it
-/// return a wrong value. Flooding it with keys is no worse for other users than having no cache.
+/// A look-up compares the whole key, so an attacker cannot make the cache return another key's
+/// value. Flooding the cache only evicts entries, which is no worse than having no cache.
 pub struct Cache<V>(Box<[Mutex<Entry<V>>]>);
 
 impl<V: Clone> Cache<V> {
-    /// A cache with `slots` slots; with 0 it remembers nothing.
+    /// Creates a cache with `slots` slots. With 0, nothing is cached.
     #[must_use]
     pub fn new(slots: usize) -> Cache<V> {
         Cache(std::iter::repeat_with(Mutex::default).take(slots).collect())
     }
 
+    /// Locks and returns the slot that `key` maps to, or `None` if the cache has no slots.
     fn slot(&self, key: &[u8; 32]) -> Option<MutexGuard<'_, Entry<V>>> {
         let [a, b, c, d, e, f, g, h, ..] = *key;
         let first = u64::from_le_bytes([a, b, c, d, e, f, g, h]);

@@ -1,4 +1,5 @@
-//! The canonical byte encoding: borsh, with bounds on the lengths of lists.
+//! The canonical byte encoding of everything that is hashed or signed. It is borsh, with bounds on
+//! the lengths of lists.
 //!
 //! Borsh uses a fixed field order, fixed widths and little endian, and has one encoding per value.
 //! Decoding refuses trailing bytes, any list that is longer than its bound (before allocating for
@@ -35,13 +36,13 @@ pub(crate) const WEAK_KEY: &str = "weak_key";
 
 /// A value that has exactly one byte encoding.
 pub trait Canonical: BorshSerialize + BorshDeserialize {
-    /// The canonical bytes.
+    /// Returns the canonical bytes.
     #[must_use]
     fn to_bytes(&self) -> Vec<u8> {
         to_bytes(self)
     }
 
-    /// Reads exactly the canonical form, at most `max` bytes.
+    /// Decodes a value from its canonical encoding, which must be at most `max` bytes long.
     ///
     /// # Errors
     /// [`DecodeError`] for anything but one whole canonical value.
@@ -62,11 +63,12 @@ pub trait Canonical: BorshSerialize + BorshDeserialize {
 
 impl<T: BorshSerialize + BorshDeserialize> Canonical for T {}
 
-/// The canonical bytes of anything that can be written, borrowed tuples included.
+/// Returns the canonical bytes of `value`. Unlike `Canonical::to_bytes`, this also accepts types
+/// that cannot be decoded, such as tuples of references.
 #[must_use]
 pub fn to_bytes<T: BorshSerialize + ?Sized>(value: &T) -> Vec<u8> {
-    // Computing the length first is cheaper than growing the vector, or than allocating too much
-    // and filling the caches with unused space.
+    // Computing the length first is cheaper than growing the vector. It is also cheaper than
+    // allocating too much, which would waste space in the CPU's caches.
     let mut bytes = Vec::with_capacity(borsh::object_length(value).unwrap_or(0));
     // Writing to a vector fails only for a list over 2^32 items, which no bounded type can hold.
     if value.serialize(&mut bytes).is_err() {
@@ -81,13 +83,13 @@ pub fn invalid(rule: &'static str) -> Error {
     Error::new(ErrorKind::InvalidData, rule)
 }
 
-/// Whether `items` ascend strictly by `key`, as the lists in canonical records do.
+/// Returns whether `items` ascend strictly by `key`, as the lists in canonical records do.
 #[must_use]
 pub fn ascends<T, K: Ord>(items: &[T], key: impl Fn(&T) -> K) -> bool {
     items.windows(2).all(|pair| matches!(pair, [a, b] if key(a) < key(b)))
 }
 
-/// A list of at most `MAX` items; the bound is checked before anything is read.
+/// A list of at most `MAX` items. Decoding checks the length before it reads any item.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Bounded<T, const MAX: usize>(Vec<T>);
 
@@ -107,7 +109,7 @@ impl<T, const MAX: usize> Bounded<T, MAX> {
         Bounded(items)
     }
 
-    /// The items.
+    /// Returns the items.
     #[must_use]
     pub fn into_inner(self) -> Vec<T> {
         self.0

@@ -1,9 +1,13 @@
 //! Fast scalar multiplication of points that are used repeatedly, such as base points and committee
 //! keys, by Lim and Lee's comb method.
 //!
-//! A *comb* reads several evenly spaced bits of the scalar at once, its *teeth*, and looks up their
-//! combined contribution in a precomputed table. It does not run in constant time, so it is meant
-//! for public points and scalars.
+//! Plain double-and-add handles one bit of the scalar in each step. A *comb* handles several evenly
+//! spaced bits, its *teeth*, by looking up their combined contribution in a precomputed table. For
+//! example, with 8 teeth that are 32 bits apart, one step handles the bits 0, 32, …, 224. A scalar
+//! of 256 bits then needs only 32 steps.
+//!
+//! Both signature schemes, `ed25519.rs` and `babyjub.rs`, use combs. The method does not run in
+//! constant time, so its timing can leak information about a secret scalar.
 #![expect(clippy::arithmetic_side_effects, reason = "group operations do not overflow")]
 
 use std::ops::Add;
@@ -17,7 +21,7 @@ pub(super) trait Point: Copy + Add<Output = Self> {
     /// The distance between two teeth, in bits. `TEETH * SPACING` must cover every bit of a scalar.
     const SPACING: usize;
 
-    /// The neutral point.
+    /// Returns the neutral point.
     fn zero() -> Self;
     /// Adds a point from a table to this point.
     fn plus(self, entry: &Self::TableEntry) -> Self;
@@ -30,7 +34,8 @@ pub(super) trait Point: Copy + Add<Output = Self> {
 pub(super) struct Comb<P: Point>(Vec<P::TableEntry>);
 
 impl<P: Point> Comb<P> {
-    /// Builds the table for the point `tooth`, with 2^TEETH additions and about 256 doublings.
+    /// Builds the table for a point P, with 2^TEETH additions and about 256 doublings. `tooth`
+    /// starts as P, and is 2^(SPACING·i)·P in iteration i.
     pub(super) fn new(mut tooth: P) -> Comb<P> {
         let mut sums = vec![P::zero()];
         for _ in 0..P::TEETH {

@@ -1,5 +1,5 @@
-//! Ed25519 signatures under the [ZIP-215](https://zips.z.cash/zip-0215) rules, verified singly or
-//! in batches.
+//! Ed25519 keys and signatures, with which clients and replicas sign. Signatures are verified under
+//! the [ZIP-215](https://zips.z.cash/zip-0215) rules, singly or in batches.
 //!
 //! ZIP-215 defines exactly which signatures are valid: the key `A` and the nonce `R` may be any
 //! encoding of any curve point, `S` is below the group order, and the equation is multiplied by the
@@ -43,9 +43,10 @@ pub type Item = (PublicKey, Digest, Signature);
 /// The seven values of `y` (little endian, sign bit clear) that encode a point of small order. With
 /// either sign bit, they make 14 encodings.
 ///
-/// The subgroup of order 8 has y = 0, 1, −1 and ±y₈. The values 0 and 1 each have a second encoding
-/// below 2²⁵⁵, namely p and p + 1. The 14 include encodings with x = 0 and the sign bit set,
-/// because ZIP-215 accepts those as points.
+/// The eight points of small order have five values of y: 0, 1, −1, and two more for the points of
+/// order 8. The values 0 and 1 can also be written as p and p + 1, where p = 2²⁵⁵ − 19, which makes
+/// seven. The 14 encodings include some with x = 0 and the sign bit set, because ZIP-215 accepts
+/// them as points.
 const SMALL_ORDER_Y: [[u8; 32]; 7] = [
     first_byte(0x00),
     first_byte(0x01),
@@ -64,12 +65,14 @@ const SMALL_ORDER_Y: [[u8; 32]; 7] = [
     ],
 ];
 
+/// Returns the number `byte` as 32 little-endian bytes.
 const fn first_byte(byte: u8) -> [u8; 32] {
     let mut bytes = [0; 32];
     bytes[0] = byte;
     bytes
 }
 
+/// Returns the number 2²⁵⁵ − 256 + `first` as 32 little-endian bytes. With 0xed, this is p.
 const fn below_two_to_255(first: u8) -> [u8; 32] {
     let mut bytes = [0xff; 32];
     bytes[0] = first;
@@ -77,6 +80,7 @@ const fn below_two_to_255(first: u8) -> [u8; 32] {
     bytes
 }
 
+/// Returns whether `bytes` encode a point of small order, with either sign bit.
 fn is_small_order(bytes: &[u8; 32]) -> bool {
     let mut y = *bytes;
     if let Some(last) = y.last_mut() {
@@ -99,13 +103,13 @@ impl PublicKey {
         if is_small_order(&bytes) { Err(DecodeError::WeakKey) } else { Ok(PublicKey(bytes)) }
     }
 
-    /// The encoding, as it is hashed and signed.
+    /// Returns the encoding, as it is hashed and signed.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8; 32] {
         &self.0
     }
 
-    /// Whether `signature` is valid for `message` under ZIP-215. Cost: about 50 µs.
+    /// Returns whether `signature` is valid for `message` under ZIP-215. Cost: about 50 µs.
     #[must_use]
     pub fn verify(&self, message: &[u8], signature: &Signature) -> bool {
         let signature = ed25519_zebra::Signature::from_bytes(&signature.0);
@@ -148,8 +152,8 @@ impl PublicKey {
         Some(multiples)
     }
 
-    /// Verifies `signature` with precomputed multiples of this key and of the base point. `key` and
-    /// `base` must be the same variant of `Multiples`.
+    /// Verifies `signature` with precomputed multiples of this key and of the base point. If `key`
+    /// and `base` are different variants of `Multiples`, it falls back to plain verification.
     fn verify_with(
         &self,
         key: &Multiples,
@@ -188,7 +192,7 @@ impl PublicKey {
         CompressedEdwardsY(self.0).decompress()
     }
 
-    /// The account of this key's owner: the key, hashed in [`Domain::Address`].
+    /// Returns the account of this key's owner: the key, hashed in [`Domain::Address`].
     #[must_use]
     pub fn address(&self) -> Address {
         Address(crate::hash::hash(Domain::Address, &self.0).0)
@@ -214,6 +218,8 @@ impl fmt::Display for PublicKey {
     }
 }
 
+/// Lets `comb.rs` precompute multiples of points by Lim and Lee's comb method. Each table look-up
+/// covers 8 bits of the scalar (`TEETH`), which lie 32 bits apart (`SPACING`).
 impl Point for EdwardsPoint {
     type TableEntry = EdwardsPoint;
     const TEETH: usize = 8;
@@ -233,7 +239,8 @@ impl Point for EdwardsPoint {
     }
 }
 
-/// Whether `r` encodes a point R with 8·(sum − R) = 0.
+/// Returns whether `r` encodes a point R with 8·(sum − R) = 0. This is the last step of
+/// verification, where `sum` is S·B − k·A.
 #[allow(clippy::arithmetic_side_effects, reason = "points: no result is out of range")]
 fn matches_nonce(sum: EdwardsPoint, r: [u8; 32]) -> bool {
     CompressedEdwardsY(r)
@@ -243,7 +250,9 @@ fn matches_nonce(sum: EdwardsPoint, r: [u8; 32]) -> bool {
 
 /// Precomputed multiples of a point that is used repeatedly.
 enum Multiples {
+    /// A table that works on any processor.
     Comb(Comb<EdwardsPoint>),
+    /// A faster table for processors with AVX-512 IFMA, the 52-bit multiply-add instructions.
     #[cfg(target_arch = "x86_64")]
     Lanes(lanes::Table),
 }
@@ -262,11 +271,12 @@ impl Multiples {
 /// The precomputed multiples of the base point.
 static BASE: LazyLock<Multiples> = LazyLock::new(|| Multiples::new(ED25519_BASEPOINT_POINT));
 
-/// The precomputed multiples of committee members' keys. This is not a [`Cache`], because two keys
-/// that shared a slot would keep evicting each other, which costs milliseconds per signature.
+/// The precomputed multiples of committee members' keys. A [`Cache`] would not do, because it is
+/// direct-mapped: two colliding keys would keep evicting each other, and recomputing the multiples
+/// takes milliseconds.
 static MEMBERS: Mutex<BTreeMap<PublicKey, Arc<Multiples>>> = Mutex::new(BTreeMap::new());
 
-/// The greatest number of keys in [`MEMBERS`].
+/// The maximum number of keys in [`MEMBERS`].
 const MEMBERS_MAX: usize = 1024;
 
 /// A bounded cache of decompressed keys, about 220 bytes each. It saves 4 of the 37 µs of a single
@@ -335,7 +345,7 @@ impl SecretKey {
         }
     }
 
-    /// The public key.
+    /// Returns the public key.
     #[must_use]
     pub fn public(&self) -> PublicKey {
         self.public
@@ -347,7 +357,7 @@ impl SecretKey {
         Signature(self.key.sign(message).to_bytes())
     }
 
-    /// The seed, for the keystore.
+    /// Returns the seed, for the keystore.
     #[must_use]
     pub fn seed(&self) -> &[u8; 32] {
         self.key.as_bytes()
@@ -372,7 +382,7 @@ impl fmt::Debug for SecretKey {
     }
 }
 
-/// Whether **all** signatures are valid. An empty batch is valid.
+/// Returns whether **all** signatures are valid. An empty batch is valid.
 ///
 /// The result agrees with verifying each signature singly, except with probability 2⁻¹²⁸. In a
 /// batch of 1,024, each signature costs about 4 µs with AVX-512 IFMA, 8 µs with plain AVX-512 and
@@ -382,23 +392,24 @@ pub fn verify_batch(items: &[Item]) -> bool {
     match items {
         [] => true,
         [(key, digest, signature)] => key.verify(&digest.0, signature),
-        _ => batch::holds(Engine::for_batch(items.len()), items, None),
+        _ => batch::all_valid(Engine::for_batch(items.len()), items, None),
     }
 }
 
 /// Verifies like [`verify_batch`], but takes decompressed keys from `cache` where that is faster.
-/// Without AVX-512, a signature then costs 12 µs. With AVX-512 only small batches use the cache,
-/// because larger ones decompress eight keys at once.
+/// Without AVX-512, a signature then costs 12 µs. With AVX-512, only small batches use the cache.
+/// Larger batches go to the vectorised code, which decompresses eight keys at once.
 #[must_use]
 pub fn verify_batch_cached(items: &[Item], cache: &KeyCache) -> bool {
     match items {
         [] => true,
         [(key, digest, signature)] => key.verify_cached(&digest.0, signature, cache),
-        _ => batch::holds(Engine::for_batch(items.len()), items, Some(cache)),
+        _ => batch::all_valid(Engine::for_batch(items.len()), items, Some(cache)),
     }
 }
 
-/// Whether this processor has AVX-512, with which batches are verified eight points at a time.
+/// Returns whether this processor has AVX-512, with which batches are verified eight points at a
+/// time.
 #[must_use]
 pub fn has_lanes() -> bool {
     #[cfg(target_arch = "x86_64")]
@@ -428,19 +439,19 @@ pub fn verify_each_cached(items: &[Item], cache: &KeyCache) -> Vec<bool> {
     find_valid(items, |items| verify_batch_cached(items, cache))
 }
 
-/// Finds the valid signatures by checking the whole batch, then groups, then single items. `holds`
-/// verifies a batch of any size, including one.
-fn find_valid(items: &[Item], holds: impl Fn(&[Item]) -> bool) -> Vec<bool> {
-    if holds(items) {
+/// Returns whether each signature is valid, by checking the whole batch, then groups, then single
+/// items. `all_valid` verifies a batch of any size, even of a single signature.
+fn find_valid(items: &[Item], all_valid: impl Fn(&[Item]) -> bool) -> Vec<bool> {
+    if all_valid(items) {
         return vec![true; items.len()];
     }
     let mut valid = Vec::with_capacity(items.len());
     for group in items.chunks(GROUP) {
         // If this group is the whole batch, it has just failed, so do not check it again.
-        if group.len() < items.len() && holds(group) {
+        if group.len() < items.len() && all_valid(group) {
             valid.extend(group.iter().map(|_| true));
         } else {
-            valid.extend(group.chunks(1).map(&holds));
+            valid.extend(group.chunks(1).map(&all_valid));
         }
     }
     valid

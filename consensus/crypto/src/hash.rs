@@ -1,8 +1,9 @@
-//! [`Digest`] and the table of hash domains.
+//! The hash function for all ids and signed records, its result type [`Digest`], and the list of
+//! hash domains.
 //!
-//! Every hash outside the trie is BLAKE3 in derive-key mode with a context of its own, so that no
-//! byte string means two things. The trie hashes fixed 128-byte nodes with tags of its own (see
-//! `smt-trie`).
+//! Two records of different kinds could have the same bytes, but must never have the same hash. So
+//! each kind has its own *domain*, which is a context string for BLAKE3's derive-key mode. The trie
+//! does not use these domains: it hashes nodes of 128 bytes with tags of its own (see `smt-trie`).
 
 use blake3::hazmat::{ContextKey, HasherExt as _, hash_derive_key_context};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -43,6 +44,7 @@ pub(crate) use map_key;
 
 map_key!(Digest);
 
+/// Reads 32 bytes as two big-endian numbers, for `map_key!`.
 #[inline]
 pub(crate) fn halves(bytes: &[u8; 32]) -> (u128, u128) {
     let half = |bytes: Option<&[u8; 16]>| bytes.map_or(0, |bytes| u128::from_be_bytes(*bytes));
@@ -53,13 +55,13 @@ impl Digest {
     /// Thirty-two zero bytes. The first record of a chain uses this as its predecessor's digest.
     pub const ZERO: Digest = Digest([0; 32]);
 
-    /// The bytes.
+    /// Returns the bytes.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8; 32] {
         &self.0
     }
 
-    /// Lower-case hex, 64 characters.
+    /// Returns the digest as 64 lower-case hex characters.
     #[must_use]
     pub fn to_hex(&self) -> String {
         hex::encode(self.0)
@@ -90,6 +92,7 @@ impl fmt::Display for Digest {
     }
 }
 
+/// Defines the enum `Domain` from a list of variants and their context strings.
 macro_rules! domains {
     ($($(#[$doc:meta])* $name:ident = $context:literal;)*) => {
         /// The kind of data that is hashed. The context strings are part of the protocol, so
@@ -101,7 +104,7 @@ macro_rules! domains {
             /// All domains, in table order.
             pub const ALL: &'static [Domain] = &[$(Domain::$name,)*];
 
-            /// The BLAKE3 derive-key context.
+            /// Returns the BLAKE3 derive-key context.
             #[must_use]
             pub const fn context(self) -> &'static str {
                 match self { $(Domain::$name => $context,)* }
@@ -115,9 +118,9 @@ domains! {
     Address = "smt 2026-11-20 account address";
     /// A payment without its signature. The hash is the payment's id, which the payer signs.
     Payment = "smt 2026-11-20 payment";
-    /// A signed payment as a leaf of a batch tree.
+    /// A signed payment, as a leaf of the Merkle tree over its batch.
     BatchLeaf = "smt 2026-11-20 batch leaf";
-    /// Two children of a batch tree.
+    /// The two children of an inner node in a batch's Merkle tree.
     BatchNode = "smt 2026-11-20 batch node";
     /// A batch header. The gateway signs the hash.
     BatchHeader = "smt 2026-11-20 batch header";
@@ -129,7 +132,7 @@ domains! {
     Report = "smt 2026-11-20 report";
     /// The value an epoch cut agrees on.
     CutValue = "smt 2026-11-20 cut value";
-    /// A vote of one phase for a cut value.
+    /// A prepare or commit vote for a cut's value.
     CutVote = "smt 2026-11-20 cut vote";
     /// A proposal of a cut value.
     Proposal = "smt 2026-11-20 cut proposal";
@@ -141,13 +144,14 @@ domains! {
     State = "smt 2026-11-20 shard state";
     /// The list of the cursors and outboxes that changed in an epoch.
     Links = "smt 2026-11-20 link changes";
-    /// A link of the hash chain over a shard's cuts, which serves as the shard's vector clock.
+    /// One step of the hash chain over a shard's cuts: the previous hash and the digest of the new
+    /// cut's value. The result is the snapshot header's field `vector`.
     Vector = "smt 2026-11-20 vector clock";
     /// A parcel of credits, with the state of its channel before it.
     OutboxChain = "smt 2026-11-20 outbox chain";
-    /// The key of a destination's entry in the outbox trie.
+    /// A destination shard. The hash is its key in the trie of outboxes.
     OutboxKey = "smt 2026-11-20 outbox key";
-    /// The key of a source's entry in the cursor trie.
+    /// A source shard. The hash is its key in the trie of cursors.
     CursorKey = "smt 2026-11-20 cursor key";
     /// The key of a slot in its epoch's transaction trie.
     TransactionKey = "smt 2026-11-20 transaction key";
@@ -155,11 +159,13 @@ domains! {
     EpochTransactions = "smt 2026-11-20 epoch transactions";
     /// The history accumulator's root as part of the state.
     History = "smt 2026-11-20 history root";
-    /// The inputs of a replica's plan for a cut. This hash is never sent to other nodes.
+    /// The inputs from which a replica computes a cut's changes. The hash is only a local cache
+    /// key.
     CutPlan = "smt 2026-11-20 cut plan";
     /// A committee.
     Committee = "smt 2026-11-20 committee";
-    /// A replica's two public keys. Both sign the hash, to prove possession of their secrets.
+    /// A replica's two public keys. The replica signs the hash with both secret keys, to prove that
+    /// it has them.
     Possession = "smt 2026-11-20 key possession";
     /// The bytes of a genesis file.
     GenesisFile = "smt 2026-11-20 genesis file";
@@ -167,7 +173,7 @@ domains! {
     DevelopmentSeed = "smt 2026-11-20 insecure development seed";
     /// A replica's summary of a triangle of shards.
     Summary = "smt 2026-11-20 triangle summary";
-    /// An evidence record's id.
+    /// Evidence of misbehaviour. The hash is its id.
     Evidence = "smt 2026-11-20 evidence";
     /// A replica's proof in the handshake of a connection.
     Handshake = "smt 2026-11-20 handshake";
@@ -178,7 +184,7 @@ domains! {
     Record = "smt 2026-12-30 history record";
     /// A payer's key and an idempotency key. The first bytes of the hash are the payment's nonce.
     IdempotencyKey = "smt 2026-12-30 idempotency key";
-    /// An item of a log entry as a leaf of its tree.
+    /// An item of a log entry, as a leaf of the Merkle tree over the entry's items.
     EntryItem = "smt 2026-12-22 log item";
     /// A log entry's header. The sequencer signs the hash.
     EntryHeader = "smt 2026-12-22 log entry";
@@ -186,7 +192,7 @@ domains! {
     LogVote = "smt 2026-12-22 log vote";
     /// The key of a value in an object's state. The hash is its key in the object trie.
     ObjectKey = "smt 2026-12-22 object key";
-    /// The value of a piece of an object's state.
+    /// A value in an object's state.
     ObjectValue = "smt 2026-12-22 object value";
     /// The seed of the randomness that a program sees during one operation.
     OperationSeed = "smt 2026-12-22 operation seed";
@@ -199,12 +205,12 @@ domains! {
     /// An object and the number of one of its messages. The hash is the message's id. Hashing that
     /// id again in this domain gives the id of the message's reply.
     ObjectPayment = "smt 2026-12-22 object payment";
-    /// An object, and the ordinal at which a call from its queue has run. Such a call has no signed
-    /// operation, so this hash serves as its id.
+    /// An object, and the ordinal at which one of its queued calls, such as a scheduled call, has
+    /// run. Such a call has no signed operation, so this hash serves as its id.
     DueCall = "smt 2026-12-22 due call";
-    /// The progress of a candidate, which is a node whose keys are waiting for a seat.
+    /// A statement of how far a node has caught up, while that node is waiting for a seat.
     Candidate = "smt 2026-12-22 seat candidate";
-    /// A replica's signed addresses.
+    /// The network addresses at which a replica can be reached. The replica signs the hash.
     AddressRecord = "smt 2026-11-20 address record";
     /// A login without its signature. A client signs the hash to prove its key to an endpoint.
     Login = "smt 2026-12-28 login";

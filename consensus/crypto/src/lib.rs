@@ -1,7 +1,7 @@
 //! Hashes, keys, signatures and addresses, and the canonical bytes that are hashed and signed.
 //!
-//! Knows nothing of the protocol's records: `smt-types` defines those and re-exports this crate as
-//! `smt_types::crypto`.
+//! This crate does not depend on the protocol's records. `smt-types` defines the records, and
+//! re-exports this crate as `smt_types::crypto`.
 //!
 //! | module | holds | used for |
 //! | --- | --- | --- |
@@ -37,7 +37,7 @@ pub use ed25519::{
 pub use hash::{Digest, Domain};
 pub use poseidon::{Field, poseidon, poseidon_many};
 
-/// The BLAKE3 context that derives a replacement for an ed25519 seed whose key is weak.
+/// The BLAKE3 context that derives a replacement for an ed25519 seed whose key has small order.
 const CONTEXT_RESEED: &str = "smt 2026-11-20 ed25519 seed after a weak one";
 /// The BLAKE3 context that derives the coefficients of a batch check from the batch's signatures.
 const CONTEXT_BATCH_CHECK: &str = "smt 2026-11-20 ed25519 batch check";

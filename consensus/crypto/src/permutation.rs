@@ -1,15 +1,24 @@
-//! The Poseidon permutation, optimised with sparse matrices in its partial rounds.
+//! The permutation inside the Poseidon hash. `poseidon.rs` is its only user.
 //!
-//! A partial round raises only the first element of the state to the fifth power. A step that mixes
-//! only the other elements can therefore be moved before that power. We use this in two ways:
+//! The state is a vector of t field elements, where t is called the *width*. Each round adds
+//! constants to the state, raises elements to the fifth power, and multiplies the state by a t × t
+//! matrix. A *full* round raises all elements, and a *partial* round only the first.
 //!
-//! - Each round's matrix N is factored into a sparse matrix (n₀₀, v; w, 1) and the matrix (1, 0; 0,
-//!   N̂). These are block matrices, whose rows are separated by semicolons. The second factor
-//!   leaves the first element alone, so it is merged into the previous round's matrix.
-//! - The round constants of all elements but the first are moved into the next round.
+//! Most rounds are partial, and most of their cost is the matrix product. But a step that involves
+//! only the other elements gives the same result before or after the first element is raised. So
+//! such steps can be moved between rounds, which `Permutation::new` does in two ways:
 //!
-//! For t elements, a partial round then takes 2t − 1 products instead of t². For 12 inputs, that is
-//! a quarter of the work. Source: Grassi et al., "Poseidon" (2021), appendix B.
+//! - It factors each partial round's matrix into a sparse matrix (n₀₀, v; w, I) and a matrix (1, 0;
+//!   0, N̂). The second factor leaves the first element alone, so it is merged into the previous
+//!   round's matrix.
+//! - It moves the round constants of all elements but the first into the next round.
+//!
+//! In this notation for block matrices, a semicolon separates the rows. n₀₀ is a single element, v
+//! is a row, w is a column, and I is the identity. N̂ is the round's matrix without its first row
+//! and column.
+//!
+//! A partial round then needs 2t − 1 products instead of t². For 12 inputs, the whole hash needs a
+//! quarter of the work. Source: Grassi et al., "Poseidon" (2021), appendix B.
 #![expect(clippy::arithmetic_side_effects, reason = "field operations do not overflow")]
 #![expect(clippy::indexing_slicing, reason = "all sizes are the permutation's width, or one less")]
 
@@ -19,6 +28,7 @@ use ark_ff::{
 };
 use std::iter::zip;
 
+/// A matrix, as a list of its rows.
 type Matrix = Vec<Vec<Fr>>;
 
 /// The number of full rounds. Half of them come before the partial rounds, and half after.
@@ -39,6 +49,7 @@ pub(super) struct Permutation {
     /// Constants of the full rounds before and after the partial ones.
     full: [Matrix; 2],
     partial: Vec<Partial>,
+    /// The matrix of all full rounds, except for the round that uses `bridge`.
     matrix: Matrix,
     /// The matrix of the last full round before the partial rounds. It includes the factors that
     /// were moved out of the partial rounds.
@@ -47,6 +58,7 @@ pub(super) struct Permutation {
 
 /// A partial round.
 struct Partial {
+    /// The round constant of the first element.
     constant: Fr,
     /// The first row of the sparse matrix: n₀₀, then v.
     row: Vec<Fr>,
@@ -62,6 +74,9 @@ impl Permutation {
         let mut after = constants.split_off(constants.len() - FULL_ROUNDS / 2);
         let mut between = constants.split_off(FULL_ROUNDS / 2);
 
+        // Factor the matrices, from the last partial round to the first. `next` is the matrix to
+        // factor, and `inner` is its N̂. Since N̂ moves in front of the round's constants, the
+        // constants must be multiplied by N̂ too.
         let (mut partial, mut next) = (Vec::new(), matrix.clone());
         for constants in between.iter_mut().rev() {
             let inner: Matrix = next[1..].iter().map(|row| row[1..].to_vec()).collect();
@@ -78,6 +93,8 @@ impl Permutation {
         }
         partial.reverse();
 
+        // Move the constants forward. Each partial round keeps only its first constant, and the
+        // rest ends up in the full round that follows the partial rounds.
         let mut carried = vec![Fr::ZERO; matrix.len()];
         for (round, constants) in zip(&mut partial, &between) {
             add(&mut carried, constants);
@@ -129,6 +146,8 @@ fn parameters(inputs: usize) -> Option<(Matrix, Matrix)> {
     Some((constants, matrix))
 }
 
+/// Runs a full round: adds the constants, raises every element to the fifth power, and multiplies
+/// by `matrix`.
 fn full_round(mut state: Vec<Fr>, constants: &[Fr], matrix: &Matrix) -> Vec<Fr> {
     for (element, constant) in zip(&mut state, constants) {
         *element = fifth(*element + constant);
@@ -142,9 +161,11 @@ fn fifth(x: Fr) -> Fr {
 
 /// Computes the dot product Σ aᵢ·bᵢ of at most 16 pairs.
 ///
-/// The products are added unreduced and the sum is reduced once, which halves the work. Nothing
-/// overflows: in Montgomery form, with R = 2^256, an element is below p < 0.19·R. So sixteen
-/// products stay below 0.58·R², and the result of the reduction is below 0.77·R.
+/// The products are added unreduced and the sum is reduced once, which halves the work.
+///
+/// Nothing overflows. Elements are in Montgomery form with R = 2^256, and are below the modulus p <
+/// 0.19·R. So the sum of 16 products is below 0.58·R². The reduction adds less than p·R, which
+/// gives less than 0.77·R² and still fits 512 bits. It then divides by R.
 #[expect(clippy::cast_possible_truncation, reason = "the lower and the upper half of 128 bits")]
 fn dot(a: &[Fr], b: &[Fr]) -> Fr {
     debug_assert!(a.len() <= 16);
@@ -195,6 +216,7 @@ fn add_at(to: &mut [u64; 8], at: usize, other: &[u64]) {
     }
 }
 
+/// Adds the vector `other` to `to`, element by element.
 fn add(to: &mut [Fr], other: &[Fr]) {
     for (to, other) in zip(to, other) {
         *to += other;

@@ -1,11 +1,12 @@
-//! The Poseidon hash over the scalar field of BN254, and the elements of that field. It uses
-//! circom's parameters (x⁵, 8 full rounds).
+//! The Poseidon hash over the scalar field of BN254, and the type for that field's elements.
+//! Poseidon is cheap inside a zero-knowledge circuit, so it hashes whatever the circuits must
+//! recompute, such as snapshot headers.
 //!
-//! The constants are circomlib's. Tests compare each constant with the `light-poseidon` library,
-//! and the results with vectors from circomlibjs.
+//! The parameters (x⁵, 8 full rounds) and constants are circomlib's. Tests compare each constant
+//! with the `light-poseidon` library, and the results with vectors from circomlibjs.
 //!
-//! We do not hash with that library because it is too slow. With it, an idle network of 27 replicas
-//! spends half its CPU time on hashing the shards' headers.
+//! We have our own implementation because `light-poseidon` is too slow. With that library, an idle
+//! network of 27 replicas spends half its CPU time on hashing the shards' headers.
 
 use super::permutation::Permutation;
 use crate::Digest;
@@ -24,7 +25,7 @@ pub const MODULUS: [u8; 32] = [
     0x28, 0x33, 0xe8, 0x48, 0x79, 0xb9, 0x70, 0x91, 0x43, 0xe1, 0xf5, 0x93, 0xf0, 0x00, 0x00, 0x01,
 ];
 
-/// The greatest number of inputs to one Poseidon hash.
+/// The maximum number of inputs to one Poseidon hash.
 pub const MAX_INPUTS: usize = 12;
 
 /// An element of the scalar field of BN254: 32 bytes, big endian, below the modulus.
@@ -47,7 +48,7 @@ impl Field {
         }
     }
 
-    /// The bytes, big endian.
+    /// Returns the bytes, big endian.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8; 32] {
         &self.0
@@ -69,8 +70,8 @@ impl Field {
         Field(bytes)
     }
 
-    /// Splits a digest into two elements, because it does not fit one. They hold bytes 0–15 and
-    /// bytes 16–31, each read as big endian.
+    /// Splits a digest into two field elements, because 256 bits do not fit a single element. The
+    /// elements hold bytes 0–15 and bytes 16–31, each read as big endian.
     #[must_use]
     pub fn from_digest_halves(digest: &Digest) -> (Field, Field) {
         let whole = &digest.0;
@@ -80,7 +81,7 @@ impl Field {
         (half(whole.first_chunk()), half(whole.last_chunk()))
     }
 
-    /// The element in arkworks' form.
+    /// Returns the element in arkworks' form.
     #[must_use]
     pub fn to_ark(&self) -> Fr {
         let mut limbs = [0u64; 4];
@@ -107,6 +108,7 @@ impl Field {
     /// write numbers.
     #[must_use]
     pub fn from_decimal(text: &str) -> Option<Field> {
+        // The modulus has 77 decimal digits.
         let plain =
             !text.is_empty() && text.len() <= 77 && text.bytes().all(|b| b.is_ascii_digit());
         if !plain || (text.len() > 1 && text.starts_with('0')) {
@@ -128,7 +130,7 @@ impl Field {
         Field::from_bytes(bytes).ok()
     }
 
-    /// The decimal string, as circom's tools write numbers.
+    /// Returns the decimal string, as circom's tools write numbers.
     #[must_use]
     pub fn to_decimal(&self) -> String {
         self.to_ark().into_bigint().to_string()
@@ -164,9 +166,9 @@ impl fmt::Debug for Field {
 static PERMUTATIONS: [OnceLock<Option<Permutation>>; MAX_INPUTS] =
     [const { OnceLock::new() }; MAX_INPUTS];
 
-/// Poseidon of `1..=12` elements, equal to circomlib's `Poseidon(n)` and circomlibjs'
-/// `poseidon([..])`. The number of inputs is checked when the call is compiled; [`poseidon_many`]
-/// takes any number. Cost: about 20 µs for 2 inputs, 110 µs for 12.
+/// Hashes 1 to 12 elements, with the same result as circomlib's `Poseidon(n)` and circomlibjs'
+/// `poseidon([..])`. The number of inputs is checked at compile time; [`poseidon_many`] accepts any
+/// number. Cost: about 20 µs for 2 inputs, 110 µs for 12.
 #[must_use]
 pub fn poseidon<const N: usize>(inputs: &[Field; N]) -> Field {
     const { assert!(N >= 1 && N <= MAX_INPUTS, "Poseidon takes 1 to 12 inputs") };

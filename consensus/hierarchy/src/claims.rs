@@ -1,5 +1,8 @@
-//! Collects the summaries that replicas have signed for one triangle and round, until enough of
-//! them agree.
+//! Decides which summary of a triangle a replica trusts in a round.
+//!
+//! A replica does not see the headers of distant shards, so it relies on the summaries that their
+//! replicas sign. These can differ, because a signer can be Byzantine or lack the newest headers.
+//! So `fold.rs` collects them here until enough of them agree.
 //!
 //! A *claim* is a summary signed by one replica. A summary is *settled* if at least two replicas
 //! have signed it and no other summary has as many claims.
@@ -14,18 +17,19 @@ use smt_types::{Bounded, Digest};
 /// first.
 pub const CLAIMS_MAX: usize = 2;
 
-/// The largest number of agreeing claims that are passed on to another replica.
+/// The maximum number of agreeing claims that are passed on to another replica.
 const SETTLED_MAX: usize = 8;
 
-/// Returns the number of replicas that must agree on a summary. One is not enough, because it may
-/// be Byzantine.
-pub(crate) fn needed() -> usize {
+/// Returns the number of replicas that must agree on a summary. A single replica is not enough,
+/// because it could be Byzantine. `planted` is true only in tests that inject this bug on purpose.
+pub(crate) fn signers_needed() -> usize {
     if planted(Bug::BelieveOneReplica) { 1 } else { 2 }
 }
 
 /// Signed summaries of one triangle and round.
 #[derive(Clone, Debug, Default)]
 pub struct Claims {
+    /// The claims in the order of their arrival, each with the digest of its summary.
     all: Vec<(Digest, SignedSummary)>,
     /// The digest of the settled summary, if any. It is recomputed when a claim arrives, because it
     /// is read far more often than it changes.
@@ -51,7 +55,8 @@ impl Claims {
         is_new
     }
 
-    /// The claims that agree, if there are at least two and no other summary has as many.
+    /// Returns up to `SETTLED_MAX` claims for the settled summary, or `None` if no summary is
+    /// settled.
     #[must_use]
     pub fn settled(&self) -> Option<Settled> {
         self.agreed.map(|_| Bounded::truncated(self.agreeing().cloned().collect()))
@@ -59,18 +64,19 @@ impl Claims {
 
     /// Returns the settled summary, if there is one.
     pub(crate) fn summary(&self) -> Option<&Summary> {
-        believed(self.agreeing())
+        with_second_lowest_open(self.agreeing())
     }
 
     /// Returns whether the most recent claim contradicts the settled summary.
     ///
-    /// Honest replicas keep publishing claims until their own summary is the settled one. So if the
-    /// last claim to arrive disagrees with what we consider settled, we may have missed other
-    /// claims that agree with it.
+    /// An honest replica publishes a claim only if it does not see its own summary as settled. So
+    /// if the last claim to arrive differs from our settled summary, we may have missed further
+    /// claims that support the differing summary.
     pub(crate) fn is_disputed(&self) -> bool {
         self.all.last().is_some_and(|(digest, _)| Some(*digest) != self.agreed)
     }
 
+    /// Iterates over the first `SETTLED_MAX` claims for the settled summary.
     fn agreeing(&self) -> impl Iterator<Item = &SignedSummary> {
         self.all
             .iter()
@@ -89,28 +95,32 @@ impl Claims {
             }
         }
         counts.sort_unstable_by(|a, b| b.cmp(a));
-        let (most, digest) = *counts.first()?;
-        (most >= needed() && counts.get(1).is_none_or(|(next, _)| *next < most)).then_some(*digest)
+        let (highest, digest) = *counts.first()?;
+        (highest >= signers_needed() && counts.get(1).is_none_or(|(next, _)| *next < highest))
+            .then_some(*digest)
     }
 }
 
-/// Agreeing claims about a triangle, as one response carries them. Two are enough, unless other
-/// claims contradict them.
+/// The claims for a settled summary, as they are sent to a replica that has requested the summary.
+/// Two claims convince that replica, unless it also has claims for another summary.
 pub type Settled = Bounded<SignedSummary, SETTLED_MAX>;
 
 /// Returns the summary that the claims agree on.
 ///
-/// Agreeing claims may still differ in `open`, the number of shards or triangles for which the
-/// signer may lack the newest data. A lower value is better, but the lowest one could be the lie of
-/// a Byzantine signer. So the summary with the second lowest value is chosen.
+/// Agreeing claims can still differ in the field `open`, which the digest ignores. It counts the
+/// shards or triangles for which the signer may lack the newest data. A lower value is better, but
+/// the lowest value could be a Byzantine signer's lie. So the summary with the second lowest value
+/// is chosen.
 #[must_use]
 pub fn summary_of(settled: &Settled) -> Option<&Summary> {
-    believed(settled.iter())
+    with_second_lowest_open(settled.iter())
 }
 
 /// Returns the summary with the second lowest `open` among agreeing claims. See `summary_of`.
-fn believed<'a>(agreeing: impl Iterator<Item = &'a SignedSummary>) -> Option<&'a Summary> {
+fn with_second_lowest_open<'a>(
+    agreeing: impl Iterator<Item = &'a SignedSummary>,
+) -> Option<&'a Summary> {
     let mut summaries: Vec<&Summary> = agreeing.map(|signed| &signed.summary).collect();
     summaries.sort_unstable_by_key(|summary| summary.open);
-    summaries.get(needed().saturating_sub(1)).copied()
+    summaries.get(signers_needed().saturating_sub(1)).copied()
 }

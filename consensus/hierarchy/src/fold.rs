@@ -1,4 +1,5 @@
-//! The state machine by which one replica takes part in the global cut.
+//! The state machine by which one replica takes part in the global cut. The node's hierarchy task
+//! feeds it messages and timer ticks, and carries out the effects that it returns.
 //!
 //! In each round the replica *folds* every triangle that contains it: it combines the summaries of
 //! the triangle's three *parts* (shards or smaller triangles) into one. It signs and publishes the
@@ -9,12 +10,15 @@
 //! other summary has as many claims. To save messages, a triangle's replicas publish in *waves* of
 //! growing size, and stop once the summary is settled.
 //!
-//! A variable named `word` holds the address of a shard or triangle.
+//! The *level* of a shard or triangle is the number of trits in its address. So the top triangle,
+//! the *root*, has level 0, and shards have the highest level. Rounds are numbered by the clock:
+//! round n ends at n times the length of a round, and is folded after that. A variable named
+//! `number` is a round's number, and all times are in microseconds.
 
 use crate::claims::{Claims, Settled, summary_of};
 use crate::message::{Message, Verified};
 use crate::summary::{SignedSummary, Summary, is_in};
-use crate::triangle::{Standing, TriangleHeaders};
+use crate::triangle::{RoundHeaders, TriangleHeaders};
 use foldhash::quality::FixedState;
 use smt_consensus::Network;
 use smt_types::clock::SierpinskiClock;
@@ -28,15 +32,15 @@ use std::sync::Arc;
 const ROUNDS_MAX: u64 = 8;
 
 /// The number of rounds of silence after which replicas stop waiting for a shard or triangle.
-const AWAY_ROUNDS: u64 = 4;
+const OFFLINE_ROUNDS: u64 = 4;
 
-/// The largest number of times per round that a part's summary is requested while an older or
+/// The maximum number of times per round that a part's summary is requested while an older or
 /// disputed summary can be used in its place.
-const ASKS_MAX: u8 = 3;
+const REQUESTS_MAX: u8 = 3;
 
 /// The number of replicas that publish in the first wave. Each wave has twice as many as the one
 /// before.
-const SPEAKERS: u64 = 2;
+const FIRST_WAVE_SIZE: u64 = 2;
 
 /// An input to the hierarchy's state machine.
 #[derive(Clone, Debug)]
@@ -71,7 +75,8 @@ pub struct Params {
     /// How long after the end of a round the global cut waits for a silent shard. This is two
     /// epochs, but at least a second.
     pub silence_us: u64,
-    /// The additional wait for a silent triangle, for each level of its height.
+    /// The additional wait for a silent triangle, for each level between that triangle and its
+    /// shards.
     pub level_us: u64,
     /// The time between two waves of publishing replicas.
     pub wave_us: u64,
@@ -113,14 +118,17 @@ struct Round {
     wake_us: u64,
 }
 
+/// The result of folding one triangle in one round, and the schedule for publishing it.
 #[derive(Debug)]
 struct Folded {
+    /// The summaries of the triangle's three parts.
     parts: Vec<Summary>,
+    /// The summary of the whole triangle.
     whole: Summary,
-    /// When this replica's wave publishes.
+    /// The time of this replica's wave, which is the earliest time at which it publishes.
     due: u64,
-    /// The time at which this replica publishes the summary, or `None` while the summary is
-    /// settled.
+    /// The time at which this replica will publish the summary, or `None` while the summary is
+    /// settled. It can be later than `due` if the summary was settled and no longer is.
     turn: Option<u64>,
 }
 
@@ -128,12 +136,14 @@ struct Folded {
 enum Part {
     /// The part's summary for this round.
     Known(Summary),
-    /// An older or disputed summary, which is used because a better one may never arrive.
+    /// A summary that is used because a better summary may never arrive. It is either outdated, or
+    /// *disputed*: settled, but contradicted by the most recent claim.
     StandIn(Summary),
+    /// No usable summary is known yet, so the triangle cannot be folded.
     Missing,
 }
 
-/// One replica's part in the hierarchy.
+/// The state machine that computes the global cuts at one replica.
 pub struct Hierarchy {
     me: NodeId,
     network: Arc<Network>,
@@ -141,12 +151,16 @@ pub struct Hierarchy {
     committee: Option<Arc<Committee>>,
     signer: Box<dyn Signer>,
     params: Params,
-    lots: FixedState,
+    /// The source of pseudo-random choices. Its seed is fixed, so all replicas compute the same
+    /// order of publishing.
+    hasher: FixedState,
+    /// The recent headers of this replica's shard and of its two siblings.
     headers: TriangleHeaders,
     rounds: BTreeMap<u64, Round>,
-    /// The newest settled summary of each triangle.
+    /// The agreeing claims for the newest settled summary of each triangle.
     newest: BTreeMap<ShardAddress, Settled>,
-    /// The genesis summaries of the siblings of the triangles that contain this replica.
+    /// The summaries at genesis of the sibling triangles at each level. They are the stand-ins for
+    /// siblings that have no settled summary yet.
     genesis: BTreeMap<ShardAddress, Summary>,
     /// The first round that this replica takes part in.
     first: u64,
@@ -183,7 +197,7 @@ impl Hierarchy {
             committee: network.committee(me.shard).cloned(),
             genesis: genesis.collect(),
             first: now.checked_div(params.round_us).unwrap_or(0).saturating_add(1),
-            lots: FixedState::default(),
+            hasher: FixedState::default(),
             rounds: BTreeMap::new(),
             newest: BTreeMap::new(),
             wake: now,
@@ -201,7 +215,7 @@ impl Hierarchy {
         Hierarchy { committee: Some(committee), ..self }
     }
 
-    /// When the next [`Input::Tick`] is due.
+    /// Returns when the next [`Input::Tick`] is due.
     #[must_use]
     pub fn deadline(&self) -> u64 {
         self.wake
@@ -213,6 +227,8 @@ impl Hierarchy {
             self.on_message(now, from, message.into_inner(), out);
         }
         let current = self.round_at(now);
+        // Drop the rounds that are too old, and check that each one's global cut adds up to the
+        // genesis supply.
         let kept = self.rounds.split_off(&self.oldest(now));
         for (number, round) in std::mem::replace(&mut self.rounds, kept) {
             if let Some(total) = round.folded.get(&0).map(|root| root.whole.total()) {
@@ -223,6 +239,8 @@ impl Hierarchy {
                 ));
             }
         }
+        // Process the rounds that are due. Meanwhile, `self.wake` collects the earliest time at
+        // which the round in progress needs another tick.
         let mut wake = self.end_of(current.saturating_add(1));
         for number in self.oldest(now)..=current {
             if self.rounds.entry(number).or_default().wake_us <= now {
@@ -235,10 +253,12 @@ impl Hierarchy {
         self.wake = wake;
     }
 
+    /// Returns the number of the newest round that has ended by `now`.
     fn round_at(&self, now: u64) -> u64 {
         now.checked_div(self.params.round_us).unwrap_or(0)
     }
 
+    /// Returns the number of the oldest round that is still processed at `now`.
     fn oldest(&self, now: u64) -> u64 {
         self.round_at(now).saturating_sub(ROUNDS_MAX).max(self.first)
     }
@@ -248,12 +268,17 @@ impl Hierarchy {
         number.saturating_mul(self.params.round_us)
     }
 
+    /// Ensures that the round in progress is processed again no later than `time`.
     fn wake_at(&mut self, time: u64) {
         self.wake = self.wake.min(time);
     }
 
     // Handling of incoming messages.
 
+    /// Stores the header or the claims in a message, or answers a request (`Ask`).
+    ///
+    /// A request about a shard is answered with the shard's headers. A request about a triangle is
+    /// answered with the claims that settle the requested round, or else the newest settled round.
     fn on_message(&mut self, now: u64, from: NodeId, message: Message, out: &mut Vec<Effect>) {
         match message {
             Message::Header(certified) => {
@@ -270,40 +295,46 @@ impl Hierarchy {
                 };
                 if round >= self.oldest(now) {
                     settled.into_inner().into_iter().for_each(|signed| self.on_claim(now, signed));
-                } else if self.is_beside(&triangle)
+                } else if self.tracks_triangle(&triangle)
                     && self.newest(&triangle).is_none_or(|known| known.round < round)
                 {
+                    // The summary's round is no longer processed, but it can serve as a stand-in.
                     self.newest.insert(triangle, settled);
                     self.rounds.values_mut().for_each(|round| round.wake_us = 0);
                 }
             }
-            Message::Ask(word, number) if word.level() == self.me.shard.level() => {
+            Message::Ask(address, number) if address.level() == self.me.shard.level() => {
                 let end = self.end_of(number);
-                let shown =
-                    self.headers.standing_at(&word, end).into_iter().flat_map(Standing::headers);
+                let headers = self
+                    .headers
+                    .for_round(&address, end)
+                    .into_iter()
+                    .flat_map(RoundHeaders::headers);
                 out.extend(
-                    shown.map(|header| {
+                    headers.map(|header| {
                         Effect::Send(from, Message::Header(Box::new(header.clone())))
                     }),
                 );
             }
-            Message::Ask(word, number) => {
-                let claimed =
-                    self.rounds.get(&number).and_then(|round| round.claims.get(&word)?.settled());
-                let settled = claimed.or_else(|| self.newest.get(&word).cloned());
+            Message::Ask(address, number) => {
+                let claimed = self
+                    .rounds
+                    .get(&number)
+                    .and_then(|round| round.claims.get(&address)?.settled());
+                let settled = claimed.or_else(|| self.newest.get(&address).cloned());
                 out.extend(settled.map(|settled| Effect::Send(from, Message::Settled(settled))));
             }
         }
     }
 
-    /// Returns whether `triangle` is one of the three parts of a triangle that contains this
-    /// replica.
-    fn is_beside(&self, triangle: &ShardAddress) -> bool {
+    /// Returns whether this replica collects claims about `triangle`. It does so if the parent of
+    /// `triangle` contains this replica, unless `triangle` is a single shard.
+    fn tracks_triangle(&self, triangle: &ShardAddress) -> bool {
         triangle.level() < self.me.shard.level()
             && triangle.parent().is_some_and(|parent| is_in(&self.me.shard, &parent))
     }
 
-    /// The newest settled summary of a triangle.
+    /// Returns the newest settled summary of a triangle.
     fn newest(&self, triangle: &ShardAddress) -> Option<&Summary> {
         summary_of(self.newest.get(triangle)?)
     }
@@ -312,7 +343,7 @@ impl Hierarchy {
     fn on_claim(&mut self, now: u64, signed: SignedSummary) {
         let Summary { triangle, round: number, .. } = signed.summary;
         let is_kept = number >= self.oldest(now) && number <= self.round_at(now).saturating_add(1);
-        if is_kept && self.is_beside(&triangle) {
+        if is_kept && self.tracks_triangle(&triangle) {
             // The oldest round is about to close, so honest replicas would have no time to outvote
             // a false claim. Ignore claims that contradict its settled summary.
             let is_closing = number == self.oldest(now) && number > self.first;
@@ -347,12 +378,12 @@ impl Hierarchy {
         }
         while let Some(parent) = triangle.parent() {
             let mut parts = Vec::new();
-            for word in (0..3).filter_map(|trit| parent.child(trit)) {
-                let part = self.part(now, number, &word);
+            for address in (0..3).filter_map(|trit| parent.child(trit)) {
+                let part = self.part(now, number, &address);
                 match part {
                     Part::Known(_) => {}
-                    Part::StandIn(_) => self.request_part(now, number, &word, ASKS_MAX, out),
-                    Part::Missing => self.request_part(now, number, &word, u8::MAX, out),
+                    Part::StandIn(_) => self.request_part(now, number, &address, REQUESTS_MAX, out),
+                    Part::Missing => self.request_part(now, number, &address, u8::MAX, out),
                 }
                 if let Part::Known(part) | Part::StandIn(part) = part {
                     parts.push(part);
@@ -370,19 +401,19 @@ impl Hierarchy {
         }
     }
 
-    /// Returns what is known about the shard or triangle `word` in round `number`. A silent part is
-    /// missing until the wait for it ends, and then its last known summary stands in.
-    fn part(&mut self, now: u64, number: u64, word: &ShardAddress) -> Part {
+    /// Returns what is known about the shard or triangle at `address` in round `number`. A silent
+    /// part counts as missing until a timeout, after which its last known summary is the stand-in.
+    fn part(&mut self, now: u64, number: u64, address: &ShardAddress) -> Part {
         let end = self.end_of(number);
-        let height = self.me.shard.level().saturating_sub(word.level());
+        let height = self.me.shard.level().saturating_sub(address.level());
         let is_shard = height == 0;
         let round = self.rounds.get(&number);
-        if !is_shard && is_in(&self.me.shard, word) {
-            let own = round.and_then(|round| round.folded.get(&word.level()));
+        if !is_shard && is_in(&self.me.shard, address) {
+            let own = round.and_then(|round| round.folded.get(&address.level()));
             return own.map_or(Part::Missing, |own| Part::Known(own.whole.clone()));
         }
-        let (stand_in, shown) = if is_shard {
-            let Some(standing) = self.headers.standing_at(word, end) else {
+        let (stand_in, last_seen_round) = if is_shard {
+            let Some(headers) = self.headers.for_round(address, end) else {
                 // The shard's header for this round has been evicted from memory by later headers.
                 // A dishonest shard can cause that at will, so the global cut must not wait for the
                 // header. Reuse the shard's summary from an earlier fold of this round. If there is
@@ -390,17 +421,19 @@ impl Hierarchy {
                 let folds = round.into_iter().flat_map(|round| round.folded.values());
                 let before = folds
                     .flat_map(|fold| fold.parts.iter().chain([&fold.whole]))
-                    .find(|part| part.triangle == *word);
+                    .find(|part| part.triangle == *address);
                 return before
                     .cloned()
-                    .or_else(|| self.headers.oldest(word, number))
+                    .or_else(|| self.headers.oldest(address, number))
                     .map_or(Part::Missing, Part::Known);
             };
-            let summary = standing.summary(number);
-            let Some(since_us) = standing.silent_since_us() else { return Part::Known(summary) };
+            let summary = headers.summary(number);
+            // A header is known to be the shard's last in this round only once the following header
+            // has arrived. Until then, the shard counts as silent.
+            let Some(since_us) = headers.silent_since_us() else { return Part::Known(summary) };
             (Some(summary), self.round_at(since_us))
         } else {
-            if let Some(claims) = round.and_then(|round| round.claims.get(word))
+            if let Some(claims) = round.and_then(|round| round.claims.get(address))
                 && let Some(summary) = claims.summary().cloned()
             {
                 return if claims.is_disputed() {
@@ -409,22 +442,22 @@ impl Hierarchy {
                     Part::Known(summary)
                 };
             }
-            let newest = self.newest(word);
-            let shown = newest.map_or(0, |summary| summary.round);
-            if shown > number {
+            let newest = self.newest(address);
+            let last_seen_round = newest.map_or(0, |summary| summary.round);
+            if last_seen_round > number {
                 // The triangle has settled a later round, so it is not silent. Other replicas know
                 // its summary for this round, so request that summary instead of using a stand-in.
                 return Part::Missing;
             }
-            (newest.or_else(|| self.genesis.get(word)).cloned(), shown)
+            (newest.or_else(|| self.genesis.get(address)).cloned(), last_seen_round)
         };
-        let is_away = number >= shown.max(self.first).saturating_add(AWAY_ROUNDS);
-        let patience = self
+        let is_offline = number >= last_seen_round.max(self.first).saturating_add(OFFLINE_ROUNDS);
+        let timeout_us = self
             .params
             .silence_us
             .saturating_add(self.params.level_us.saturating_mul(height.into()));
-        let until = end.saturating_add(patience);
-        if !is_away && now < until {
+        let until = end.saturating_add(timeout_us);
+        if !is_offline && now < until {
             self.wake_at(until);
             return Part::Missing;
         }
@@ -449,8 +482,8 @@ impl Hierarchy {
         out.push(Effect::Folded(Box::new((whole.clone(), parts.clone()))));
         let level = whole.triangle.level();
         let (due, turn) = match known.filter(|known| known.whole.is_same_state(&whole)) {
-            // Only `open`, the number of parts that may have newer headers, has changed. That is no
-            // reason to publish again.
+            // The summary is the same apart from `open`, its count of parts that may have newer
+            // headers. That is no reason to publish again.
             Some(known) => (known.due, known.turn),
             None => {
                 let wave = self.wave(&whole.triangle, number);
@@ -468,7 +501,7 @@ impl Hierarchy {
     /// Returns the wave in which this replica publishes a triangle's summary. The first wave is 0.
     fn wave(&self, triangle: &ShardAddress, number: u64) -> u64 {
         let before = self.rank(triangle, number).unwrap_or(0);
-        u64::from((before / SPEAKERS).saturating_add(1).ilog2())
+        u64::from((before / FIRST_WAVE_SIZE).saturating_add(1).ilog2())
     }
 
     /// Returns how many of a triangle's replicas come before this one in the order of publishing.
@@ -478,8 +511,8 @@ impl Hierarchy {
     fn rank(&self, triangle: &ShardAddress, number: u64) -> Option<u64> {
         let NodeId { shard, replica } = self.me;
         let turn = |of: &ShardAddress, place: u64, count: u64| {
-            let lot = self.lots.hash_one((number, triangle.level(), of.level(), of.index()));
-            lot.checked_rem(count)?.checked_add(place)?.checked_rem(count)
+            let random = self.hasher.hash_one((number, triangle.level(), of.level(), of.index()));
+            random.checked_rem(count)?.checked_add(place)?.checked_rem(count)
         };
         // The shard's place in the order is its address with the trits reversed. So neighbours in
         // the order lie in different parts of the triangle, and if one part is down, each wave
@@ -495,7 +528,8 @@ impl Hierarchy {
     }
 
     /// Signs and publishes a triangle's summary when it is this replica's turn, unless other
-    /// replicas have already settled it.
+    /// replicas have already settled it. The summary goes to the replicas of the parent triangle,
+    /// so the root's summary is never published.
     fn publish_if_unsettled(
         &mut self,
         now: u64,
@@ -526,50 +560,63 @@ impl Hierarchy {
     /// Returns this replica's pseudo-random delay in a round, which keeps replicas from all
     /// publishing an unsettled summary at once.
     fn spread(&self, number: u64) -> u64 {
-        let lot = self.lots.hash_one((number, self.me.shard.index(), self.me.replica.0));
-        lot.checked_rem(self.params.spread_us).unwrap_or(0)
+        let random = self.hasher.hash_one((number, self.me.shard.index(), self.me.replica.0));
+        random.checked_rem(self.params.spread_us).unwrap_or(0)
     }
 
-    /// Requests the summary of a missing part from a connected replica, once the request is due.
-    /// Each attempt picks a replica at random, and there are at most `most` attempts.
+    /// Requests the summary of the part at `address` from a connected replica, once the request is
+    /// due. Each attempt picks a replica at random, and there are at most `max_attempts` attempts.
     fn request_part(
         &mut self,
         now: u64,
         number: u64,
-        word: &ShardAddress,
-        most: u8,
+        address: &ShardAddress,
+        max_attempts: u8,
         out: &mut Vec<Effect>,
     ) {
         let first = self.end_of(number).saturating_add(self.params.ask_us);
-        let (due, times) =
-            self.rounds.entry(number).or_default().asked.get(word).copied().unwrap_or((first, 0));
-        if times >= most {
+        let (due, times) = self
+            .rounds
+            .entry(number)
+            .or_default()
+            .asked
+            .get(address)
+            .copied()
+            .unwrap_or((first, 0));
+        if times >= max_attempts {
             return;
         }
         if now < due {
             return self.wake_at(due);
         }
         let next = now.saturating_add(self.params.ask_us);
-        self.rounds.entry(number).or_default().asked.insert(*word, (next, times.saturating_add(1)));
+        self.rounds
+            .entry(number)
+            .or_default()
+            .asked
+            .insert(*address, (next, times.saturating_add(1)));
         self.wake_at(next);
-        let lot = self.lots.hash_one((
+        let random = self.hasher.hash_one((
             number,
-            word.level(),
-            word.index(),
+            address.level(),
+            address.index(),
             times,
             self.me.shard.index(),
             self.me.replica.0,
         ));
-        out.extend(self.partner(word, lot).map(|to| Effect::Send(to, Message::Ask(*word, number))));
+        out.extend(
+            self.partner(address, random)
+                .map(|to| Effect::Send(to, Message::Ask(*address, number))),
+        );
     }
 
-    /// Picks a connected replica that may know the summary of `word`. The candidates are the
-    /// replicas in the parent triangle of `word`, and the pseudo-random number `lot` selects one.
-    fn partner(&self, word: &ShardAddress, lot: u64) -> Option<NodeId> {
-        let above = word.parent()?;
+    /// Picks a connected replica that may know the summary of the part at `address`. The candidates
+    /// are our partners in that part's parent triangle, and `random` selects among them.
+    fn partner(&self, address: &ShardAddress, random: u64) -> Option<NodeId> {
+        let above = address.parent()?;
         let mut all = self.network.partners(self.me);
         all.retain(|partner| is_in(&partner.shard, &above));
-        let chosen = lot.checked_rem(u64::try_from(all.len()).ok()?)?;
+        let chosen = random.checked_rem(u64::try_from(all.len()).ok()?)?;
         all.get(usize::try_from(chosen).ok()?).copied()
     }
 }

@@ -1,9 +1,10 @@
 //! The hierarchy that combines the snapshots of all shards into one global cut per round
 //! (protocol.md 4.8).
 //!
-//! **A number defines a cut.** Cut n contains each shard's newest header whose timestamp is at most
-//! n times the length of a round. A header's timestamp is later than those of the headers whose
-//! credits it consumes, so a cut that has the receiver's header also has the sender's.
+//! **The round's number defines the global cut.** Global cut n contains each shard's newest header
+//! whose timestamp is at most n times the length of a round. Such a cut is consistent: the header
+//! that receives a credit has a later timestamp than the header that sent it. So if the cut shows a
+//! credit as received, it also shows the credit as sent.
 //!
 //! **Summaries move up.** The three shards of a triangle gossip their headers on the triangle's
 //! topic. Once a replica has all three, it *folds* (combines) them into a [`Summary`], signs that
@@ -23,8 +24,8 @@
 //! future, its arrival time is used instead. Shards cut right after a round has ended, so replicas
 //! usually still assign the header to the same round.
 //!
-//! **One kind of request** ([`Message::Ask`]) recovers from lost messages, late starts, restarts
-//! and partitions.
+//! **Missing data is requested.** A single kind of request ([`Message::Ask`]) recovers from lost
+//! messages, late starts, restarts and partitions.
 //!
 //! Each round costs a replica six messages per level.
 #![cfg_attr(test, allow(clippy::arithmetic_side_effects, reason = "tests"))]

@@ -1,6 +1,7 @@
-//! The messages of the hierarchy, and the checks that they must pass.
+//! The messages that replicas exchange to compute the global cut, and their verification. The node
+//! must verify each message here before the state machine in `fold.rs` accepts it.
 
-use crate::claims::{Settled, needed};
+use crate::claims::{Settled, signers_needed};
 use crate::summary::SignedSummary;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::verify::{Gate, Refused};
@@ -18,17 +19,18 @@ pub enum Message {
     /// A replica's summary of a triangle that it is in. Gossiped on the topic of the triangle
     /// above.
     Summary(Box<SignedSummary>),
-    /// Requests the state of a shard or triangle in a round.
+    /// Requests the state of the given shard or triangle in the round with the given number.
     ///
-    /// For a shard, the response has the shard's header in that round and the header after it. For
-    /// a triangle, the response has the signed summaries on which replicas agree for that round. If
-    /// the responder has none, it sends those of the newest round for which it has some.
+    /// For a shard, the response is two `Header` messages: the shard's last header in that round,
+    /// and the following header, which proves that it was the last. For a triangle, the response is
+    /// a `Settled` message for that round. If the responder has no agreeing summaries for that
+    /// round, it sends the newest agreeing summaries that it has.
     Ask(ShardAddress, u64),
     /// Agreeing summaries of a triangle, signed by at least two replicas.
     Settled(Settled),
 }
 
-/// A message whose signatures have all been checked. Only [`verify`] makes one.
+/// A message whose signatures have all been checked. Only [`verify`] can construct this type.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verified(Message);
 
@@ -46,7 +48,8 @@ impl Deref for Verified {
     }
 }
 
-/// Verifies a message against the committees that `gate` knows.
+/// Verifies the form and the signatures of a message. `gate` is the replica's verifier of incoming
+/// messages, which has the roster of committees.
 ///
 /// # Errors
 /// [`Refused`] if the message is malformed or is not validly signed.
@@ -58,7 +61,7 @@ pub fn verify(gate: &Gate, message: Message) -> Result<Verified, Refused> {
             let mut pairs = settled.iter().zip(settled.iter().skip(1));
             let are_equal = pairs.all(|(one, next)| one.summary.is_same_state(&next.summary));
             let replicas: BTreeSet<NodeId> = settled.iter().map(|signed| signed.by).collect();
-            if !are_equal || replicas.len() < needed() || replicas.len() != settled.len() {
+            if !are_equal || replicas.len() < signers_needed() || replicas.len() != settled.len() {
                 return Err(Refused::Malformed("settled summary"));
             }
             settled.iter().try_for_each(|signed| verify_summary(gate, signed))?;
@@ -68,6 +71,8 @@ pub fn verify(gate: &Gate, message: Message) -> Result<Verified, Refused> {
     Ok(Verified(message))
 }
 
+/// Verifies that a summary is signed by a replica of the summarized triangle that still holds its
+/// seat.
 fn verify_summary(gate: &Gate, signed: &SignedSummary) -> Result<(), Refused> {
     let known = gate.roster().of(signed.by.shard).ok_or(Refused::Foreign("summary"))?;
     let named = known.committees().rev().find(|committee| committee.digest() == signed.committee);

@@ -1,5 +1,8 @@
-//! The summary of a triangle of shards in one round, and how three summaries combine into their
-//! parent's.
+//! The summary of a triangle of shards in one round, and how three summaries combine into the
+//! summary of their parent triangle. Replicas exchange summaries so that they can compute the
+//! global cut, and check the money supply, without seeing every shard's header.
+//!
+//! A triangle's *level* is the number of trits in its address, so the top triangle has level 0.
 //!
 //! The *parts* of a triangle are the shards or smaller triangles in it. A part is *open* if it may
 //! have a newer header for the round than the header that the summary was made from.
@@ -22,7 +25,8 @@ pub struct Summary {
     pub triangle: ShardAddress,
     /// The round.
     pub round: u64,
-    /// The root over the headers of the triangle's shards, computed as in the global root.
+    /// The Merkle root over the headers of the triangle's shards. It is a node of the tree over all
+    /// shards' headers.
     pub root: Field,
     /// The sum of all balances in the triangle's shards.
     pub supply: u128,
@@ -32,9 +36,10 @@ pub struct Summary {
     /// combines a receiver's header with an outdated header of the sender. It is zero if no part is
     /// open.
     pub early: u128,
-    /// The money exchanged with shards outside this triangle. There is one element for each level,
-    /// which covers the two siblings of the enclosing triangle at that level. The last element
-    /// covers this triangle's own siblings.
+    /// The total money sent to and received from the shards outside this triangle, with one element
+    /// for each trit of the address. For the triangle `0.2`, the first element has the totals for
+    /// the triangles `1` and `2`. The last element has the totals for its siblings, `0.0` and
+    /// `0.1`.
     pub outside: SierpinskiClock,
     /// The lowest epoch among the triangle's shards.
     pub epoch: Epoch,
@@ -137,8 +142,9 @@ impl Summary {
         self.outside.levels.get(level)?.get(side).copied()
     }
 
-    /// Returns the money in the triangle, including money in flight. For the root this must equal
-    /// the genesis supply, whichever headers the summary is made of.
+    /// Returns the money in the triangle, including money in flight. `early` is subtracted because
+    /// that money is in both the sender's and the receiver's balances. For the top triangle, the
+    /// result must equal the genesis supply, whichever headers the summary is made of.
     #[must_use]
     pub fn total(&self) -> u128 {
         self.supply.saturating_add(self.in_flight).saturating_sub(self.early)
@@ -200,10 +206,10 @@ impl SignedSummary {
     }
 }
 
-/// Whether a shard or triangle is in `triangle`.
+/// Returns whether the shard or triangle at `address` lies in `triangle`, or equals it.
 #[must_use]
-pub fn is_in(word: &ShardAddress, triangle: &ShardAddress) -> bool {
-    word.prefix(triangle.level()) == Some(*triangle)
+pub fn is_in(address: &ShardAddress, triangle: &ShardAddress) -> bool {
+    address.prefix(triangle.level()) == Some(*triangle)
 }
 
 #[cfg(test)]

@@ -1,8 +1,13 @@
-//! The recent headers of the three shards in a replica's own triangle.
+//! Keeps the recent headers of a replica's own shard and its two siblings, and tells `fold.rs`
+//! which header represents each shard in a round. All other shards reach the global cut as
+//! summaries.
 //!
-//! A replica receives certified headers only from these shards. It sees the rest of the global cut
-//! as summaries. A shard is *open* in a round as long as a newer header of that shard could still
-//! turn out to belong to the round.
+//! A shard is represented by its last header whose timestamp is not after the end of the round. We
+//! know that a header is the last only once the following header has arrived, with a timestamp
+//! after the round's end. Until then, the shard is *open* in that round.
+//!
+//! If a header's timestamp is far in the future, the shard's clock is wrong. The header's arrival
+//! time is then used instead, and the shard stays open.
 
 use crate::summary::Summary;
 use smt_consensus::Network;
@@ -12,44 +17,47 @@ use smt_types::{Bounded, Epoch, ShardAddress};
 use std::collections::BTreeMap;
 
 /// The number of headers kept per shard, which covers eight rounds of up to eight epochs each.
-const KEPT: usize = 64;
+const HEADERS_MAX: usize = 64;
 
 /// The headers of each of a triangle's three shards, by epoch. In a network with a single shard,
 /// only that shard's headers are kept. Headers of epoch 0 have no signatures.
 #[derive(Debug)]
-pub(super) struct TriangleHeaders(BTreeMap<ShardAddress, BTreeMap<Epoch, Known>>);
+pub(super) struct TriangleHeaders(BTreeMap<ShardAddress, BTreeMap<Epoch, KnownHeader>>);
 
-/// A header with its summary. The summary is hashed on arrival, so that a cut does not wait for the
-/// hash.
+/// A header with its summary. The summary contains the header's hash, and is computed on arrival so
+/// that the global cut does not have to wait for the hashing.
 #[derive(Debug)]
-struct Known {
+struct KnownHeader {
     certified: CertifiedHeader,
     summary: Summary,
     /// The arrival time, if the header's timestamp was far in the future when it arrived.
     arrived_us: Option<u64>,
 }
 
-impl Known {
-    fn new(certified: CertifiedHeader, now: u64) -> Known {
+impl KnownHeader {
+    /// Summarizes a header that has arrived at `now`. The summary's round is filled in when it is
+    /// used.
+    fn new(certified: CertifiedHeader, now: u64) -> KnownHeader {
         let arrived_us = is_ahead(certified.header.dense.time_us, now).then_some(now);
-        Known { summary: Summary::of(0, &certified.header), certified, arrived_us }
+        KnownHeader { summary: Summary::of(0, &certified.header), certified, arrived_us }
     }
 
-    /// Returns the time from which the header belongs to global cuts.
+    /// Returns the time that assigns the header to a round: its timestamp, or its arrival time if
+    /// the timestamp was far in the future.
     fn since_us(&self) -> u64 {
         self.arrived_us.unwrap_or(self.summary.dense.time_us)
     }
 }
 
 /// The headers that determine a shard's state in one global cut.
-pub(super) struct Standing<'a> {
+pub(super) struct RoundHeaders<'a> {
     /// The shard's newest header in the cut.
-    known: &'a Known,
+    known: &'a KnownHeader,
     /// The following header, if known. It proves that no newer header belongs in the cut.
-    next: Option<&'a Known>,
+    next: Option<&'a KnownHeader>,
 }
 
-impl<'a> Standing<'a> {
+impl<'a> RoundHeaders<'a> {
     /// Returns the shard's summary in round `number`. The shard is open unless the timestamps of
     /// this header and the next one prove that this is the right header for the round.
     pub(super) fn summary(&self, number: u64) -> Summary {
@@ -58,7 +66,8 @@ impl<'a> Standing<'a> {
         Summary { round: number, open: u32::from(!is_closed), ..self.known.summary.clone() }
     }
 
-    /// The time of the shard's last header, if the next one is not known.
+    /// Returns the time of the shard's header if we are still waiting for the following header, and
+    /// `None` otherwise.
     pub(super) fn silent_since_us(&self) -> Option<u64> {
         self.next.is_none().then(|| self.known.since_us())
     }
@@ -81,7 +90,7 @@ impl TriangleHeaders {
             let certified = CertifiedHeader { header, changes, signatures: Bounded::default() };
             (
                 certified.header.shard,
-                BTreeMap::from([(certified.header.epoch, Known::new(certified, u64::MAX))]),
+                BTreeMap::from([(certified.header.epoch, KnownHeader::new(certified, u64::MAX))]),
             )
         });
         TriangleHeaders(known.collect())
@@ -97,8 +106,8 @@ impl TriangleHeaders {
         {
             return false;
         }
-        headers.insert(epoch, Known::new(certified, now));
-        if headers.len() > KEPT {
+        headers.insert(epoch, KnownHeader::new(certified, now));
+        if headers.len() > HEADERS_MAX {
             headers.pop_first();
         }
         true
@@ -106,15 +115,15 @@ impl TriangleHeaders {
 
     /// Finds a shard's newest header up to `end_us`, and the header after it. Returns `None` if all
     /// headers that are kept are later.
-    pub(super) fn standing_at(&self, shard: &ShardAddress, end_us: u64) -> Option<Standing<'_>> {
+    pub(super) fn for_round(&self, shard: &ShardAddress, end_us: u64) -> Option<RoundHeaders<'_>> {
         let headers = self.0.get(shard)?;
         let (epoch, known) = headers.iter().rev().find(|(_, known)| known.since_us() <= end_us)?;
-        Some(Standing { known, next: headers.get(&Epoch(epoch.0.saturating_add(1))) })
+        Some(RoundHeaders { known, next: headers.get(&Epoch(epoch.0.saturating_add(1))) })
     }
 
     /// Returns a summary of the shard for round `number`, made from the oldest header that is kept.
     pub(super) fn oldest(&self, shard: &ShardAddress, number: u64) -> Option<Summary> {
         let (_, known) = self.0.get(shard)?.first_key_value()?;
-        Some(Standing { known, next: None }.summary(number))
+        Some(RoundHeaders { known, next: None }.summary(number))
     }
 }

@@ -1,4 +1,5 @@
-//! Accounts as the ledger keeps them: in its trie, and in a table for quick look-ups.
+//! The two forms in which `ShardLedger` keeps each account: a leaf of the Merkle trie, for roots
+//! and proofs, and an entry of a hash table, for fast look-ups.
 
 use foldhash::fast::RandomState;
 use hashbrown::HashTable;
@@ -8,7 +9,8 @@ use smt_types::Address;
 pub(crate) use smt_types::proof::{ACCOUNT_BYTES, Account, StateParts};
 use std::hash::BuildHasher;
 
-/// The account's leaf in the trie.
+/// Encodes an account as a leaf of the Merkle sum trie. The leaf's sum is the balance, so the
+/// root's sum is the shard's supply.
 pub(crate) fn leaf_of(account: &Account) -> Leaf<[u8; ACCOUNT_BYTES]> {
     let mut value = [0; ACCOUNT_BYTES];
     borsh::to_writer(&mut value[..], account).expect("an account has a fixed length");
@@ -17,8 +19,9 @@ pub(crate) fn leaf_of(account: &Account) -> Leaf<[u8; ACCOUNT_BYTES]> {
 
 /// The accounts at a cut.
 ///
-/// The accounts are stored in a dense vector of rows, and the hash table holds only their
-/// positions. This saves memory, because up to half of a hash table's buckets are empty.
+/// Each account and its address form one *row* of a vector, and the hash table holds only positions
+/// in that vector. This saves memory: up to half of a hash table's buckets are empty, and an empty
+/// bucket then wastes only the size of a position.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Accounts {
     rows: Vec<(Address, Account)>,
@@ -30,7 +33,7 @@ pub(crate) struct Accounts {
 
 #[allow(clippy::indexing_slicing, reason = "the table has exactly the positions of the rows")]
 impl Accounts {
-    /// Indexes the given rows.
+    /// Builds the hash table over the given accounts.
     ///
     /// # Errors
     /// Returns an address that occurs twice.
@@ -55,6 +58,7 @@ impl Accounts {
         &self.rows
     }
 
+    /// Returns the account at `address`, if it exists.
     pub(crate) fn get(&self, address: &Address) -> Option<&Account> {
         let found = self
             .positions
@@ -65,6 +69,8 @@ impl Accounts {
     /// Loads accounts into the CPU cache, first all positions and then all rows. Two short loops
     /// let the CPU overlap many cache misses.
     pub(crate) fn prefetch<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) {
+        // Accept the first candidate without comparing addresses, which would already load the row.
+        // A wrong guess only wastes a prefetch.
         let likely =
             |address| self.positions.find(self.hasher.hash_one(address), |_| true).copied();
         let positions: Vec<u32> = addresses.into_iter().filter_map(likely).collect();

@@ -1,5 +1,5 @@
-//! A shard's accounts and objects as plain lists. A restart uses this form to carry them from a
-//! stopped network to its successor.
+//! Converts a shard's ledger to and from plain lists of its accounts and objects. When a stopped
+//! network is restarted under a new genesis, `smt-restart` carries the state over in this form.
 
 use crate::account::Account;
 use crate::error::LedgerError;
@@ -15,13 +15,14 @@ use smt_types::{Address, Genesis, ShardAddress};
 pub struct Contents {
     /// The accounts, ascending by address.
     pub accounts: Vec<(Address, Account)>,
-    /// The rows of all objects, ascending by key.
+    /// The key-value pairs (*rows*) that make up the state of all objects, ascending by key.
     pub rows: Vec<StateEntry>,
 }
 
 impl ShardLedger {
     /// Returns a copy of all accounts and objects. Call it only while no log entry beyond the
-    /// newest cut has run.
+    /// newest cut has run, because the accounts come from the cut state and the objects from the
+    /// live state.
     #[must_use]
     pub fn contents(&self) -> Contents {
         let mut accounts = self.accounts.unordered().to_vec();

@@ -1,4 +1,5 @@
-//! The errors of building a ledger.
+//! The errors that can occur when a node builds a shard's ledger from a genesis, or loads it from
+//! its store.
 
 use smt_types::genesis::GenesisError;
 use smt_types::{Canonical, DecodeError, ShardAddress};
@@ -44,16 +45,18 @@ pub enum LedgerError {
     Record {
         /// The kind of record that was expected.
         kind: &'static str,
-        /// The decoding error, or `None` if the record's key is malformed.
+        /// The decoding error, or `None` for other damage, such as a malformed key.
         #[source]
         source: Option<DecodeError>,
     },
 }
 
+/// Returns the error for a stored record of this `kind` whose key is malformed.
 pub(crate) fn wrong_key(kind: &'static str) -> LedgerError {
     LedgerError::Record { kind, source: None }
 }
 
+/// Decodes a stored record of at most `max` bytes. `kind` names the record in the error.
 pub(crate) fn read<T: Canonical>(
     kind: &'static str,
     bytes: &[u8],

@@ -1,9 +1,13 @@
-//! The execution of a decided cut, in slices.
+//! Writes the changes of a decided cut into the ledger's Merkle tries, a little at a time.
 //!
-//! Most of the work is *entering* the cut's changes, which means hashing accounts, objects and the
-//! epoch's transactions into their tries. This work is split into *slices*, so that payments never
-//! wait for a whole cut. The slicing does not affect any root. Until the last slice has been
-//! entered, only these tries change, and the rest of the ledger stays at the previous cut.
+//! There are three tries: for the accounts, for the key-value pairs (*rows*) of the objects' state,
+//! and for the epoch's transactions. Hashing the changes into them is called *entering*, and is
+//! most of a cut's work.
+//!
+//! The thread that does this also processes payments, which must not wait for a whole cut. So the
+//! work is split into *slices*, and `ShardLedger::continue_cut` enters one slice per call. The
+//! slicing does not affect any root. Until the last slice has been entered, only these tries
+//! change, and the rest of the ledger stays at the previous cut.
 
 use crate::account::leaf_of;
 use crate::history::Transactions;
@@ -20,6 +24,8 @@ use std::ops::Range;
 #[derive(Clone, Debug)]
 pub(crate) struct Execution {
     pub(crate) epoch: Epoch,
+    /// The cut's precomputed effects, among them the changed `accounts`, the outcome of each
+    /// decided slot (`entries`), and the new `supply`.
     pub(crate) plan: Plan,
     /// The cut's changes to objects.
     pub(crate) objects: Settlement,
@@ -27,9 +33,9 @@ pub(crate) struct Execution {
     pub(crate) rules: Option<Rules>,
     /// The credits that the history records.
     credits: Vec<Credit>,
-    /// The transactions of the slices that have been entered so far.
+    /// The epoch's transaction trie, with the slices that have been entered so far.
     pub(crate) transactions: Transactions,
-    /// The largest number of accounts, of transactions and of object rows in one slice.
+    /// The maximum number of accounts, of transactions and of object rows in one slice.
     slice: usize,
     /// The start indices of the remaining slices.
     starts: StepBy<Range<usize>>,
@@ -70,13 +76,14 @@ impl Execution {
     /// Returns whether the caller should finish the cut now. A cut of one slice is finished at
     /// once, while a longer one is finished in an extra step after its last slice.
     pub(crate) fn enter(&mut self, trie: &mut Trie, objects: &mut Objects) -> bool {
-        // Object rows differ in size, so they may need further slices after the accounts and
-        // transactions are done.
+        // The objects' rows differ in size, so they can need further slices after the accounts and
+        // transactions are done. Such a slice starts at `usize::MAX`, which skips all other lists.
         let beyond = (!self.objects.is_entered()).then_some(usize::MAX);
         let Some(start) = self.starts.next().or(beyond) else { return true };
         let accounts = self.plan.accounts.iter().skip(start).take(self.slice);
         let leaves: Vec<_> = accounts
             .map(|(address, account)| {
+                // `kept_at` returns `None` for an object's empty account, which deletes its leaf.
                 (address.0, account.kept_at(address).map(|kept| leaf_of(&kept)))
             })
             .collect();

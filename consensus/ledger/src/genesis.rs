@@ -1,4 +1,6 @@
-//! The genesis state of a whole network: epoch-0 headers, the root over them, and the genesis hash.
+//! Computes the initial state of a whole network from its genesis: each shard's header of epoch 0,
+//! the Merkle root over these headers, and the genesis hash. The genesis hash identifies the
+//! network in handshakes and proofs.
 
 use crate::error::LedgerError;
 use crate::ledger::{ShardLedger, account_trie, genesis_accounts};
@@ -20,14 +22,16 @@ pub struct GenesisState {
     pub global_root: Field,
     /// Sum of all balances.
     pub supply: Amount,
-    /// Poseidon(network, file digest as two halves, global root, supply, hash of the verifying
-    /// key).
+    /// The Poseidon hash of the network's id, the two halves of the genesis file's digest,
+    /// `global_root`, `supply`, and the hash of the verifying key for the network's recursive
+    /// proofs.
     pub genesis_hash: Field,
 }
 
 impl GenesisState {
-    /// Builds the genesis state. Its genesis hash is computed with 0 as the hash of the verifying
-    /// key, which is correct for a network whose shape no proof circuit supports.
+    /// Builds the genesis state. Its genesis hash uses 0 as the hash of the verifying key, which is
+    /// correct only for a network that the proof circuits do not support. For other networks, use
+    /// `hash_with`.
     ///
     /// `committees` has one committee per shard in shard order, as [`Genesis::check`] returns them.
     ///
@@ -39,8 +43,8 @@ impl GenesisState {
         genesis.check_shape()?;
         let mut headers = Vec::with_capacity(committees.len());
         // All shards start with the same state apart from their accounts, so one empty ledger
-        // serves as the template. Building a ledger per shard would repeat the search for the
-        // addresses of the built-in objects.
+        // serves as the template. A ledger per shard would be slow, because each new ledger has to
+        // search for addresses in its shard for the built-in objects.
         let empty =
             ShardLedger::with_balances(ShardAddress::ROOT, genesis, std::iter::empty())?.0.parts();
         // The accounts are sorted by address and therefore by shard, so one pass splits them among
@@ -52,6 +56,7 @@ impl GenesisState {
             let own = |(address, _): &(Address, Amount)| shard.contains(address);
             let balances = std::iter::from_fn(|| accounts.next_if(own));
             let root = account_trie(shard, &genesis_accounts(balances))?.root();
+            // A genesis that continues a stopped network records each shard's start state itself.
             let parts = match genesis.start_of(shard) {
                 Some(StartState { accounts, supply, objects, position }) => StateParts {
                     accounts,

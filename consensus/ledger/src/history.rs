@@ -1,18 +1,22 @@
-//! The history of a shard, which is a permanent commitment to the transactions of each epoch.
+//! The history of a shard, which is a permanent commitment to the transactions of each epoch. The
+//! ledger extends it with each cut, and nodes use it to prove past payments and operations to
+//! clients.
 //!
-//! Each epoch has a *transaction trie*, whose root depth and sums are all 0. It has two kinds of
-//! leaves:
+//! Below, H(D, x) is the hash of x in the domain D, and ‖ is concatenation.
+//!
+//! Each epoch has a Merkle trie of its own, the *transaction trie*. It does not use the sums that
+//! `smt-trie` offers, so these are 0, as is the depth of its root. It has two kinds of leaves:
 //!
 //! - For each slot that the cut has decided, the key H(TransactionKey, slot) maps to the slot's
 //!   outcome. The outcome is `0 ‖ payment id`, or `1` if the slot is void.
-//! - Each [`Record`](smt_types::proof::Record) has a leaf. Records describe operations with their
-//!   outcomes and events, credits from other shards, the payments of objects, their replies to
-//!   keys, and the fees.
+//! - Every other transaction is a [`Record`](smt_types::proof::Record), whose hash is the key of
+//!   its leaf. There are records for operations with their outcomes and events, credits from other
+//!   shards, payments by objects, objects' replies to users' accounts, and the fees.
 //!
 //! The shard's [`History`] is an append-only Merkle accumulator from `smt-trie`. Each epoch appends
-//! one entry to it: H(EpochTransactions, epoch u64 ‖ root hash ‖ count u32). Epochs without
-//! transactions append one too, so the history's size equals the epoch. The shard's state commits
-//! to H(History, size u64 ‖ hash).
+//! one entry to it: H(EpochTransactions, epoch u64 ‖ root hash ‖ count u32). An epoch without
+//! transactions also appends an entry, so the history's size equals the epoch's number. The shard's
+//! state commits to H(History, size u64 ‖ root hash of the history).
 //!
 //! The accumulator's nodes are stored as they are completed, about two per epoch. So each payment
 //! stays provable ([`SlotProof`]) as long as its batch is kept.
@@ -30,8 +34,8 @@ pub use smt_types::proof::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotP
 use smt_types::proof::{RECORD_LEAF, StateParts, slot_key};
 use smt_types::{Bounded, Canonical, Digest, Domain, Epoch, Slot, hash};
 
-/// The trie of an epoch with at least this many transactions is built with partitions and threads.
-/// For smaller epochs, that is not worth the overhead.
+/// The number of transactions from which an epoch's trie is split into partitions that can be
+/// hashed in parallel. For smaller epochs, that is not worth the overhead.
 const LARGE_EPOCH: usize = 4096;
 
 /// The outcome of a slot.
@@ -53,7 +57,7 @@ pub struct TransactionsRoot {
 }
 
 impl TransactionsRoot {
-    /// The entry that the cut of `epoch` appends to the history.
+    /// Returns the entry that the cut of `epoch` appends to the history.
     #[must_use]
     pub fn entry(&self, epoch: Epoch) -> Digest {
         hash::hash_of(Domain::EpochTransactions, &(epoch, self.hash, self.count))
@@ -105,15 +109,18 @@ impl Transactions {
     pub(crate) fn add_records(&mut self, keys: impl IntoIterator<Item = Key>) -> Option<()> {
         let leaf = |key| (key, Some(Leaf { value: RECORD_LEAF.to_vec(), sum: 0 }));
         let mut leaves: Vec<_> = keys.into_iter().map(leaf).collect();
-        // A faulty shard can send the same credit twice, which gives two equal keys. We see the
-        // duplicate here only if both copies are in the same slice of the cut's execution. The
-        // count must not depend on the slicing, so count before removing duplicates.
+        // A faulty shard can send the same credit twice, which gives two equal keys. A cut's
+        // records are added over several calls, and we notice the duplicate only if both copies
+        // come in the same call. All replicas must get the same count however they split the work,
+        // so count before removing duplicates.
         let count = leaves.len();
         leaves.sort_unstable_by_key(|(key, _)| *key);
         leaves.dedup_by_key(|(key, _)| *key);
         self.add_leaves(&leaves, count)
     }
 
+    /// Inserts `leaves` into the trie, and adds `count` to the number of transactions. Returns
+    /// `None` if the trie rejects the leaves or the number overflows.
     fn add_leaves(&mut self, leaves: &[(Key, Option<Leaf>)], count: usize) -> Option<()> {
         self.trie.update(leaves).ok()?;
         self.count = self.count.checked_add(u32::try_from(count).ok()?)?;
@@ -172,7 +179,7 @@ impl Transactions {
     }
 }
 
-/// A history's nodes in the store of its shard's replica.
+/// Reads the Merkle nodes of a shard's history from a replica's store, in order to build proofs.
 #[derive(Clone, Copy)]
 pub struct StoredHistory<'a> {
     reader: &'a dyn Reader,
@@ -180,7 +187,7 @@ pub struct StoredHistory<'a> {
 }
 
 impl<'a> StoredHistory<'a> {
-    /// The history at the cut of `epoch`.
+    /// Creates a view of the history as it was at the cut of `epoch`.
     #[must_use]
     pub fn new(reader: &'a dyn Reader, epoch: Epoch) -> StoredHistory<'a> {
         StoredHistory { reader, epoch }
@@ -193,6 +200,7 @@ impl<'a> StoredHistory<'a> {
     pub fn frontier(&self) -> Option<History> {
         let size = self.size();
         let mut bytes = size.to_bytes();
+        // Each set bit of the size has one peak, which is the last complete subtree of that height.
         for height in (0..64u8).rev().filter(|height| size >> height & 1 == 1) {
             bytes.extend(self.node(height, (size >> height) ^ 1)?);
         }
@@ -201,10 +209,12 @@ impl<'a> StoredHistory<'a> {
 }
 
 impl HistoryNodes for StoredHistory<'_> {
+    /// Returns the number of entries in the history, which is one per epoch.
     fn size(&self) -> u64 {
         self.epoch.0
     }
 
+    /// Reads the hash of the complete subtree number `index` among those with 2^`height` entries.
     fn node(&self, height: u8, index: u64) -> Option<smt_trie::Hash> {
         self.reader.get(Column::HistoryNode, &node_key(height, index))?.try_into().ok()
     }
@@ -216,12 +226,13 @@ pub fn node_write(height: u8, index: u64, hash: &smt_trie::Hash) -> Write {
     Write { column: Column::HistoryNode, key: node_key(height, index), value: Some(hash.to_vec()) }
 }
 
+/// Returns the key under which the store keeps a node of the history.
 fn node_key(height: u8, index: u64) -> Vec<u8> {
     [&[height][..], &index.to_be_bytes()].concat()
 }
 
-/// Returns the write that stores the parts of the state after a cut. `transactions` is known only
-/// if this replica has executed the cut.
+/// Returns the write that stores `parts`, the components of the state root after the cut of
+/// `epoch`. `transactions` is known only if this replica has executed the cut.
 pub(crate) fn parts_write(
     epoch: Epoch,
     parts: StateParts,
@@ -230,8 +241,9 @@ pub(crate) fn parts_write(
     stored::put(Column::Parts, stored::epoch_key(epoch), &(parts, transactions))
 }
 
-/// Reads the parts of the state after a cut, with the root of the cut's transactions if this
-/// replica has executed it. The row is pruned together with the cut's votes.
+/// Reads the components of the state root after the cut of `epoch`, and the root of the cut's
+/// transactions if this replica has executed the cut. Pruning deletes this data together with the
+/// cut's votes, and the result is then `None`.
 #[must_use]
 pub fn stored_parts(
     reader: &dyn Reader,

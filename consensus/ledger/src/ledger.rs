@@ -1,10 +1,13 @@
-//! [`ShardLedger`] holds one shard's state in memory, and implements the protocol's [`Ledger`]
-//! port.
+//! [`ShardLedger`] holds one shard's state in memory. The consensus protocol reads and changes that
+//! state through the [`Ledger`] trait, which this file implements.
 //!
 //! The state has two layers. The *cut state* is what the newest snapshot header commits to. The
-//! *live state* adds the payments and operations that this replica has applied since. Executing a
-//! cut takes two phases: `begin_cut` computes a *plan* of all changes, and `continue_cut` hashes
-//! them into the tries, one slice per call.
+//! *live state* adds the payments and operations that this replica has applied since.
+//!
+//! Executing a cut has two phases. First, `begin_cut` computes a *plan*, which lists all changes.
+//! Then `continue_cut` hashes the changes into the Merkle tries. Each call handles only a *slice*
+//! of them, so that payments can be processed between the calls. The result is a `Snapshot`, which
+//! has the state root and the other values for the cut's header.
 
 use crate::account::{Account, Accounts, StateParts, leaf_of};
 use crate::error::LedgerError;
@@ -51,6 +54,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct ShardLedger {
     pub(crate) shard: ShardAddress,
+    /// Determines through which adjacent shard a credit travels to its destination.
     routes: Routes,
     pub(crate) limits: Limits,
     /// The account that collects the fees, or `None` on a network without prices.
@@ -64,20 +68,26 @@ pub struct ShardLedger {
     root: Root,
     /// The next cut, while it is executed.
     execution: Option<Execution>,
+    /// The two channels, outgoing and incoming, between this shard and each adjacent shard.
     pub(crate) links: BTreeMap<ShardAddress, Link>,
+    /// The trie that commits to the outgoing channels in `links`.
     pub(crate) outboxes: Trie,
+    /// The trie that commits to the incoming channels in `links`.
     pub(crate) cursors: Trie,
     pub(crate) history: History,
+    /// The sums of the money exchanged with other shards, by level of the hierarchy of triangles.
     pub(crate) levels: SierpinskiClock,
+    /// The payments that have been applied since the newest cut, and the resulting balances.
     live: Live,
     /// The plan from the last `check_cut`. It is cached because the checked value is usually
     /// decided next.
     planned: RefCell<Option<Planned>>,
-    /// Tracks which accounts the store holds.
+    /// Tracks which accounts are on disk, and produces the writes that save changed accounts.
     pub(crate) saved: Saved,
+    /// The old values of the accounts that recent cuts have changed, for queries about those cuts.
     past: Past,
     pub(crate) objects: Objects,
-    /// A cut that is kept readable while its snapshot is served.
+    /// A cut that is kept readable while other nodes download it for state sync.
     pub(crate) held: Option<Held>,
 }
 
@@ -85,8 +95,8 @@ impl ShardLedger {
     /// Builds the genesis state of `shard` and its snapshot at epoch 0. [`ShardLedger::writes`]
     /// returns the writes that persist it.
     ///
-    /// If the genesis continues a network, this ledger is empty. Its real state comes from
-    /// [`ShardLedger::from_contents`].
+    /// If the genesis restarts a stopped network, this ledger is empty. Use
+    /// [`ShardLedger::from_contents`] to build the ledger with the inherited state.
     ///
     /// # Errors
     /// [`LedgerError::Accounts`] for a genesis that [`Genesis::check_shape`] refuses.
@@ -97,7 +107,8 @@ impl ShardLedger {
         ShardLedger::with_balances(shard, genesis, genesis.accounts_of(shard))
     }
 
-    /// A ledger at epoch 0 with these balances.
+    /// Builds a ledger at epoch 0 with these balances and no objects, and returns it with its
+    /// snapshot.
     pub(crate) fn with_balances(
         shard: ShardAddress,
         genesis: &Genesis,
@@ -115,7 +126,8 @@ impl ShardLedger {
         Ok((ledger, snapshot))
     }
 
-    /// A ledger at epoch 0 with these accounts and objects, whose log begins after `position`.
+    /// Builds a ledger at epoch 0 with these accounts and these `states` of objects. Its log begins
+    /// after `position`.
     pub(crate) fn at_start(
         shard: ShardAddress,
         genesis: &Genesis,
@@ -149,6 +161,7 @@ impl ShardLedger {
         let accounts = Accounts::new(accounts)
             .map_err(|twice| refused(smt_trie::UpdateError::DuplicateKey { key: twice.0 }))?;
         let CutParts { limits, fee_account, epoch, links, history, levels, objects } = parts;
+        // A network has prices if and only if each shard has a fee account among its own addresses.
         if limits.prices.is_some() != fee_account.is_some_and(|account| shard.contains(&account)) {
             return Err(GenesisError::FeeAccounts.into());
         }
@@ -180,7 +193,7 @@ impl ShardLedger {
         })
     }
 
-    /// The shard.
+    /// Returns the shard.
     #[must_use]
     pub fn shard(&self) -> ShardAddress {
         self.shard
@@ -208,13 +221,13 @@ impl ShardLedger {
         self.parts().digest()
     }
 
-    /// Sum of all balances at the newest cut.
+    /// Returns the sum of all balances at the newest cut.
     #[must_use]
     pub fn supply(&self) -> Amount {
         Amount(self.root.sum)
     }
 
-    /// Number of accounts at the newest cut.
+    /// Returns the number of accounts at the newest cut.
     #[must_use]
     pub fn account_count(&self) -> usize {
         self.accounts.len()
@@ -227,7 +240,7 @@ impl ShardLedger {
         &self.levels
     }
 
-    /// An account at the newest cut.
+    /// Returns an account at the newest cut.
     #[must_use]
     pub fn cut_account(&self, address: &Address) -> Option<Account> {
         self.accounts.get(address).copied()
@@ -251,7 +264,7 @@ impl ShardLedger {
         self.live.credited()
     }
 
-    /// Whether the next cut is being executed.
+    /// Returns whether the next cut is being executed.
     #[must_use]
     pub fn is_executing(&self) -> bool {
         self.execution.is_some()
@@ -265,7 +278,7 @@ impl ShardLedger {
             .then(|| AccountProof::new(self.parts(), &self.trie.prove(&address.0)))
     }
 
-    /// The live state of all objects. Copy it to read on another thread.
+    /// Returns the live state of all objects. Copy it to read on another thread.
     #[must_use]
     pub fn live_objects(&self) -> &LiveObjects {
         self.objects.live()
@@ -288,8 +301,8 @@ impl ShardLedger {
         self.objects.before(position)
     }
 
-    /// Proves a row of an object's state, or its absence, against the header of the cut of `epoch`.
-    /// Returns `None` if that cut is no longer in memory.
+    /// Proves the value at `key` in an object's state, or its absence, against the header of the
+    /// cut of `epoch`. Returns `None` if that cut is no longer in memory.
     #[must_use]
     pub fn object_proof(&self, epoch: Epoch, object: &Address, key: &[u8]) -> Option<ObjectProof> {
         let parts = self.parts_at(epoch)?;
@@ -310,6 +323,8 @@ impl ShardLedger {
     /// Cost: a copy of all accounts.
     #[must_use]
     pub fn accounts_at(&self, epoch: Epoch) -> Option<CutAccounts> {
+        // `changed` has the accounts that later cuts have changed, each with its value at `epoch`,
+        // or with `None` if it did not exist then.
         let (parts, mut changed) = if epoch == self.epoch {
             (self.parts(), BTreeMap::new())
         } else {
@@ -325,7 +340,8 @@ impl ShardLedger {
         Some(CutAccounts { shard: self.shard, parts, accounts })
     }
 
-    /// Returns the write that stores the metadata of the newest cut.
+    /// Returns the write that stores the metadata of the newest cut. `saved` is the location of the
+    /// accounts in the store.
     pub(crate) fn meta_write(&self, saved: Extent) -> Write {
         let (history, levels) = (self.history.clone(), self.levels.clone());
         let (rules, log) = (self.objects.rules(), self.objects.parts().1);
@@ -333,6 +349,7 @@ impl ShardLedger {
         Meta { shard, limits, fee_account, epoch, history, levels, saved, rules, log }.write()
     }
 
+    /// Borrows the parts of the cut state from which the next cut's plan is computed.
     fn base(&self) -> Base<'_> {
         Base {
             shard: self.shard,
@@ -353,6 +370,8 @@ impl ShardLedger {
         let Execution { epoch, plan, objects, rules, transactions, .. } = execution;
         let parts = self.parts();
         self.saved.save(&plan.accounts, &self.trie, writes);
+        // Update the table of accounts, and collect the old values for `past`. `kept_at` returns
+        // `None` for an object's empty account, which is deleted.
         let mut before = Vec::with_capacity(plan.accounts.len());
         for changed in plan.accounts.chunks(PREFETCH_MAX) {
             self.accounts.prefetch(changed.iter().map(|(address, _)| address));
@@ -383,6 +402,8 @@ impl ShardLedger {
         writes.push(history::parts_write(epoch, self.parts(), Some(transactions.root())));
         let changes = link_changes(&plan.links);
         self.links.extend(plan.links);
+        // Rebuild the live balances on top of the new cut. A payment is *displaced* if this replica
+        // had applied it, but the cut has made it invalid, for example by voiding its slot.
         let displaced = self.live.rebase(&self.accounts, &plan.entries);
         Snapshot {
             state: self.state_root(),
@@ -395,15 +416,20 @@ impl ShardLedger {
 }
 
 impl Ledger for ShardLedger {
+    /// Returns an account in the live state, or `None` if it does not exist.
     fn account(&self, address: &Address) -> Option<LiveAccount> {
         self.live.account(&self.accounts, address)
     }
 
+    /// Loads accounts that are about to be used into the CPU cache.
     fn prefetch(&self, addresses: &[Address]) {
         self.accounts.prefetch(addresses);
         self.live.prefetch(addresses);
     }
 
+    /// Debits the payer of a certified payment in the live state. Fails without any change if the
+    /// payment is not the payer's next, or is not funded. A payer from another shard has no funds
+    /// here.
     fn apply(&mut self, payment: Known<'_>) -> Result<(), ApplyError> {
         if !self.shard.contains(&payment.slot.payer) {
             return Err(ApplyError::Unfunded { balance: Amount::ZERO });
@@ -412,15 +438,23 @@ impl Ledger for ShardLedger {
         self.live.apply(&self.accounts, payment.slot, transfer)
     }
 
+    /// Credits the payee of an applied payment that has become final, if the payee is in this
+    /// shard.
     fn credit(&mut self, payment: Known<'_>) {
         let transfer = Transfer::new(&payment, self.shard.contains(&payment.payment.payee));
         self.live.credit(&self.accounts, payment.slot, transfer);
     }
 
+    /// Returns the payer's next seq as of the newest cut.
     fn cut_seq(&self, payer: &Address) -> Seq {
         self.accounts.get(payer).map_or(Seq(0), |account| account.next_seq)
     }
 
+    /// Checks whether a proposed cut can follow the newest cut, by computing its plan. `credits`
+    /// has the parcels that the cut consumes from each adjacent shard.
+    ///
+    /// The plan is cached, because the same value is checked several times and then usually
+    /// executed.
     fn check_cut(
         &self,
         value: &CutValue,
@@ -436,12 +470,15 @@ impl Ledger for ShardLedger {
         Ok(())
     }
 
-    /// Plans the cut and starts its execution. [`CutError::ForeignCredit`] is also returned if
-    /// `credits` lacks a credit that `value` consumes, so the caller must fetch the credits first.
+    /// Plans a decided cut and starts its execution, in slices of `slice` accounts and payments.
+    /// Returns the payments that the cut newly includes, the credits that objects have sent, and
+    /// the fees.
+    ///
+    /// The caller must first fetch all parcels that `value` consumes. If `credits` lacks any, the
+    /// result is [`CutError::ForeignCredit`].
     ///
     /// # Panics
-    /// If the value's epoch is not the next one: epochs of a shard are consecutive, and the caller
-    /// checks.
+    /// If `value` is not for the epoch after the newest cut. The caller must check that.
     fn begin_cut(
         &mut self,
         value: &CutValue,
@@ -461,12 +498,13 @@ impl Ledger for ShardLedger {
         // only if the cut has no such payments or fees.
         let (mut sent, gas_fees) =
             (self.objects.sent(value.log.end), self.objects.gas_fees(value.log.end));
-        let holds =
+        let is_reusable =
             |planned: &Planned| planned.key == key && sent.is_empty() && gas_fees == Amount::ZERO;
-        let mut plan = match self.planned.take().filter(holds) {
+        let mut plan = match self.planned.take().filter(is_reusable) {
             Some(planned) => planned.plan,
             None => self.base().plan(value, payments, credits, &sent, gas_fees)?,
         };
+        // The history also records the replies by which the cut refuses messages for full queues.
         sent.append(&mut plan.refused);
         sent.retain(Credit::is_recorded);
         let fees = self
@@ -474,24 +512,30 @@ impl Ledger for ShardLedger {
             .filter(|_| plan.fees > Amount::ZERO)
             .map(|account| (account, plan.fees));
         let arrivals = Arrivals { joined: take(&mut plan.joined), paid: sent, fees };
-        let brought = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
-        let objects = self.objects.settle(value.log.end, brought).at(value.dense.time_us);
+        // Collect the changes to objects: the messages and replies that this cut delivers to them,
+        // and the effects of the cut's log entries.
+        let delivered = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
+        let objects = self.objects.settle(value.log.end, delivered).at(value.dense.time_us);
         let credits = recorded(self.shard, value.epoch, credits, &arrivals.paid, fees);
         self.execution =
             Some(Execution::new(value.epoch, plan, objects, credits, self.supply(), slice));
         Ok(arrivals)
     }
 
+    /// Hashes the next slice of the executing cut, and returns `None` if work remains. The last
+    /// call makes the cut take effect, appends its changes to `writes`, and returns its snapshot.
     fn continue_cut(&mut self, writes: &mut Vec<Write>) -> Option<Snapshot> {
         let is_last = self.execution.as_mut()?.enter(&mut self.trie, &mut self.objects);
         let execution = self.execution.take_if(|_| is_last)?;
         Some(self.finish(execution, writes))
     }
 
+    /// Makes later cuts send credits along `routes`.
     fn follow(&mut self, routes: Routes) {
         self.routes = routes;
     }
 
+    /// Discards the payments that have been applied but are in no cut yet.
     fn drop_live(&mut self) {
         self.live = Live::new(self.limits.fee());
     }
@@ -500,20 +544,25 @@ impl Ledger for ShardLedger {
         self.objects.rules()
     }
 
+    /// Switches to `rules` once the executing cut has finished. Does nothing if no cut is
+    /// executing.
     fn change_rules(&mut self, rules: Rules) {
         if let Some(execution) = &mut self.execution {
             execution.rules = Some(rules);
         }
     }
 
+    /// Returns the state of all channels at the newest cut.
     fn channels(&self) -> LinkChanges {
         link_changes(&self.links)
     }
 
+    /// Returns what this shard has sent to `peer`, as of the newest cut.
     fn outbox(&self, peer: ShardAddress) -> Channel {
         self.links.get(&peer).copied().unwrap_or_default().sent
     }
 
+    /// Returns what this shard has consumed from `peer`, as of the newest cut.
     fn cursor(&self, peer: ShardAddress) -> Channel {
         self.links.get(&peer).copied().unwrap_or_default().received
     }
@@ -522,70 +571,90 @@ impl Ledger for ShardLedger {
         self.epoch
     }
 
+    /// Returns the live state of a lane, or `None` if the lane's object does not exist.
     fn lane(&self, lane: &LaneId) -> Option<LaneState> {
         self.live_objects().lane(lane)
     }
 
+    /// Returns the seq of the operation that runs next in a lane.
     fn next_seq(&self, lane: &LaneId) -> Seq {
         self.live_objects().next_seq(lane)
     }
 
+    /// Returns the time of the last log entry that has run.
     fn log_time_us(&self) -> u64 {
         self.live_objects().time_us()
     }
 
+    /// Returns the position of the last log entry that has run.
     fn ran(&self) -> u64 {
         self.live_objects().ran()
     }
 
+    /// Returns the tasks that can run at `time_us`, up to `limit` of each kind.
     fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task> {
         self.live_objects().tasks(time_us, limit)
     }
 
+    /// Returns the task `first` and the tasks that can follow it in the same log entry, up to
+    /// `limit` in all.
     fn tasks_from(&self, first: &Item, time_us: u64, limit: usize) -> Vec<Item> {
         self.live_objects().tasks_from(first, time_us, limit)
     }
 
+    /// Returns the state of the objects' budget after the last log entry that has run.
     fn budget(&self) -> Budget {
         self.live_objects().budget()
     }
 
+    /// Returns the bytes used by the log entries that have run but are in no cut yet.
     fn uncut_bytes(&self) -> u64 {
         self.objects.uncut_bytes()
     }
 
+    /// Returns the rates at which the objects' budget refills, as of the newest cut.
     fn budgets(&self) -> Budgets {
         self.objects.budgets()
     }
 
+    /// Changes the budget's refill rates once the executing cut has finished. Call it right after
+    /// `begin_cut`.
     fn change_budgets(&mut self, budgets: Budgets) {
         if let Some(execution) = &mut self.execution {
             execution.objects.change_budgets(budgets);
         }
     }
 
+    /// Returns the share of the budget that a lane's operations count against.
     fn share(&self, lane: &LaneId) -> Share {
         self.live_objects().share(lane)
     }
 
+    /// Returns the storage units of a key or object, but at least 1. They are the weight of its
+    /// share of the budget.
     fn units(&self, holder: &Address) -> u32 {
         self.live_objects().units(holder)
     }
 
+    /// Returns why a lane's payer cannot afford the most expensive operation at `time_us`, or
+    /// `None` if the payer can.
     fn unpaid(&self, lane: &LaneId, time_us: u64) -> Option<Unpaid> {
         self.live_objects().unpaid(lane, time_us)
     }
 
+    /// Returns a copy of the live objects, on which the programs thread runs log entries.
     fn lend_objects(&mut self) -> Arc<dyn Runner> {
         self.objects.lend()
     }
 
+    /// Applies the changes that log entries have made to the copy from `lend_objects`.
     fn return_objects(&mut self, changes: ObjectChanges) {
         self.objects.take_back(changes);
     }
 }
 
-/// The contents of a cut apart from its accounts.
+/// The contents of a cut apart from its accounts. The fields have the same meaning as in
+/// `ShardLedger`.
 pub(crate) struct CutParts {
     pub(crate) limits: Limits,
     pub(crate) fee_account: Option<Address>,
@@ -604,7 +673,7 @@ pub(crate) fn genesis_accounts(
     balances.map(|(address, balance)| (address, Account { balance, next_seq: Seq(0) })).collect()
 }
 
-/// Builds the trie over the accounts of `shard`.
+/// Builds the trie over the accounts of `shard`. Fails if an account belongs to another shard.
 pub(crate) fn account_trie(
     shard: ShardAddress,
     accounts: &[(Address, Account)],
@@ -614,6 +683,7 @@ pub(crate) fn account_trie(
         let (key, want) = (address.0, shard.level());
         return Err(refused(smt_trie::UpdateError::ForeignKey { key, got: 0, want }));
     }
+    // All addresses of a shard begin with the same trits, so its trie starts below these trits.
     let settings = Settings { root_depth: shard.level(), ..Settings::default() };
     let leaves = accounts.iter().map(|(address, account)| (address.0, leaf_of(account)));
     build_trie(settings, leaves).map_err(refused)

@@ -9,7 +9,8 @@
 //! payments after each cut.
 //!
 //! # The commitment
-//! The state root is S = H([`State`](smt_types::Domain::State), [`StateParts`]), with these parts:
+//! Below, H(D, x) is the hash of x in the domain D. The state root is
+//! H([`State`](smt_types::Domain::State), [`StateParts`]), with these parts:
 //!
 //! | part | meaning |
 //! | --- | --- |
@@ -22,22 +23,26 @@
 //!
 //! # A cut
 //! `plan.rs` computes and checks all changes before any is made, so a refused cut leaves no trace.
-//! `execution.rs` then hashes the changes in slices. The rules are in `docs/internals/protocol.md`,
-//! 4.5.
+//! `execution.rs` then hashes the changes into the tries, a few at a time, so that payments can be
+//! processed in between. The rules are in `docs/internals/protocol.md`, 4.5.
 //!
 //! # Invariants
 //! - The sum of all account balances equals the trie's sum and the header's supply, and fits in 64
 //!   bits.
 //! - The supply changes only by the credits consumed minus the credits sent, since fees stay in the
 //!   shard.
-//! - The sums for each level equal the sums over the channels to that level's triangles.
+//! - A header's totals of the money exchanged with other triangles equal the sums over the channels
+//!   to the shards in those triangles.
 //! - Cursors and outboxes only grow.
 //! - Live balances are never negative.
 //!
 //! # Dependencies
-//! The crate depends on `smt-consensus` only for the [`Ledger`] port and its types. Otherwise the
-//! orphan rule would require one adapter in the daemon and another in the simulator. It uses no
-//! clock, disk or threads, and never iterates in hash order.
+//! This crate depends on `smt-consensus` only to implement its [`Ledger`] trait. If the trait were
+//! not implemented here, Rust's orphan rule would force the node and the simulator to each have a
+//! wrapper type.
+//!
+//! The ledger is deterministic: it uses no clock or disk, starts no threads of its own, and never
+//! iterates in hash order.
 
 mod account;
 mod contents;

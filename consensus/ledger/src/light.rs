@@ -1,9 +1,14 @@
-//! Encodes the proofs that light clients read.
+//! Encodes the Merkle proofs that a node sends to light clients.
 //!
-//! A *path* leads from a proven global root to an account, a payment or a value in an object's
-//! state. A *link* proves that one state of a shard continues an earlier one. `smt-verify` decodes
-//! both and shares no code with this module, so two independent programs have to agree on the
-//! format.
+//! A light client first verifies a recursive proof of a *global root*, which is the Merkle root
+//! over all shards' headers in a global cut. The *proof file* that holds this proof can have two
+//! more parts, which are encoded here:
+//!
+//! - A *path* leads from the global root to an account, a payment or a value in an object's state.
+//! - A *link* proves that a shard's state continues an earlier state that the client has verified.
+//!
+//! `smt-verify` decodes both. It shares no code with this module, so that it is an independent
+//! check of the format.
 
 use crate::account::StateParts;
 use crate::{AccountProof, ObjectProof, history::SlotProof};
@@ -44,8 +49,8 @@ impl Place {
     }
 }
 
-/// Encodes the prefix that all kinds of path share. It leads from the global root to the components
-/// of a shard's state root.
+/// Encodes the prefix that all kinds of path share. The prefix leads from the global root to
+/// `parts`, the components of a shard's state root. `kind` is the path's first byte.
 fn state(kind: u8, place: &Place, parts: &StateParts) -> Vec<u8> {
     let mut path = vec![kind];
     path.extend(place.header.to_bytes());
@@ -112,7 +117,12 @@ pub fn payment(
 }
 
 /// Encodes a link, which proves that a shard's state at the end of `history` continues its state at
-/// the earlier epoch `from`. In a proof file, the link comes between the proof and the path.
+/// the earlier epoch `from`. In a proof file, the link comes between the recursive proof and the
+/// path.
+///
+/// The link has a Merkle consistency proof between the two histories, followed by each hand-over in
+/// between with the committee that signed it. `succession` lists the shard's committees and
+/// hand-overs.
 ///
 /// The link is empty if both epochs are the same. Returns `None` if nodes of the history are
 /// missing.

@@ -1,4 +1,8 @@
-//! A shard's channels to and from other shards, and the two tries that commit to them.
+//! A shard's channels to and from its adjacent shards. A *link* is the pair of channels that it
+//! shares with one such shard.
+//!
+//! The ledger's state root commits to the links through two Merkle tries. The *outbox trie* has a
+//! leaf for each outgoing channel, and the *cursor trie* for each incoming channel.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie::{Leaf, Settings, Trie};
@@ -7,7 +11,7 @@ use smt_types::header::{LinkChange, LinkChanges};
 use smt_types::{Bounded, Canonical, Digest, Domain, ShardAddress, hash};
 use std::collections::BTreeMap;
 
-/// Length of a link's canonical bytes.
+/// The length of an encoded link: two channels, each with a count, a sum of money and a digest.
 pub(crate) const LINK_BYTES: usize = 2 * (8 + 16 + 32);
 
 /// The two channels for credits between this shard and one other shard, the peer.
@@ -19,6 +23,8 @@ pub struct Link {
     pub received: Channel,
 }
 
+/// Converts links to the list format that accompanies a snapshot header. The caller passes either
+/// the links that a cut has changed, or all links.
 pub(crate) fn link_changes(links: &BTreeMap<ShardAddress, Link>) -> LinkChanges {
     let link = |(peer, link): (&ShardAddress, &Link)| LinkChange {
         peer: *peer,

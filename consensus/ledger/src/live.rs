@@ -1,5 +1,6 @@
 //! The live balances: the accounts at the newest cut, plus the payments that this replica has
-//! applied since.
+//! applied since. `ShardLedger` checks new payments against these balances. Only the differences
+//! are stored here, so the methods get the accounts at the newest cut as the argument `cut`.
 //!
 //! The payer is debited when a payment is applied, but the payee is credited only when the payment
 //! is final. Until then, a cut could still void the payment's slot. If the payee had already spent
@@ -36,6 +37,7 @@ impl Transfer {
 pub(crate) struct Live {
     /// The fee of each payment.
     fee: Amount,
+    /// The live values of the accounts that payments have touched since the cut.
     overlay: Table<Address, LiveAccount>,
     /// The applied payments that are in no cut yet, in the order in which this replica applied
     /// them.
@@ -61,10 +63,13 @@ impl Live {
         sorted(&self.credited)
     }
 
+    /// Loads the live values of accounts that are about to be used into the CPU cache.
     pub(crate) fn prefetch(&self, addresses: &[Address]) {
         self.overlay.prefetch(addresses);
     }
 
+    /// Returns an account's live value, which is its value at the cut unless a payment has touched
+    /// it since.
     pub(crate) fn account(&self, cut: &Accounts, address: &Address) -> Option<LiveAccount> {
         self.overlay
             .get(address)
@@ -97,7 +102,8 @@ impl Live {
         Ok(())
     }
 
-    /// Credits the payee of a payment that has been applied and is final.
+    /// Credits the payee of a payment that has been applied and is final. Does nothing if the payee
+    /// is in another shard, because a cut sends that money.
     pub(crate) fn credit(&mut self, cut: &Accounts, slot: Slot, transfer: Transfer) {
         if !transfer.inside {
             return;
@@ -113,26 +119,27 @@ impl Live {
     }
 
     /// Rebuilds the live state on top of a new cut, by replaying the payments that the cut does not
-    /// include. `passed` lists the slots that the cut has decided.
+    /// include. `decided` lists the slots that the cut has decided, with their outcomes.
     ///
     /// Returns the payments that have dropped out, because the cut decided their slots differently.
     /// If more replicas are faulty than the protocol tolerates, it also returns payments that their
     /// payers can no longer fund.
     ///
     /// Cost: a few look-ups for each payment that was in no cut.
-    pub(crate) fn rebase(&mut self, cut: &Accounts, passed: &[Entry]) -> Vec<(Slot, PaymentId)> {
+    pub(crate) fn rebase(&mut self, cut: &Accounts, decided: &[Entry]) -> Vec<(Slot, PaymentId)> {
         self.overlay.clear();
-        let mut joined = Table::new();
-        joined.reserve(passed.len());
-        for entry in passed {
+        let mut in_cut = Table::new();
+        in_cut.reserve(decided.len());
+        for entry in decided {
             if let Fate::Payment(id) = entry.fate {
-                joined.insert(id, ());
+                in_cut.insert(id, ());
             }
         }
         // Credit the payees first, because later payments may have spent that money. Then debit the
         // payers in the original order, so that each payer's seqs stay in sequence.
         let (mut credited, mut ahead) = (take(&mut self.credited), take(&mut self.ahead));
         for (slot, transfer) in credited.drain(..) {
+            // Skip the payments whose slots the cut has decided.
             if cut.get(&slot.payer).is_none_or(|account| slot.seq >= account.next_seq) {
                 self.credit(cut, slot, transfer);
             }
@@ -140,7 +147,7 @@ impl Live {
         let mut displaced = Vec::new();
         for (slot, transfer) in ahead.drain(..) {
             // If the cut has decided a payment's slot differently, applying it again fails.
-            if !joined.contains_key(&transfer.id) && self.apply(cut, slot, transfer).is_err() {
+            if !in_cut.contains_key(&transfer.id) && self.apply(cut, slot, transfer).is_err() {
                 displaced.push((slot, transfer.id));
             }
         }
@@ -154,6 +161,7 @@ impl Live {
     }
 }
 
+/// Returns the slot and id of each payment, in (payer, seq) order.
 fn sorted(payments: &[(Slot, Transfer)]) -> std::vec::IntoIter<(Slot, PaymentId)> {
     let mut sorted: Vec<_> = payments.iter().map(|(slot, transfer)| (*slot, transfer.id)).collect();
     sorted.sort_unstable();

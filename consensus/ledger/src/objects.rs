@@ -4,8 +4,11 @@
 //! The *live state* is the result of all log entries that this replica has run. Only final entries
 //! run, so nothing is ever rolled back.
 //!
-//! Each module uses only those above it. To follow an operation, read upwards from `entry` through
-//! `live`, `engine` and `host` to `call`.
+//! The state of all objects is one ordered map from bytes to bytes, whose key-value pairs are
+//! called *rows*.
+//!
+//! In the table, each module uses only the modules above it. To follow an operation, read upwards
+//! from `entry` through `live`, `engine` and `host` to `call`.
 //!
 //! | layer | module | contains |
 //! | --- | --- | --- |
@@ -14,16 +17,16 @@
 //! | | `instance` | an object's program, owner and pending upgrade |
 //! | | `size`, `price` | what rows cost, and quotas; the price of storage |
 //! | | `gas`, `budgets` | gas balances, sponsors and rates; the shard's fuel and bytes per second |
-//! | | `pending` | the messages whose replies have not run |
+//! | | `pending` | sent messages whose replies have not been processed |
 //! | | `queue`, `records` | each object's balance and waiting calls; the registry's state |
-//! | | `room` | which messages of a cut may wait |
+//! | | `room` | which of a cut's messages fit into the objects' queues |
 //! | | `lanes` | the next seq of each lane of operations, until they have expired |
 //! | | `journal` | what recent entries have changed, and what a getter has read |
 //! | one call | `bill`, `call` | what the fuel was spent on; context, fuel, reads and writes |
 //! | | `outbound` | payments, messages, nested and scheduled calls |
 //! | | `crypto` | SHA-256, and the verification of signatures |
 //! | | `proofs` | Poseidon, and the verification of Groth16 proofs |
-//! | | `charges`, `deposits` | who pays for a row, and whether a call fits; buying and releasing storage |
+//! | | `charges`, `deposits` | who pays for a row, and whether a call stays within its quota; buying and releasing storage |
 //! | | `refills` | buying, moving and releasing gas; naming members |
 //! | | `usage`, `tab` | the bytes that an item takes from the shard's budget; whether its payer covers it |
 //! | | `removal`, `creation` | removing and creating objects |
@@ -36,8 +39,8 @@
 //! | | `programs` | the compiled modules of a state |
 //! | | `key_value`, `publishers`, `registry` | the built-in table; who pays for a program; publishing programs and creating objects |
 //! | the shard | `live` | the live state: finds an object's program and calls it |
-//! | | `browse` | lists objects, entries and scheduled calls for readers |
-//! | | `quotas` | quotas for readers, and their audit |
+//! | | `browse` | lists objects, entries and scheduled calls for clients |
+//! | | `quotas` | reports quotas to clients, and audits them |
 //! | | `metering` | charges items to their payers |
 //! | | `messages` | delivers messages and replies, and calls their methods |
 //! | | `scheduled`, `upgrade` | work without a client: queued calls, and converting state |

@@ -1,9 +1,13 @@
-//! The accounts at earlier cuts. By the time a recursive proof of a cut arrives, the ledger has
-//! executed later cuts. Clients still need Merkle paths to their accounts in the proven cut.
+//! Reconstructs the accounts of earlier cuts. By the time a recursive proof of a cut arrives, the
+//! ledger has executed later cuts. Clients still need Merkle paths to their accounts in the proven
+//! cut.
 //!
 //! Each cut records the previous values of the accounts that it changed, in a bounded amount of
 //! memory. Undoing these changes yields the accounts of an earlier cut. The caller builds the trie
 //! over them.
+//!
+//! The *parts* of a state (`StateParts`) are the values that are hashed into its state root, such
+//! as the root of the account trie. A proof of an account includes them.
 
 use crate::account::{Account, StateParts, leaf_of};
 use crate::{AccountProof, LedgerError};
@@ -11,15 +15,17 @@ use smt_trie::{Settings, Trie};
 use smt_types::{Address, Epoch, ShardAddress};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The number of account changes that are kept, before it is multiplied by `levels` for a larger
-/// network. At full load it covers a minute and a half, and takes about 30 MB.
+/// The maximum number of account changes that a shard of a small network keeps. At full load they
+/// cover a minute and a half, and take about 30 MB. A larger network multiplies this by `levels`.
 const CHANGES_PER_LEVEL: usize = 1 << 19;
 /// The largest number of cuts that are kept.
 const CUTS_MAX: usize = 4096;
-/// How long a cut is kept after the next one has replaced it, in microseconds, before it is
-/// multiplied by `levels`. The recursive proof of the cut arrives much sooner.
+/// How long a shard of a small network keeps a cut after the next cut has replaced it, in
+/// microseconds. The cut's recursive proof arrives much sooner. A larger network multiplies this by
+/// `levels`.
 const AGE_US_PER_LEVEL: u64 = 15 * 60 * 1_000_000;
-/// Up to this many changes take less than a megabyte, so they are kept however old they are.
+/// The age limit applies only while more than this many changes are kept. Fewer changes take less
+/// than a megabyte.
 const CHANGES_FEW: usize = 1 << 14;
 
 /// Returns the factor by which the limits scale. Each level of the proof tree delays the global
@@ -51,6 +57,7 @@ struct Earlier {
 #[derive(Clone, Debug)]
 pub(crate) struct Past {
     cuts: VecDeque<Earlier>,
+    /// The total number of account changes in `cuts`.
     changes: usize,
     changes_max: usize,
     age_us_max: u64,
@@ -82,13 +89,15 @@ impl Past {
         }
     }
 
+    /// Returns whether the oldest cut should be dropped for its age. That is never the case with at
+    /// most `CHANGES_FEW` changes in all.
     fn has_expired_cut(&self, now_us: u64) -> bool {
         let since_us = now_us.saturating_sub(self.age_us_max);
         self.changes > CHANGES_FEW
             && self.cuts.front().is_some_and(|oldest| oldest.replaced_us < since_us)
     }
 
-    /// Parts of the state at `epoch`.
+    /// Returns the parts of the state at `epoch`, or `None` if that cut is not kept.
     pub(crate) fn parts(&self, epoch: Epoch) -> Option<StateParts> {
         let first = self.cuts.partition_point(|cut| cut.epoch < epoch);
         self.cuts.get(first).filter(|cut| cut.epoch == epoch).map(|cut| cut.parts)
@@ -150,7 +159,8 @@ impl CutTrie {
             == (self.parts.accounts.0, self.parts.supply.0)
     }
 
-    /// The account, or its absence, provable against the header of this cut.
+    /// Returns a proof of the account at `address`, or of its absence, which a client can verify
+    /// against this cut's header.
     #[must_use]
     pub fn account_proof(&self, address: &Address) -> AccountProof {
         AccountProof::new(self.parts, &self.trie.prove(&address.0))

@@ -1,4 +1,5 @@
-//! Writes a whole ledger to a store, and opens it again. `store.rs` defines the rows.
+//! Writes a whole ledger to a store, as after genesis or a state sync, and loads the ledger when a
+//! node starts. `store.rs` defines the *rows*, the key-value pairs in the store.
 //!
 //! A state can be too large for one atomic write set. So a store has two sets of columns for
 //! accounts and objects, called *sides*, of which one is in use. A new state replaces the old one
@@ -21,7 +22,8 @@ use smt_types::ShardAddress;
 
 impl ShardLedger {
     /// Returns the writes that put this ledger into an empty store. They hold everything that
-    /// [`ShardLedger::open`] reads, and the history nodes that later proofs need.
+    /// [`ShardLedger::open`] reads, and the nodes of the history's Merkle tree that later proofs
+    /// need.
     ///
     /// This copies the whole state, so a node writes [`ShardLedger::bulk`] in parts instead. A cut
     /// writes only its own changes.
@@ -39,7 +41,7 @@ impl ShardLedger {
     }
 
     /// Returns the writes that delete all rows on the unused side of the store of `shard`. That
-    /// side may hold an old state, or part of a fetched one.
+    /// side may hold an old state, or part of a state from an interrupted state sync.
     ///
     /// # Errors
     /// [`LedgerError`] if the store holds no ledger of that shard.
@@ -63,8 +65,12 @@ impl ShardLedger {
         Ok(())
     }
 
-    /// The write set that makes this ledger the store's state, once the store has all of
+    /// Returns the write set that makes this ledger the store's state, once the store has all of
     /// [`ShardLedger::bulk`].
+    ///
+    /// The set holds the small parts of the state: the channels to other shards, the roots of the
+    /// history's complete subtrees, the components of the state root, and the meta record, which
+    /// names the side in use.
     #[must_use]
     pub fn replacing(&self) -> Vec<Write> {
         let links = self.links.iter().map(|(peer, link)| link_write(*peer, link));
@@ -90,6 +96,8 @@ impl ShardLedger {
     /// [`LedgerError`] if the store is empty, belongs to another shard, or has damaged records.
     pub fn open(shard: ShardAddress, reader: &dyn Reader) -> Result<ShardLedger, LedgerError> {
         let meta = read_meta(shard, reader)?;
+        // A valid record has sums of exchanged money for each level of triangles above the shard,
+        // and one element of the history for each epoch.
         if meta.levels.levels.len() != usize::from(shard.level()) {
             return Err(LedgerError::Record { kind: "meta", source: None });
         }

@@ -1,9 +1,16 @@
 //! Computes the *plan* of a cut: everything that the cut would change
-//! (`docs/internals/protocol.md`, 4.5). All checks happen here, and no state is modified.
+//! (`docs/internals/protocol.md`, 4.5). All checks happen here, and no state is modified. So the
+//! ledger uses the same code to validate a proposed cut and to prepare the execution of a decided
+//! one.
 //!
 //! A *slot* is one sequence number of one payer. A cut *passes* a slot either with a payment, which
 //! then *joins* the cut, or as a *void* without one. Money and messages for other shards travel as
 //! *credits*, which are packed into *parcels*.
+//!
+//! A *peer* here is an adjacent shard. The *link* with a peer records how far this shard has sent
+//! credits to it and consumed credits from it. A *message* is a credit that an object has to handle
+//! and reply to. Only a limited number of messages may wait in a shard, and the cut refuses those
+//! for which there is no *room*.
 
 use crate::account::{Account, Accounts};
 use crate::history::{Entry, Fate};
@@ -28,7 +35,9 @@ pub(crate) struct Base<'a> {
     pub(crate) routes: Routes,
     pub(crate) accounts: &'a Accounts,
     pub(crate) links: &'a BTreeMap<ShardAddress, Link>,
+    /// The sums of the money exchanged with other shards, for each level of triangles.
     pub(crate) levels: &'a SierpinskiClock,
+    /// The sum of all balances in the shard.
     pub(crate) supply: Amount,
     /// The fee of each payment, and the account that collects it. On a network without prices, the
     /// fee is 0 and there is no such account.
@@ -46,6 +55,7 @@ pub(crate) struct Plan {
     pub(crate) entries: Vec<Entry>,
     /// The new values of the changed accounts, ascending by address.
     pub(crate) accounts: Vec<(Address, Account)>,
+    /// The new values of the changed links.
     pub(crate) links: BTreeMap<ShardAddress, Link>,
     /// The new parcels, each with the adjacent shard that it goes to.
     pub(crate) outgoing: Vec<(ShardAddress, Parcel)>,
@@ -67,8 +77,9 @@ pub(crate) struct Planned {
 }
 
 impl Planned {
-    /// Hashes the parts of a proposed cut that [`Base::plan`] reads. The value's timestamps are
-    /// left out, because they are set only after its first check.
+    /// Hashes the parts of a proposed cut that [`Base::plan`] reads. The hash tells whether a
+    /// cached plan can be reused. The value's timestamps are left out, because they are set only
+    /// after the value has first been checked.
     ///
     /// Cost: hashing 32 bytes per payment.
     pub(crate) fn key(
@@ -104,7 +115,8 @@ struct Change {
     /// the payer's balance before the cut is added in too, so that its account need not be looked
     /// up again.
     amount: i128,
-    /// The payer's next seq; 0 for a payee and for an object.
+    /// The payer's next seq after this change. It is 0 if the change uses no slot, as for a payee
+    /// or an object.
     next_seq: Seq,
 }
 
@@ -179,7 +191,9 @@ impl Base<'_> {
         })
     }
 
-    /// The slots this cut passes, ascending, each with its payment or none where it is void.
+    /// Returns the slots that this cut passes in ascending order, each with its payment unless it
+    /// is void. Duplicates of a payment, and slots that an earlier cut has passed, are skipped.
+    /// Fails if a slot has two different payments or belongs to another shard.
     fn slots<'p>(
         &self,
         value: &CutValue,
@@ -202,9 +216,10 @@ impl Base<'_> {
                 slots.push(Passed { slot, payment: Some(joining), payer });
             }
         }
-        let rest = |passed: &Passed<'_>| passed.payment.map(|joining| (joining.id, joining.index));
+        let tie_breaker =
+            |passed: &Passed<'_>| passed.payment.map(|joining| (joining.id, joining.index));
         slots.sort_unstable_by(|one, other| {
-            one.slot.cmp(&other.slot).then_with(|| rest(one).cmp(&rest(other)))
+            one.slot.cmp(&other.slot).then_with(|| tie_breaker(one).cmp(&tie_breaker(other)))
         });
         slots.dedup_by_key(|passed| (passed.slot, passed.payment.map(|joining| joining.id)));
         for pair in slots.windows(2) {
@@ -239,7 +254,7 @@ impl Base<'_> {
 }
 
 /// A payment that joins the cut, with its index in the input. The payee and amount are copied,
-/// because after sorting, reading them through a reference would miss the cache.
+/// because after sorting, reading them through a reference would miss the CPU cache.
 #[derive(Clone, Copy)]
 struct Joining<'p> {
     id: PaymentId,
@@ -259,6 +274,7 @@ struct Passed<'p> {
     payer: Account,
 }
 
+/// The working state of `Base::plan`, which accumulates the changes of a cut.
 struct Planner<'a> {
     base: &'a Base<'a>,
     changes: Vec<Change>,
@@ -270,6 +286,8 @@ struct Planner<'a> {
 }
 
 impl Planner<'_> {
+    /// Returns the plan's copy of the link with `peer`. The first use copies it from the previous
+    /// cut.
     fn link(&mut self, peer: ShardAddress) -> &mut Link {
         let link = self.base.links.get(&peer).copied().unwrap_or_default();
         self.links.entry(peer).or_insert(link)
@@ -289,7 +307,8 @@ impl Planner<'_> {
         Ok(i128::from(amount.0).saturating_add(fee.0.into()))
     }
 
-    /// Credits a payee of this shard.
+    /// Adds a credit's amount to the balance of its payee, which is in this shard. If the payee is
+    /// an object, the credit is also kept for delivery to its program.
     fn credit(&mut self, credit: Credit) {
         self.add(credit.payee, credit.amount.0.into());
         if credit.payee.is_object() {
@@ -332,6 +351,7 @@ impl Planner<'_> {
     /// Credits the payee if it lives here, and otherwise issues the credit for the next shard on
     /// its route.
     fn send(&mut self, credit: Credit) {
+        // A reply without money to a key has nothing to deliver.
         if !credit.travels() {
             return;
         }
@@ -345,6 +365,9 @@ impl Planner<'_> {
     /// Consumes the credits from other shards that `value` names. If this shard is only a relay for
     /// a credit, the credit is forwarded in the same cut. It then changes no balance here, only the
     /// incoming and the outgoing channel.
+    ///
+    /// `credits` has the parcels from each source shard. They must continue exactly at this shard's
+    /// cursor and reach the count in `value`, and each credit's route must use that channel.
     fn consume(
         &mut self,
         value: &CutValue,
@@ -406,6 +429,8 @@ impl Planner<'_> {
             for (credit, fits) in
                 brought.iter().zip(&mut fits).filter(|(credit, _)| credit.has_money() == has_money)
             {
+                // A reply needs no room. But a reply from another shard is dropped unless an object
+                // is waiting for it.
                 *fits = match credit.is_reply() {
                     true => self.base.shard.contains(&credit.payer) || room.expects(credit),
                     false => room.take(credit),
@@ -427,8 +452,8 @@ impl Planner<'_> {
         refused
     }
 
-    /// Returns the amounts that this cut sends to and receives from each peer whose link it
-    /// changes.
+    /// Returns `(peer, sent, received)` for each link that this cut changes. The two numbers are
+    /// the money that this cut sends to the peer and receives from it.
     fn turnover(&self) -> impl Iterator<Item = Result<(ShardAddress, u128, u128), CutError>> + '_ {
         self.links.iter().map(|(peer, link)| {
             let before = self.base.links.get(peer).copied().unwrap_or_default();
@@ -470,6 +495,7 @@ impl Planner<'_> {
         let after = |changes: &[Change]| {
             let address = changes.first().map(|change| change.address).unwrap_or_default();
             let next_seq = changes.iter().map(|change| change.next_seq).max().unwrap_or_default();
+            // A payer's changes already include its old balance (see `Change::amount`).
             let before =
                 if next_seq == Seq(0) { self.base.account(&address) } else { Account::default() };
             let left = changes

@@ -1,21 +1,25 @@
-//! Stores a shard's accounts on disk, as a log of rows that each hold many accounts.
+//! Stores a shard's accounts on disk, as a log of *rows* (key-value pairs in the store) that each
+//! hold many accounts. Cuts append to this log, and a node reads it when it starts.
 //!
 //! The two simple layouts are too costly. One row per account would be rewritten with every payment
 //! of its owner, and a copy of all accounts is too large for one write set.
 //!
 //! So each cut appends a single row. It holds the accounts that the cut has changed. It also holds
 //! about as many other accounts, taken by a *sweep* that cycles through the address space. One full
-//! cycle is a *lap*. A lap after a row was written, the later rows contain all accounts, so that
-//! row is deleted. This is a fuzzy checkpoint, as in ARIES (Mohan et al., 1992).
+//! cycle is a *lap*. Once the sweep has made a full lap since a row was written, the later rows
+//! contain all accounts. The old row is then deleted. This is a fuzzy checkpoint, as in ARIES
+//! (Mohan et al., 1992).
 //!
-//! A changed account costs 2 × 48 bytes, whatever the size of the state. Loading reads about twice
-//! the size of the state, and uses the newest value of each account.
+//! For each changed account, a cut writes 48 bytes for that account and 48 for a swept one,
+//! whatever the size of the state. Loading reads about twice the size of the state, and uses the
+//! newest value of each account.
 //!
 //! | column | key | value |
 //! | --- | --- | --- |
 //! | `Account` | the row's number, u64 big endian | the [`Cursor`] after the row, and accounts with their values at that time; a deleted account is empty |
 //!
-//! The ledger's meta record is written in the same write set, and has the [`Extent`] of the log.
+//! The ledger's meta record (`store.rs`) is written in the same write set, and has the [`Extent`]
+//! of the log.
 
 use crate::account::Account;
 use crate::error::{LedgerError, read, wrong_key};
@@ -29,18 +33,18 @@ use std::collections::VecDeque;
 /// The number of accounts per row when a whole state is written at once.
 const PAGE_ACCOUNTS: usize = 1024;
 
-/// The least number of accounts that a cut sweeps. Without it, a lap in a quiet shard would take
+/// The minimum number of accounts that a cut sweeps. Without it, a lap in a quiet shard would take
 /// very many cuts, and the log would have as many rows.
 const SWEEP_MIN: usize = 64;
 
-/// Longest row. No cut changes nearly so many accounts.
+/// The size limit for decoding a row, in bytes. It is far above what any cut writes.
 const ROW_BYTES_MAX: usize = 1 << 30;
 
 /// One of the two places in a store for the rows of accounts and objects.
 ///
-/// One side is in use. A fetched state is written to the other, in as many write sets as it takes,
-/// and then one small write set switches sides. So a crash leaves either the old state or the new
-/// one.
+/// One side is in use. State sync writes a new state to the other side, in as many write sets as it
+/// takes, and then one small write set switches sides. So a crash leaves either the old state or
+/// the new one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub(crate) enum Side {
     #[default]
@@ -96,7 +100,7 @@ impl Cursor {
     }
 }
 
-/// The content of a row.
+/// The content of a row: the sweep's position after the row, and the accounts.
 type Row = (Cursor, Vec<(Address, Account)>);
 
 /// Returns the rows of one full lap over all accounts of `trie`.
@@ -124,7 +128,7 @@ impl Extent {
         Extent { side, first: 0, end: trie.len().div_ceil(PAGE_ACCOUNTS).max(1) as u64 }
     }
 
-    /// All accounts of `trie` as the rows of a new log.
+    /// Returns the writes that store all accounts of `trie` as a new log on `side`.
     pub(crate) fn bulk(side: Side, trie: &Trie) -> impl Iterator<Item = Write> {
         (0u64..)
             .zip(pages(trie))
@@ -179,7 +183,9 @@ impl Saved {
         }
     }
 
-    /// Reads the rows back. Also returns all accounts, ascending by address.
+    /// Reads the log from the store. Returns its summary, and the newest value of each account in
+    /// ascending order of address. Fails if a row is damaged, or if the stored rows are not exactly
+    /// those of `extent`.
     pub(crate) fn load(
         extent: Extent,
         reader: &dyn Reader,
@@ -202,6 +208,7 @@ impl Saved {
         accounts.reverse();
         accounts.sort_by_key(|(address, _)| *address);
         accounts.dedup_by_key(|(address, _)| *address);
+        // Drop the deleted accounts, which are the empty accounts of objects.
         accounts.retain(|(address, account)| account.kept_at(address).is_some());
         accounts.shrink_to_fit();
         Ok((Saved { extent, cursors }, accounts))

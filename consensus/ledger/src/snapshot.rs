@@ -1,6 +1,9 @@
 //! A *snapshot* is a shard's whole state at one cut, in the form in which state sync transfers it.
-//! The receiver need not trust the peers that send it, only the shard's committees. The table lists
-//! the parts of a snapshot, and how each is verified.
+//! The receiver need not trust the peers that send it, only the shard's committees. The accounts
+//! and the objects' *rows* (key-value pairs) each have a Merkle trie, and are sent in *chunks* of
+//! consecutive leaves. A cut's *decision* is its value with a quorum of commit votes.
+//!
+//! The table lists the parts of a snapshot, and how each is verified.
 //!
 //! | part | verified by |
 //! | --- | --- |
@@ -14,7 +17,7 @@
 //! votes and keys are not part of the state.
 //!
 //! A committee *closes* when a seat gets new keys. Once a committee is known to have closed, only
-//! its closing header is accepted, because its old keys may have leaked since.
+//! its last header, the *closing header*, is accepted, because its old keys may have leaked since.
 //!
 //! [`ShardLedger::hold`] keeps a cut readable while later ones are executed, until
 //! [`ShardLedger::release`]. That costs the memory of the rows that have been replaced since, and
@@ -47,7 +50,7 @@ use std::collections::BTreeMap;
 #[cfg(doc)]
 use crate::ShardLedger;
 
-/// Longest canonical [`Head`].
+/// The maximum size of an encoded [`Head`], in bytes.
 pub const MAX_HEAD_BYTES: usize = MAX_MESSAGE_BYTES;
 
 /// A certified header, with the components of its state root and the shard's channels to all other
@@ -58,7 +61,8 @@ pub struct Opening {
     pub certified: CertifiedHeader,
     /// The parts whose hash is the header's state root.
     pub parts: StateParts,
-    /// All channels, ascending by peer: the content of the outbox and cursor tries.
+    /// The outbox and the cursor for each adjacent shard, ascending by shard. `parts` commits to
+    /// them through one trie of outboxes and one of cursors.
     pub links: LinkChanges,
 }
 
@@ -67,7 +71,8 @@ pub struct Opening {
 pub struct Head {
     /// The header and the small parts of the state.
     pub opening: Opening,
-    /// The history accumulator.
+    /// The compact form of the shard's history, which suffices to compute its root and append to
+    /// it.
     pub history: History,
     /// The cut's decision. It is needed because the next cut refers to the digest of the decided
     /// value.
@@ -136,12 +141,14 @@ pub enum SnapshotError {
     Ledger(#[from] crate::LedgerError),
 }
 
+/// Fails with an error that names `part` unless the two hashes are equal.
 fn same(part: &'static str, got: Digest, want: Digest) -> Result<(), SnapshotError> {
     if got == want { Ok(()) } else { Err(SnapshotError::Part { part, got, want }) }
 }
 
 /// Verifies a header's signatures against the committee of its epoch. If that committee has closed,
-/// only its closing header is accepted.
+/// only its closing header is accepted. `succession` has the shard's known committees and the
+/// hand-overs between them.
 fn verify_header(
     certified: &CertifiedHeader,
     succession: &Succession,
@@ -163,8 +170,8 @@ fn verify_header(
 impl Opening {
     /// Verifies the header's signatures, and that the header commits to the parts and channels.
     ///
-    /// Cost: verifying both signatures of each member of a quorum, and hashing two tries over the
-    /// channels.
+    /// Cost: verifying two signatures for each member of a quorum (a header is signed in two
+    /// schemes), and hashing two tries over the channels.
     ///
     /// # Errors
     /// [`SnapshotError`] naming the first fault.
@@ -195,7 +202,7 @@ impl Opening {
         same("cursors", cursors, parts.cursors)
     }
 
-    /// The channels by peer.
+    /// Returns the outbox and the cursor for each adjacent shard.
     #[must_use]
     pub fn links(&self) -> BTreeMap<ShardAddress, Link> {
         let link =
@@ -217,13 +224,14 @@ impl Head {
         self.opening.verify(succession, checker)?;
         same("history", history::commitment(&self.history), self.opening.parts.history)?;
         let (header, value) = (&self.opening.certified.header, &self.decision.value);
-        let is_of_header = (value.network, value.shard, value.epoch)
-            == (header.network, header.shard, header.epoch)
+        let is_same_cut = (value.network, value.shard, value.epoch)
+            == (header.network, header.shard, header.epoch);
+        let matches_header = is_same_cut
             && (value.lamport, value.dense) == (header.lamport, header.dense)
             && self.history.size() == header.epoch.0;
         let committee = succession.at(header.epoch);
         let is_decided = self.decision.is_well_formed(committee.quorum());
-        if is_of_header && is_decided && self.decision.commits.is_signed(committee, checker) {
+        if matches_header && is_decided && self.decision.commits.is_signed(committee, checker) {
             Ok(())
         } else {
             Err(SnapshotError::Decision)

@@ -1,4 +1,9 @@
-//! The ledger's rows in the store.
+//! Defines how the ledger is laid out in the store's columns, and reads and writes its small
+//! records. Cuts and `persist.rs` use these functions.
+//!
+//! A *peer* is another shard, and a `Link` is the state of the two channels between this shard and
+//! the peer. Accounts and objects have two sets of columns, called *sides*, so that state sync can
+//! fill one side while the other is in use. In the table, ‖ means concatenation.
 //!
 //! | column | key | value |
 //! | --- | --- | --- |
@@ -34,6 +39,7 @@ const META_KEY: &[u8] = b"cut";
 /// rules (2), and the end of the log (40).
 const META_BYTES_MAX: usize = 5 + 37 + 33 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 17 + 2 + 40;
 
+/// The meta record: the small parts of the ledger's state at the newest cut.
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Meta {
     pub(crate) shard: ShardAddress,
@@ -41,10 +47,12 @@ pub(crate) struct Meta {
     pub(crate) fee_account: Option<Address>,
     pub(crate) epoch: Epoch,
     pub(crate) history: History,
+    /// The sums of the money exchanged with other shards, for each level of triangles.
     pub(crate) levels: SierpinskiClock,
+    /// The side in use, and the range of keys under which the accounts are stored.
     pub(crate) saved: Extent,
     pub(crate) rules: Rules,
-    /// The end of the log.
+    /// The last entry of the operations' log that the cut includes.
     pub(crate) log: LogPoint,
 }
 
@@ -54,10 +62,13 @@ impl Meta {
     }
 }
 
+/// Returns the write that sets a key of the objects' state on `side`, or deletes the key if `value`
+/// is `None`.
 pub(crate) fn object_write(side: Side, (key, value): (Vec<u8>, Option<Vec<u8>>)) -> Write {
     Write { column: side.objects(), key, value }
 }
 
+/// Encodes a shard's address as a key of the `Link` column.
 fn peer_key(peer: ShardAddress) -> Vec<u8> {
     let mut key = vec![peer.level()];
     key.extend(peer.index().to_be_bytes());
@@ -79,6 +90,8 @@ pub fn accounts(
     Ok(Saved::load(read_meta(shard, reader)?.saved, reader)?.1)
 }
 
+/// Reads the meta record. Fails if it is missing or damaged, or belongs to a shard other than
+/// `shard`.
 pub(crate) fn read_meta(shard: ShardAddress, reader: &dyn Reader) -> Result<Meta, LedgerError> {
     let meta = reader.get(Column::LedgerMeta, META_KEY).ok_or(LedgerError::Empty)?;
     let meta: Meta = read("meta", &meta, META_BYTES_MAX)?;
@@ -88,6 +101,8 @@ pub(crate) fn read_meta(shard: ShardAddress, reader: &dyn Reader) -> Result<Meta
     Ok(meta)
 }
 
+/// Reads the links of `shard`, by peer. Fails if a record is damaged, or if its key does not name
+/// another shard of the same level.
 pub(crate) fn read_links(
     shard: ShardAddress,
     reader: &dyn Reader,
@@ -101,6 +116,7 @@ pub(crate) fn read_links(
     Ok(links)
 }
 
+/// Decodes a key that `peer_key` has encoded.
 fn read_peer(key: &[u8]) -> Option<ShardAddress> {
     let (level, index) = key.split_first()?;
     ShardAddress::new(*level, u32::from_be_bytes(index.try_into().ok()?))

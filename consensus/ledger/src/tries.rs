@@ -1,4 +1,5 @@
-//! Builds a large trie with little temporary memory.
+//! Builds a large trie with little temporary memory. The ledger uses this when it loads a whole
+//! state.
 
 use smt_trie::{Key, Leaf, Settings, Trie, UpdateError};
 
@@ -6,8 +7,8 @@ use smt_trie::{Key, Leaf, Settings, Trie, UpdateError};
 /// batch, a few hundred bytes per leaf.
 const SLICE_LEAVES: usize = 1 << 16;
 
-/// Builds a trie like [`Trie::build`], but in batches. Unlike that function, it may not notice a
-/// duplicate key.
+/// Builds a trie like [`Trie::build`], but in batches. Unlike that function, it does not detect
+/// every duplicate key, so the caller must pass distinct keys.
 pub(crate) fn build_trie<V: AsRef<[u8]> + Sync>(
     settings: Settings,
     leaves: impl Iterator<Item = (Key, Leaf<V>)>,

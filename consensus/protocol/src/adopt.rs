@@ -1,10 +1,16 @@
-//! The rows that a replica writes, in addition to the ledger's, when it adopts the state of a later
-//! cut from its peers (state sync).
+//! Builds the protocol's writes to the store for a replica that *adopts* the state of a later cut
+//! from its peers (state sync). The ledger writes the accounts and objects separately.
 //!
-//! To continue from a cut that it has not executed, a replica needs the cut's decision (the next
-//! value extends its digest), the header, and the credits that its outboxes still have to deliver.
-//! Its batches, its votes and everything else that it has signed stay unchanged in its own store,
-//! and are never taken from peers. [`Replica::recover`] does the rest, as after any start.
+//! To continue from a cut that it has not executed, a replica needs three things:
+//!
+//! - The cut's *decision*, which is its value with a quorum of commit votes. The next cut's value
+//!   refers to the digest of this value.
+//! - The cut's certified header.
+//! - The credits that the shard's outboxes still have to deliver.
+//!
+//! The replica's batches, its votes and everything else that it has signed stay unchanged in its
+//! store, and are never taken from peers. After these writes, [`Replica::recover`] rebuilds the
+//! state in memory, as at any start.
 //!
 //! [`Replica::recover`]: crate::Replica::recover
 
@@ -30,11 +36,13 @@ pub fn cut(
         stored::put(Column::Cut, stored::epoch_key(epoch), decision),
         stored::put(Column::OwnHeader, stored::epoch_key(epoch), &stored),
         stored::put(Column::Header, stored::shard_number_key(shard, epoch.0), certified),
+        // Record which epochs and log entries this store has skipped.
         stored::put_gap(before, epoch),
         stored::put_fetched_position(decision.value.log.end.position),
     ];
-    // Leave out this replica's own vote. A store must contain only those of our votes that were
-    // cast while running on that store, and this vote came from peers.
+    // Store the peers' commit votes, as executing the cut would. A peer that restarts requests its
+    // newest vote, to detect whether its store has lost data. Leave out our own vote, because our
+    // record in `Column::Seen` must show only a vote that we cast while running on this store.
     let others = decision.commits.votes().filter(|vote| vote.replica != me);
     writes.extend(others.map(|vote| stored::put(Column::Seen, vec![vote.replica.0], &vote)));
     writes
@@ -58,8 +66,8 @@ pub fn outbox(
         &RemoteShard { consumed, ..RemoteShard::default() },
     )];
     // The write above makes this replica forget the destination's headers. Without those headers,
-    // it cannot serve peers the credits that it has received from that shard. So delete the row
-    // that records how far those credits are stored, and they will be fetched again.
+    // it cannot serve peers the credits that it has received from that shard. So delete the record
+    // of how far those credits are stored, and they will be fetched again.
     writes.push(stored::delete(Column::InboxTip, key.clone()));
     if let Some(certified) = shown_by {
         let (shard, epoch) = (certified.header.shard, certified.header.epoch);

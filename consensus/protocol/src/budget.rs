@@ -1,13 +1,17 @@
 //! A shard's budget for running objects: two token buckets, one of fuel and one of bytes
-//! (protocol.md 9.7).
+//! (protocol.md 9.7). The ledger charges the buckets as it runs the log, and the sequencer reads
+//! them to decide how much work to order.
 //!
 //! The log consists of *entries*, and each entry lists *items*: operations, deliveries of messages
-//! and due calls. As the log's time advances, both buckets refill at the rates in [`Budgets`], up
-//! to one second's worth. An item runs only while neither bucket is empty, and may overdraw them.
-//! So in t seconds of the log, items use at most the budget of t + 1 seconds plus one call.
+//! and calls from the objects' queues. The *log's time* is the timestamp of its newest entry. As
+//! the log's time advances, both buckets refill at the rates in [`Budgets`], up to one second's
+//! worth. An item runs only while neither bucket is empty, and may overdraw them. So in t seconds
+//! of the log, items use at most the budget of t + 1 seconds plus one call.
 //!
 //! To give fuel and bytes a common measure, an amount is expressed as the time that its bucket
 //! needs to regain it, in nanoseconds.
+//!
+//! For example, at 100 million fuel per second, 1 million fuel is 10 ms.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::gas::BYTE_GAS;
@@ -21,18 +25,20 @@ const FULL_NS: u64 = 1_000_000_000;
 /// This keeps each entry short, however full the buckets are.
 pub const ENTRY_FUEL: u64 = 10_000_000;
 
-/// The bytes charged for an entry apart from its items. They cover its header, a vote, and the rows
-/// that every entry changes.
+/// The bytes charged for an entry apart from its items. They cover its header, a vote, and the
+/// state keys that every entry changes.
 pub const ENTRY_BYTES: u64 = 512;
 
 /// The bytes charged for an item, in addition to an operation's arguments.
 pub const ITEM_BYTES: u64 = 256;
 
-/// The number of bytes by which entries may overdraw the byte bucket and still get votes.
+/// The number of bytes by which entries may overdraw the byte bucket and still get votes. An item
+/// is stored even if an empty bucket keeps it from running. So only withholding votes stops a
+/// Byzantine sequencer from filling the disks.
 pub const OVERDRAFT_BYTES: u64 = 8 << 20;
 
-/// The most bytes that entries may use before a cut includes them. Replicas keep such entries in
-/// memory, so beyond this limit the log waits for a cut.
+/// The maximum number of bytes that entries may use before a cut includes them. Replicas keep such
+/// entries in memory, so beyond this limit the log waits for a cut.
 pub const UNCUT_BYTES_MAX: u64 = 128 << 20;
 
 /// An amount of the two budgeted resources, fuel and bytes.
@@ -70,8 +76,9 @@ impl Cost {
     }
 }
 
-/// One of the parties among which the sequencer divides the budget (protocol.md 9.8). The weight of
-/// a share with an address is the number of storage units that the address holds.
+/// One of the parties among which the sequencer divides the budget (protocol.md 9.8). Under load,
+/// each share gets a part in proportion to its *weight*. The weight of a share with an address is
+/// the number of storage units that the address holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Share {
     /// The deliveries of messages. They weigh as much as all shares with an address together.
@@ -165,7 +172,8 @@ impl Budget {
         };
     }
 
-    /// Returns the level of the emptier bucket, or 0 if that bucket is empty or overdrawn.
+    /// Returns the content of the emptier bucket as refill time in nanoseconds, or 0 if that bucket
+    /// is empty or overdrawn.
     #[must_use]
     pub fn level_ns(&self) -> u64 {
         FULL_NS.saturating_sub(self.fuel_ns.max(self.bytes_ns))
@@ -182,7 +190,8 @@ impl Budget {
     }
 
     /// Returns whether merely storing the next `entries`, without running any item, would overdraw
-    /// the byte bucket by more than `OVERDRAFT_BYTES` at the time of the last entry.
+    /// the byte bucket by more than `OVERDRAFT_BYTES` at the time of the last entry. A replica
+    /// withholds its vote in that case.
     pub fn is_overdrawn_by<'a>(
         mut self,
         entries: impl Iterator<Item = &'a Entry>,
@@ -200,6 +209,7 @@ impl Budget {
     }
 }
 
+/// Returns the nanoseconds that a bucket needs to regain `amount` at the rate `per_second`.
 fn time_ns(amount: u64, per_second: u64) -> u64 {
     scale(amount, FULL_NS, per_second)
 }

@@ -1,4 +1,6 @@
-//! Takes payments from `received` to `final` (protocol.md 3).
+//! Takes payments from their arrival at a gateway to finality (protocol.md 3). This file defines
+//! the state that a replica keeps for this, and the submodules in the table below handle the
+//! messages.
 //!
 //! A gateway sends a batch of payments, and each replica votes with one bit per payment. A payment
 //! with a quorum (q) of votes is *certified*. Replicas then apply it and sign an *applied record*,
@@ -9,7 +11,8 @@
 //! - A cut *passes* a slot when it moves the payer's next seq beyond it, either with a payment or
 //!   by declaring the slot *void*. Until then the slot is *open*.
 //! - A batch is *live* while it is in memory. The *window* is the bounded set of live batches
-//!   through which a replica votes and applies payments. A live batch outside it is a *guest*.
+//!   through which a replica votes and applies payments. A live batch outside the window is a
+//!   *guest*, which is in memory only because a cut needs it.
 //!
 //! | file | contains |
 //! | --- | --- |
@@ -23,7 +26,7 @@
 //! | [`forget`] | evicting batches from the window, guests, and rebuilding the window at a start |
 //! | [`closed`] | the batches of a committee that has closed |
 //!
-//! Every vote, applied record and batch is written with `sync` in the step that sends it.
+//! Every vote, applied record and batch is synced to disk before it is sent.
 
 pub(crate) mod closed;
 pub(crate) mod contest;
@@ -50,7 +53,8 @@ use smt_types::{
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// The most times that the retry delay doubles for a payment that keeps missing its quorum.
+/// The maximum number of times that the retry delay doubles for a payment that keeps missing its
+/// quorum.
 const RETRY_DOUBLINGS: u32 = 6;
 
 /// The position of a payment: the digest of its batch's header, and its index in that batch.
@@ -125,12 +129,14 @@ pub(crate) struct BatchState {
     pub(crate) spared: Option<thrifty::Spared>,
     /// How often the batch has been retransmitted.
     pub(crate) resent: u32,
-    /// When we last sent the gateway the certificates of the payments that we refused as already
-    /// certified.
+    /// When this replica last explained its refusals to the batch's gateway. If it refuses payments
+    /// as already certified, it sends their certificates, and this time limits how often.
     pub(crate) reasons_at: u64,
 }
 
 impl BatchState {
+    /// Creates the state of a batch that becomes live at `now`, with no votes yet. `payments` has
+    /// the ids and slots that were computed when the batch was verified.
     pub(crate) fn new(now: u64, batch: Batch, payments: BatchPayments, place: Place) -> BatchState {
         let (count, BatchPayments { ids, slots, .. }) = (batch.header.count, payments);
         BatchState {
@@ -178,7 +184,7 @@ impl BatchState {
         if self.place == Place::Window { bits } else { bits.both(&self.passed) }
     }
 
-    /// Returns the payment at `index` with its id and slot, in the form that the ledger takes.
+    /// Returns the payment at `index` with its id and slot, in the form that the ledger expects.
     pub(crate) fn known(&self, index: u16) -> Option<Known<'_>> {
         let (signed, id, slot) = self.item(index)?;
         Some(Known { slot, id, payment: &signed.payment })
@@ -199,7 +205,8 @@ impl BatchState {
         ledger.prefetch(accounts.as_flattened());
     }
 
-    /// Expands a replica's `part` into a complete vote on this batch.
+    /// Rebuilds a replica's complete vote on this batch, whose header has the hash `digest`. A
+    /// `VotePart` omits the fields that are the same in all votes on a batch.
     pub(crate) fn vote_of(&self, digest: Digest, part: &VotePart) -> Vote {
         let header = &self.batch.header;
         part.on(header.committee, header.gateway, header.number, digest)
@@ -239,6 +246,8 @@ impl SlotState {
             ^ self.positions.is_empty()
     }
 
+    /// Records that a live batch has a payment for this slot. Keeps `positions` sorted and free of
+    /// duplicates.
     pub(crate) fn add_position(&mut self, position: (PaymentId, Digest, u16)) {
         if let Err(at) = self.positions.binary_search(&position) {
             self.positions.insert(at, position);
@@ -316,7 +325,8 @@ pub(crate) struct Certify {
     pub(crate) frozen: BTreeSet<Slot>,
     /// The payers with locks that have not got a certificate in time.
     pub(crate) locks: locks::Locks,
-    /// Batches that a cut has listed (for a planted bug only).
+    /// The batches that a cut has listed. Only `Bug::ForgetLateBits` uses this, a deliberate bug
+    /// that tests switch on to check that the simulator catches it.
     pub(crate) listed: BTreeSet<Digest>,
 }
 
@@ -342,7 +352,9 @@ impl Certify {
             || !state.locked.is_subset(&state.certified)
     }
 
-    /// Returns a position in the window at which payment `id` is certified.
+    /// Returns a position in the window at which payment `id` is certified. The same payment can be
+    /// in several batches. The position recorded for the slot is preferred if its batch is still
+    /// live, and otherwise the other batches are searched.
     pub(crate) fn certified_position(&self, slot: &Slot, id: &PaymentId) -> Option<Position> {
         let entry = self.slots.get(slot)?;
         let newest = entry.certified_at.filter(|(digest, _)| {
@@ -405,8 +417,10 @@ impl Certify {
         entries
     }
 
-    /// Implements the planted bug [`Bug::UnionByCounts`]. Returns all payments certified here of
-    /// each gateway's batches, up to the highest number that `bits` names.
+    /// Implements [`Bug::UnionByCounts`], a deliberate bug that tests switch on to check that the
+    /// simulator catches it. For each gateway, this finds the highest batch number in `bits`. It
+    /// returns all locally certified payments of the batches up to that number, instead of exactly
+    /// the payments that `bits` lists.
     pub(crate) fn bits_up_to_counts(&self, bits: &[BatchBits]) -> Vec<BatchBits> {
         let mut top: BTreeMap<ReplicaIndex, BatchNumber> = BTreeMap::new();
         for entry in bits {

@@ -1,20 +1,24 @@
 //! A replica's Lamport clock and hybrid logical clock, and the limits on the stamps that may
 //! advance them (protocol.md 5.5).
 //!
-//! A *stamp* is the pair of both clock values on a record. Foreign stamps enter the clocks only
-//! through [`Clocks::merge`], which takes only a [`Checked`] stamp. So no message and no stored
-//! record can move a clock further ahead than the other replicas accept.
+//! A *stamp* is the pair of both clock values on a record. To *merge* a stamp is to advance the
+//! clocks to it, so that later stamps are higher. A replica that merged a stamp from the far future
+//! would issue stamps that its peers refuse. So [`Clocks::merge`] accepts only a [`Checked`] stamp.
 //!
-//! Normally a stamp may be only a fixed distance ahead of the wall clock. But if the wall clocks of
-//! a quorum were wrong, the *shard's time*, which is the stamp of its newest cut, may be beyond
-//! that limit already. The shard's time must never go back, and calls to objects need it to keep
-//! advancing. So in that case other limits apply:
+//! Normally a stamp passes the check if it is at most a few seconds ahead of the wall clock.
 //!
-//! - Each cut advances the shard's time at half the speed of the wall clock. A Byzantine proposer
-//!   can raise that to three quarters at most.
+//! There is one exception. Suppose that the wall clocks of a quorum were an hour fast, and have
+//! been corrected. The *shard's time*, which is the stamp of its newest cut, is then an hour ahead.
+//! It must never go back, and calls to objects need it to keep advancing. So stamps that are only
+//! slightly above the shard's time pass the check too:
+//!
+//! - Cuts advance the shard's time at half the speed of the wall clock. Replicas accept up to three
+//!   quarters of that speed, which limits a Byzantine proposer.
 //! - Any other stamp may exceed the shard's time by [`STEP_US`].
 //!
 //! The wall clock runs faster than that, so it eventually catches up.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use crate::planted::{Bug, planted};
 use smt_types::clock::MAX_DRIFT_US;
@@ -23,9 +27,9 @@ use smt_types::header::CertifiedHeader;
 use smt_types::message::NodeId;
 use smt_types::{DenseTime, HybridClock, Lamport};
 
-/// How far a stamp may exceed one that a quorum has signed, regardless of the wall clock, in
-/// microseconds. Each stamp that an honest replica issues advances its clock by about one
-/// microsecond, so this leaves room for many stamps.
+/// How far a stamp may exceed the shard's time regardless of the wall clock, in microseconds. While
+/// the shard's time is ahead, each new stamp advances the clocks by only about one microsecond, so
+/// this leaves room for many stamps.
 const STEP_US: u64 = 4_000;
 
 /// The two clock values on a record.
@@ -50,13 +54,14 @@ impl Stamp {
         Stamp { lamport: self.lamport.max(other.lamport), dense: self.dense.max(other.dense) }
     }
 
+    /// Returns whether both clock values are higher than those of `other`.
     pub(crate) fn is_above(self, other: Stamp) -> bool {
         self.lamport > other.lamport && self.dense > other.dense
     }
 
-    /// Returns the number that is compared with a limit: the larger of the two clock values. A
-    /// Lamport clock ticks less than once per microsecond, so the limit on the time works for it
-    /// too.
+    /// Returns the larger of the two clock values, so that one comparison checks both against a
+    /// limit in microseconds since 1970. An honest Lamport clock ticks less than once per
+    /// microsecond, so it stays below such a limit too.
     fn height(self) -> u64 {
         self.lamport.0.max(self.dense.time_us)
     }
@@ -77,12 +82,15 @@ pub(crate) enum Limit {
     /// Merging a stamp that this replica has signed or accepted itself. A stamp beyond this limit
     /// means that its wall clock was wrong at the time.
     Own,
-    /// Including a report in a cut. The field is the stamp of the report's *causes*, the records
-    /// that it depends on. An honest report's stamp is that of its causes, or lies in the past, or
-    /// is one that its signer was allowed to merge from another shard.
+    /// Including a report in a cut. The field is the highest stamp among the report's *causes*, the
+    /// batches and the log entry that it names.
+    ///
+    /// The report may be as far ahead as its causes, or as `Merge` allows. That admits every honest
+    /// report, whose stamp comes from its causes, from the past, or from another shard's header
+    /// that has passed the `Merge` check.
     Report(Stamp),
-    /// Preparing the value of a cut. The field is the stamp of the records that the value depends
-    /// on.
+    /// Casting a prepare vote for the value of a cut. The field is the highest stamp among the
+    /// records that the value depends on.
     Value(Stamp),
 }
 
@@ -91,12 +99,14 @@ pub(crate) enum Limit {
 pub(crate) struct Clocks {
     lamport: Lamport,
     hybrid: HybridClock,
-    /// The highest known stamp that a quorum of this shard has signed for a cut.
+    /// The height (`Stamp::height`) of the highest known stamp that a quorum of this shard has
+    /// signed for a cut. This replica need not have executed that cut yet.
     agreed_us: u64,
-    /// The time in the stamp of the newest executed cut, in microseconds. `executed_at` is when
-    /// this replica executed that cut, or when it started.
+    /// The time in the stamp of the newest executed cut, in microseconds.
     cut_us: u64,
+    /// When this replica executed that cut, or when it restarted if that was later.
     executed_at: u64,
+    /// The length of an epoch.
     epoch_us: u64,
 }
 
@@ -124,16 +134,18 @@ impl Clocks {
         self.cut_us
     }
 
-    /// Returns the time of the newest cut, plus `quarters` / 4 of the time that has passed since
-    /// this replica executed it. The time that has passed is capped at one epoch. A restarted
-    /// replica counts from its start instead, and the cap lets it soon get the same result as its
-    /// peers.
+    /// Returns what the shard's time would be if it had run at `quarters` / 4 of the wall clock's
+    /// speed since this replica executed the newest cut.
+    ///
+    /// At most one epoch of elapsed time counts. A restarted replica measures from its startup
+    /// instead, so this cap lets it reach the same result as its peers within an epoch.
     fn paced_us(&self, now: u64, quarters: u64) -> u64 {
         let passed_us = now.saturating_sub(self.executed_at).min(self.epoch_us);
         self.cut_us.saturating_add((passed_us / 4).saturating_mul(quarters))
     }
 
     /// Returns the stamp that a proposer's next value must exceed, regardless of its wall clock.
+    /// This makes the shard's time advance at half speed while it is ahead.
     pub(crate) fn least_next_cut(&self, now: u64) -> Stamp {
         Stamp::at(self.paced_us(now, if planted(Bug::TimeStandsStill) { 0 } else { 2 }))
     }
@@ -157,6 +169,8 @@ impl Clocks {
     /// Returns the stamp as checked, or `None` if it is further ahead than `limit` allows.
     pub(crate) fn check(&self, now: u64, limit: Limit, stamp: Stamp) -> Option<Checked> {
         let step = if planted(Bug::MovingClockLimit) { MAX_DRIFT_US } else { STEP_US };
+        // The stamp passes if it is at most `drift_us` ahead of the wall clock. It also passes if
+        // it is at most `step_us` above the shard's time or above `causes_us`.
         let (drift_us, causes_us, step_us) = match limit {
             Limit::Vote => (MAX_DRIFT_US, 0, step),
             Limit::Merge => (MAX_DRIFT_US / 2, 0, step / 2),
@@ -198,7 +212,7 @@ impl Clocks {
     }
 
     /// Advances the clocks to a cut that has just been executed, or that is the newest in the store
-    /// at a start.
+    /// at startup.
     pub(crate) fn execute(&mut self, now: u64, decision: &Decision) {
         let checked = self.see_decision(decision);
         self.merge(checked);

@@ -1,4 +1,5 @@
-//! A replica's network and parameters.
+//! The configuration with which the node or the simulator creates a replica: the facts about its
+//! network, and its tunable parameters.
 
 use crate::routes::Routes;
 use smt_types::crypto::Field;
@@ -12,7 +13,7 @@ use std::sync::Arc;
 pub struct Network {
     /// The network's number.
     pub id: NetworkId,
-    /// The height h of the hierarchy. The network has 3^h shards.
+    /// The number of levels of triangles. The network has 3^`level` shards.
     pub level: u8,
     /// The routes that credits take between shards.
     pub routes: Routes,
@@ -26,13 +27,13 @@ pub struct Network {
     pub fee_accounts: Vec<Address>,
     /// The unsigned epoch-0 headers, in shard order.
     pub genesis_headers: Vec<SnapshotHeader>,
-    /// The tree over the genesis headers.
+    /// The Merkle tree over the genesis headers, which has a root for each triangle.
     pub genesis_tree: Tree,
 }
 
 impl Network {
-    /// Returns the genesis committee of a shard, or `None` if the address is not at the level of
-    /// shards.
+    /// Returns the genesis committee of a shard, or `None` if the address is not that of a single
+    /// shard, for example because it names a triangle.
     #[must_use]
     pub fn committee(&self, shard: ShardAddress) -> Option<&Arc<Committee>> {
         (shard.level() == self.level)
@@ -40,25 +41,25 @@ impl Network {
             .flatten()
     }
 
-    /// The seats of a shard.
+    /// Returns the ids of all seats in a shard's committee.
     pub fn seats(&self, shard: ShardAddress) -> impl Iterator<Item = NodeId> + use<> {
         let indices = self.committee(shard).map(|committee| committee.indices());
         indices.into_iter().flatten().map(move |replica| NodeId { shard, replica })
     }
 
-    /// The root of a triangle at genesis.
+    /// Returns the Merkle root over the genesis headers of a triangle's shards.
     #[must_use]
     pub fn genesis_root(&self, triangle: ShardAddress) -> Option<Field> {
         self.genesis_tree.root(triangle)
     }
 
-    /// The headers of a triangle at genesis.
+    /// Returns the genesis headers of a triangle's shards.
     #[must_use]
     pub fn genesis_headers_in(&self, triangle: ShardAddress) -> &[SnapshotHeader] {
         self.genesis_headers.get(triangle.indices(self.level)).unwrap_or_default()
     }
 
-    /// The account that collects the fees of a shard; `None` without prices.
+    /// Returns the account that collects the fees of a shard; `None` without prices.
     #[must_use]
     pub fn fee_account(&self, shard: ShardAddress) -> Option<Address> {
         self.fee_accounts.get(usize::try_from(shard.index()).ok()?).copied()
@@ -74,28 +75,30 @@ pub(crate) const ANSWER_BYTES: usize = 1 << 20;
 pub struct Params {
     /// The length of an epoch.
     pub epoch_us: u64,
-    /// The timeout of a cut's first view among nearby replicas. Later views get longer.
+    /// The timeout of a cut's first view. It is extended if the replicas are far apart, and later
+    /// views have longer timeouts.
     pub view_timeout_us: u64,
-    /// The most payments in one batch.
+    /// The maximum number of payments in one batch.
     pub batch_max: u16,
-    /// The longest that a new batch or log entry is delayed while one small earlier one is still
-    /// collecting votes. The delay is longer if several earlier ones are collecting votes, or a
-    /// large one.
+    /// How long a new batch or log entry waits for the votes on its predecessor, if that
+    /// predecessor is small. The wait is scaled up with the number and the size of the predecessors
+    /// that still lack votes.
     pub answer_wait_us: u64,
-    /// The most batches in a replica's window, the batches that it keeps in memory to vote on and
-    /// apply. Each gateway gets an equal share.
+    /// The maximum number of batches in a replica's window, the batches that it keeps in memory to
+    /// vote on and apply. Each gateway gets an equal share.
     pub window_batches: usize,
-    /// The most payments in a replica's window. Each gateway gets an equal share.
+    /// The maximum number of payments in a replica's window. Each gateway gets an equal share.
     pub window_payments: usize,
     /// How long a batch stays in the window if some of its slots are still not decided by a cut.
     pub keep_open_us: u64,
-    /// The most credits that one cut consumes. A cut never splits a parcel, so it may exceed this
-    /// by the rest of one parcel from each source shard. See [`Routes::share`].
+    /// The number of credits at which a cut stops consuming more. A cut never splits a parcel, so
+    /// it still finishes the last parcel of each source shard. [`Routes::share`] divides this
+    /// number among the sources.
     pub cut_credits: u64,
-    /// The most payments in the gateway's mempool.
+    /// The maximum number of payments in the gateway's mempool.
     pub hold_max: usize,
-    /// The most payments of one payer in the mempool. This is also how far a seq may be ahead of
-    /// the payer's next one.
+    /// The maximum number of payments of one payer in the mempool. This is also how far a seq may
+    /// be ahead of the payer's next one.
     pub hold_per_payer: u64,
     /// How long a payment may wait for an earlier seq or for funds.
     pub hold_us: u64,
@@ -103,18 +106,19 @@ pub struct Params {
     pub expire_us: u64,
     /// The delay before an uncertified payment is first batched again. It doubles with each retry.
     pub retry_us: u64,
-    /// The number of accounts and payments of a cut that are hashed in one step. The default is
-    /// about three milliseconds of work.
+    /// How many accounts and payments are hashed at a time while a cut is executed, before other
+    /// inputs get a turn. The default is about three milliseconds of work.
     pub cut_slice: usize,
     /// The time between two checks for missing data while nothing is missing.
     pub ask_us: u64,
-    /// The size in bytes at which a replica stops adding log entries to an answer.
+    /// The size in bytes at which a replica stops adding log entries to its answer to a peer's
+    /// request.
     pub answer_bytes: usize,
     /// The limit in bytes on log entries that have not run yet. Beyond it, a replica accepts only
     /// the entries that a cut needs.
     pub backlog_bytes: usize,
-    /// Whether the index lists the payments of each account. The protocol never reads these rows,
-    /// so replicas may differ in this.
+    /// Whether to index the payments of each account, for clients' queries. The protocol never
+    /// reads that index, so replicas may differ in this setting.
     pub account_histories: bool,
 }
 

@@ -1,9 +1,11 @@
-//! The state that all parts of a replica share: its [`Identity`], its [`RightToVote`], its
-//! [`Timers`], and the context of one step ([`Cx`]), through which a part reads the store and emits
-//! effects.
+//! The state that all parts of a replica share: its [`Identity`], its [`RightToVote`] and its
+//! [`Timers`]. The parts are the modules for payments, cuts, credits and the log.
 //!
-//! A *seat* is a position in a shard's committee. A *follower* executes the shard's cuts but signs
-//! nothing. q is the size of a quorum.
+//! The *driver*, which is the node or the simulator, runs a replica in *steps*, one for each input.
+//! Every handler gets the context of the current step ([`Cx`]), through which it reads the store,
+//! queues writes and sends messages.
+//!
+//! q is the size of a quorum.
 
 use crate::clocks::Clocks;
 use crate::config::{Network, Params};
@@ -49,8 +51,11 @@ impl Identity {
         NodeId { shard: committee.shard(), replica: ReplicaIndex(u8::try_from(index).unwrap_or(0)) }
     }
 
-    /// Returns the request for the newest records that this replica has signed. Only members of the
-    /// same committee answer it.
+    /// Builds the request that asks peers for the newest records that this replica has signed. The
+    /// replica compares the answers with its store to detect lost data.
+    ///
+    /// Only members of the same committee answer. So the request names the committee, unless that
+    /// is the genesis committee.
     pub(crate) fn ask_records(&self) -> Ask {
         if self.committee.since() == Epoch(0) {
             Ask::Records
@@ -64,8 +69,11 @@ impl Identity {
         Ask::HandOvers(Bounded::truncated(vec![(self.node.shard, self.committee.since())]))
     }
 
-    /// Returns the key of the row in [`Column::Retired`] that marks this replica's signing key as
-    /// retired. The row does not affect a later key of the same seat.
+    /// Returns the database key in [`Column::Retired`] under which the store records that this
+    /// replica has stopped signing for good.
+    ///
+    /// It is empty for a signing key from genesis, and otherwise the public key. So retiring one
+    /// signing key does not affect a later key of the same seat.
     pub(crate) fn retired_row(&self) -> Vec<u8> {
         let key = self.signer.key();
         if self.succession.at(Epoch(0)).seats(self.seat.replica, &key) {
@@ -92,8 +100,9 @@ impl Identity {
         self.share_of(self.params.window_batches.min(Report::batches_max(self.committee.quorum())))
     }
 
-    /// Returns 75 % to 125 % of `base`. The result is deterministic, but differs by replica and
-    /// `subject`.
+    /// Returns 75 % to 125 % of the delay `base`, so that the replicas' timers do not all fire
+    /// together. The result is deterministic, but differs by replica and by `subject`, the digest
+    /// of whatever the timer is for.
     pub(crate) fn jitter(&self, subject: &Digest, base: u64) -> u64 {
         let byte = subject.0.get(usize::from(self.node.replica.0) % 32).copied().unwrap_or(0);
         let share = u64::from(byte ^ self.node.replica.0.wrapping_mul(0x9d));
@@ -121,13 +130,13 @@ pub(crate) struct RightToVote {
     /// The comparison with the peers' clocks. Nothing is signed while our wall clock may be wrong.
     pub(crate) clock: PeerClocks,
     /// Whether the whole state is being fetched from peers. Nothing is signed until it has arrived.
-    pub(crate) is_replaced: bool,
+    pub(crate) is_fetching_state: bool,
     /// Whether this replica's seat is getting new keys in a reconfiguration in which it has no
     /// vote. Nothing is signed then.
     pub(crate) is_left_out: bool,
-    /// Whether the committee is closing, and this replica has reported for the committee's last cut
-    /// or has executed that cut. The replica then still signs what that cut needs, but nothing new
-    /// for payments or the log.
+    /// Whether the committee is about to hand over to the next, and this replica has reported for
+    /// the committee's last cut or has executed that cut. The replica then still signs what that
+    /// cut needs, but nothing new for payments or the log.
     pub(crate) is_closing: bool,
 }
 
@@ -135,11 +144,11 @@ impl RightToVote {
     /// Stops voting for as long as this process runs. Returns `false` if voting had been stopped
     /// already.
     pub(crate) fn step_back(&mut self, reason: &str) -> bool {
-        let is_news = !matches!(self.voting, Voting::No(_));
-        if is_news {
+        let is_first_stop = !matches!(self.voting, Voting::No(_));
+        if is_first_stop {
             self.voting = Voting::No(reason.to_owned());
         }
-        is_news
+        is_first_stop
     }
 }
 
@@ -151,12 +160,13 @@ pub(crate) enum Timer {
     Flush,
     /// The gateway retransmits this batch to voters that have not answered.
     Batch(Digest),
-    /// The gateway requests a second vote, because the only voter that it asked has not made this
-    /// batch final.
+    /// In a triad, the gateway has requested a vote on this batch from only one peer, and that peer
+    /// is late. The gateway now asks the other peer too.
     Spared(Digest),
     /// The gateway retries or gives up the payment that waits at this slot.
     Pending(Slot),
-    /// The gateway checks the payments whose initial wait in the mempool has ended.
+    /// The gateway checks for the first time on the payments that have been in the mempool for
+    /// `Params::hold_us`.
     Waits,
     /// The voter checks whether the payments that it has locked in this batch have got a
     /// certificate.
@@ -165,14 +175,14 @@ pub(crate) enum Timer {
     Relock,
     /// An epoch begins.
     Epoch,
-    /// The replica reports for the next cut at once, because the last cut has announced a
-    /// reconfiguration.
+    /// The replica reports for the next cut at once, because the last cut has announced a change of
+    /// keys, rules or budgets.
     Report,
     /// This view times out, or its messages are due to be retransmitted.
     View(Epoch, View),
     /// The proposer stops waiting for reports beyond the first q.
     Propose,
-    /// The replica executes the next slice of a decided cut.
+    /// The replica continues to execute a decided cut. A large cut takes several steps.
     Execute,
     /// The replica evicts batches from memory, because a cut has been executed or is late.
     Forget,
@@ -180,7 +190,7 @@ pub(crate) enum Timer {
     Ask,
     /// The replica checks whether its header for this epoch has a quorum of signatures already.
     Certify(Epoch),
-    /// The replica writes index rows that are still pending for executed cuts.
+    /// The replica writes more of the index by which queries find the payments of executed cuts.
     Index,
     /// The replica publishes this epoch's certified header, unless another replica has done so.
     Publish(Epoch),
@@ -191,16 +201,18 @@ pub(crate) enum Timer {
     WaitingCheck,
     /// The sequencer can make an entry, because a task is due or the budget has refilled.
     Tasks,
-    /// The sequencer stops delaying the next entry for the votes on earlier ones.
+    /// The sequencer makes its next entry, without waiting any longer for the votes on earlier
+    /// entries.
     Entry,
 }
 
-/// How late a timer may fire if it almost always finds nothing to do, in microseconds.
+/// How late a timer with slack (`Timer::has_slack`) may fire, in microseconds.
 const SLACK_US: u64 = 20_000;
 
 impl Timer {
-    /// Returns whether this timer may fire late. Every batch arms such timers at every replica.
-    /// With slack they usually fire along with the next message, and need no wake-up of their own.
+    /// Returns whether this timer is allowed to fire late. Every batch arms such timers at every
+    /// replica, and they almost always find nothing to do. With slack they usually fire along with
+    /// the next message, and need no wake-up of their own.
     fn has_slack(self) -> bool {
         matches!(self, Timer::Batch(_) | Timer::Waits | Timer::Locks(_))
     }
@@ -209,6 +221,7 @@ impl Timer {
 /// All timers of a replica.
 #[derive(Clone, Debug)]
 pub(crate) struct Timers {
+    /// The timers with their deadlines, earliest first.
     armed: BTreeSet<(u64, Timer)>,
     /// When the replica next requests whatever it is missing.
     ask_at: u64,
@@ -221,7 +234,8 @@ impl Default for Timers {
 }
 
 impl Timers {
-    /// Returns the latest time at which the driver must run the next step.
+    /// Returns the latest time at which the driver must run the next step. That is the earliest
+    /// deadline, where a timer with slack counts as `SLACK_US` later.
     pub(crate) fn next_at(&self) -> Option<u64> {
         let latest = self.armed.first()?.0.saturating_add(SLACK_US);
         let strict = self
@@ -286,6 +300,7 @@ impl Cx<'_> {
         self.effects.sync = true;
     }
 
+    /// Queues an effect, which the driver carries out after it has committed this step's writes.
     pub(crate) fn out(&mut self, effect: Effect) {
         self.effects.out.push(effect);
     }
@@ -302,19 +317,20 @@ impl Cx<'_> {
         self.out(Effect::Event(event));
     }
 
-    /// Returns the header digest that is stored for a gateway's batch number in the current
-    /// committee.
+    /// Looks up which batch has this number at this gateway in the current committee, and returns
+    /// the digest of its header.
     pub(crate) fn numbered(&self, gateway: ReplicaIndex, number: BatchNumber) -> Option<Digest> {
         stored::number(self.reader, self.id.committee.since(), gateway, number)
     }
 
-    /// Returns whether the row of a batch number may have been pruned. Such a number counts as
-    /// already voted on (rule one-vote).
+    /// Returns whether the store's record of a gateway's batch number may have been pruned. This
+    /// replica may have voted on a batch with that number, so it must not vote on the number again
+    /// (rule "one-vote" in protocol.md).
     pub(crate) fn is_number_deleted(&self, gateway: ReplicaIndex, number: BatchNumber) -> bool {
-        // Read the number's row first, and then the watermark, which is the gateway's highest
-        // pruned number. The pruning thread deletes the row and raises the watermark in one write.
-        // In the opposite order, we could read the old watermark and then find no row, and conclude
-        // that the number is unused.
+        // Read the number's record first, and then the watermark, which is the gateway's highest
+        // pruned number. The pruning thread deletes the record and raises the watermark in one
+        // write. In the opposite order, we could read the old watermark and then find no record,
+        // and conclude that the number is unused.
         let is_below =
             || stored::watermark(self.reader, self.id.committee.since(), gateway) >= Some(number);
         self.numbered(gateway, number).is_none() && is_below()
@@ -330,7 +346,7 @@ impl Cx<'_> {
         self.effects.ignored = Some(reason);
     }
 
-    /// The committee's round trip, as this replica measures it.
+    /// Returns the committee's round trip, as this replica measures it.
     pub(crate) fn round_trip(&self) -> RoundTrip {
         self.round_trips.of_committee()
     }
@@ -379,7 +395,7 @@ impl Cx<'_> {
         let right = &self.right;
         right.voting == Voting::Yes
             && right.clock.allows_signing()
-            && !right.is_replaced
+            && !right.is_fetching_state
             && !right.is_left_out
     }
 
@@ -393,8 +409,9 @@ impl Cx<'_> {
         }
     }
 
-    /// Returns whether this replica may sign batches, votes and log entries. It may not once its
-    /// committee is closing (rule close).
+    /// Returns whether this replica may sign batches, votes on batches and log entries. This is
+    /// stricter than `is_voting`: it is also false once the committee is closing, because new work
+    /// could miss the committee's last cut (rule "close" in protocol.md).
     pub(crate) fn is_working(&self) -> bool {
         self.is_voting() && !self.right.is_closing
     }
@@ -415,7 +432,7 @@ impl Cx<'_> {
         ));
     }
 
-    /// Stops voting with this key for good.
+    /// Stops voting with this key for good. Does nothing if voting has been stopped already.
     pub(crate) fn stop_voting(&mut self, reason: String) {
         if !self.right.step_back(&reason) {
             return;

@@ -1,12 +1,14 @@
-//! The inputs and effects of one step of a replica.
+//! The inputs and effects of a *step*, which is one call of `Replica::step`.
 //!
-//! The *driver* is the code that runs the state machine: the node or the simulator. **It has one
-//! rule.** It commits a step's writes first, in one atomic batch that is synced if `sync` is set,
-//! and only then carries out the effects in `out`. Several steps may share one batch (group commit)
-//! if everything that they send waits for it. Only rows of the index may be written later
-//! ([`crate::index::is_deferrable`]), because no message depends on them.
+//! A replica does no I/O itself. Its *driver*, the node or the simulator, passes it an `Input` and
+//! carries out the resulting `Effects`.
 //!
-//! q is the size of a quorum, and a *slot* is one sequence number (seq) of one payer.
+//! **The driver must commit a step's writes before it carries out the effects in `out`.** The
+//! commit is atomic, and is synced to disk if `sync` is set. Several steps may share one commit
+//! (group commit), if all their effects wait for it.
+//!
+//! The only exception is the index by which queries find payments. No message depends on that
+//! index, so its writes may be committed later ([`crate::index::is_deferrable`]).
 
 use crate::executor::{Job, Results};
 use crate::ports::Write;
@@ -39,12 +41,12 @@ pub enum Input {
     Confirm(Token),
     /// A client waits for this position of the log, which peers may have reached already.
     Await(u64),
-    /// The reconfigurations that this replica's operator approves from now on. They replace all
-    /// earlier approvals, and are forgotten at a restart.
+    /// The changes of keys, rules or budgets that this replica's operator approves from now on.
+    /// They replace all earlier approvals, and are forgotten at a restart.
     Approve(Vec<Reconfiguration>),
-    /// This replica has a new connection to another one.
+    /// A connection to this peer has been established.
     Met(NodeId),
-    /// The executor has finished a job that [`Effects::run`] handed out.
+    /// The programs thread has finished running the log entries of [`Effects::run`].
     Ran(Results),
     /// Time has passed.
     Tick,
@@ -91,7 +93,8 @@ pub enum Reject {
     /// The payer has never been paid.
     #[error("account has never been paid")]
     UnknownAccount,
-    /// The slot has been used, either by another payment or by one that this replica no longer has.
+    /// The slot has been used, either by another payment, or by this payment so long ago that this
+    /// replica no longer has a record of it.
     #[error("seq {got} is used, the next is {next}")]
     SeqTooLow {
         /// The payment's seq.
@@ -151,7 +154,7 @@ pub enum Reject {
         /// The number of payments in the mempool.
         held: usize,
     },
-    /// This replica may not vote at present (see its readiness), so it accepts no payments.
+    /// This replica is not voting at present, for the given reason, so it accepts no payments.
     #[error("this replica does not vote: {0}")]
     NotVoting(String),
 }
@@ -205,7 +208,8 @@ pub enum Unordered {
          a node with a longer history"
     )]
     Forgotten,
-    /// The operation has not run, and the log's time has passed its expiry.
+    /// The operation has not run and never will, because the *log's time*, which is the time of the
+    /// last entry that has run, is past the operation's expiry.
     #[error("the operation has expired without running, and will never run")]
     NeverRan,
     /// The operation has expired by this replica's clock, but not yet by the log's time. Advance
@@ -247,8 +251,8 @@ pub enum Unordered {
     /// The operation's payer cannot pay for it at present.
     #[error("{}", .0.shortage)]
     Unpaid(crate::ports::Unpaid),
-    /// The mempool is full, and no other operation can be evicted for this one: its share (the
-    /// party that pays for it) already occupies at least as much of the mempool as any other share.
+    /// The mempool is full, and no other operation can be evicted to make room. The party that pays
+    /// for this operation already occupies at least as much of the mempool as any other party.
     #[error(
         "too many operations wait ({held}), above all for this object; send the same bytes again \
          later"
@@ -257,7 +261,7 @@ pub enum Unordered {
         /// The number of operations in the mempool.
         held: usize,
     },
-    /// This replica may not vote at present (see its readiness), so it accepts no operations.
+    /// This replica is not voting at present, for the given reason, so it accepts no operations.
     #[error("this replica does not vote: {0}")]
     NotVoting(String),
 }
@@ -271,9 +275,12 @@ pub enum Event {
         stage: Stage,
         /// The header digest of the batch that contains the payments.
         batch: Digest,
-        /// An epoch whose meaning depends on the stage. From `Snapshotted` on, it is the epoch of
-        /// the cut that includes the payments. For `Final`, it is the latest epoch whose cut can
-        /// include them, which is the highest `open_epoch` in their receipts.
+        /// An epoch whose meaning depends on the stage:
+        ///
+        /// - `Certified`: always 0.
+        /// - `Final`: the payments will be in this epoch's cut at the latest. It is the highest
+        ///   `open_epoch` in their receipts.
+        /// - `Snapshotted` and `Void`: the epoch of the cut that has included or skipped them.
         epoch: Epoch,
         /// The payments, with their indices in the batch.
         payments: Vec<(PaymentId, u16)>,
@@ -321,7 +328,7 @@ pub enum Event {
     Evidence(Box<Evidence>, ReplicaIndex),
     /// This replica votes from now on.
     Voting,
-    /// This replica has stopped voting for good.
+    /// This replica has stopped voting for the given reason, either until it restarts or for good.
     NotVoting(String),
     /// The shard has forked, for example by certifying two payments at one slot, so its cuts have
     /// stopped.
@@ -368,7 +375,7 @@ pub enum Ignored {
     #[error("it is of another committee")]
     OtherCommittee,
     /// The message relies on a signature of the seat that is being replaced, which has no vote in
-    /// the closing epoch.
+    /// its committee's last epoch.
     #[error("it rests on the seat that is being replaced")]
     LeftOut,
     /// The cut or report builds on a different previous cut than this replica's.
@@ -391,7 +398,8 @@ pub enum Ignored {
     /// request it later.
     #[error("there is no room for it now")]
     Full,
-    /// The credits do not connect to a point of their hash chain that this replica trusts.
+    /// The credits cannot be verified, because their hash chain does not lead to a digest that this
+    /// replica trusts.
     #[error("nothing here proves these credits")]
     Gap,
     /// The message is about a slot that no cut can decide soon.
@@ -411,8 +419,8 @@ pub struct Effects {
     pub sync: bool,
     /// The effects to carry out after the writes.
     pub out: Vec<Effect>,
-    /// A job for the executor, whose results must come back as [`Input::Ran`]. The job may start
-    /// before the writes are committed, because it sends nothing.
+    /// Final log entries for the programs thread to run. The results must come back as
+    /// [`Input::Ran`]. The job may start before the writes are committed, because it sends nothing.
     pub run: Option<Job>,
     /// Why the message that this step handled has changed nothing. This is only for logging.
     pub ignored: Option<Ignored>,

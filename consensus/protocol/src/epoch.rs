@@ -1,11 +1,22 @@
 //! The epoch cut: once per epoch, the replicas agree on the set of payments in the shard's state,
 //! without holding up payments (protocol.md 4).
 //!
-//! Each replica signs a *report* of what it has applied. The proposer of the current *view* merges
-//! a quorum (q) of reports into the *value* of the cut. Two rounds of votes, prepare and commit,
-//! turn that value into a *decision*. Each replica then executes the decision and signs the
-//! resulting *header*. The *cut in progress* is the one after the newest executed cut. A *closing*
-//! cut is the last one of a committee.
+//! A cut takes four steps:
+//!
+//! 1. Each replica signs a *report* of what it has applied.
+//! 2. The proposer of the current *view* merges a quorum (q) of reports into the *value* of the
+//!    cut.
+//! 3. Two rounds of votes, prepare and commit, turn that value into a *decision*.
+//! 4. Each replica executes the decision and signs the resulting snapshot *header*.
+//!
+//! The *cut in progress* is the cut after the newest executed cut. Reports and values *name*
+//! batches, credits and log entries by their digests, so a replica may have to fetch that data.
+//!
+//! A cut can *announce* a *reconfiguration*, a change of keys, rules or budgets that takes effect
+//! after the following cut. With new keys, that following cut is the committee's last, and is
+//! called its *closing* cut.
+//!
+//! This file has the state that the submodules share, and the queries about it.
 //!
 //! | file | contains |
 //! | --- | --- |
@@ -18,6 +29,8 @@
 //! | [`execute`] | applying a decided cut to the ledger |
 //! | [`header`] | signing and certifying the snapshot header |
 //! | [`close`] | new keys for a seat, new rules |
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 pub(crate) mod agree;
 pub(crate) mod close;
@@ -35,7 +48,7 @@ use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Event, Ignored};
 use crate::fetch::Missing;
-use crate::index::Owed;
+use crate::index::UnindexedCut;
 use crate::links::{Named, is_source};
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
@@ -54,8 +67,8 @@ use smt_types::{
 use std::collections::{BTreeMap, BTreeSet};
 use vote_keeper::VoteKeeper;
 
-/// The most headers of ours without a quorum that are kept and retransmitted. A shard that is
-/// further behind has lost its quorum anyway.
+/// The maximum number of headers of ours without a quorum that are kept and retransmitted. A shard
+/// that is further behind has lost its quorum anyway.
 const OPEN_HEADERS_MAX: usize = 256;
 
 /// The timing of the current view.
@@ -74,10 +87,12 @@ struct ViewTimer {
 #[derive(Clone, Debug)]
 pub(crate) struct OpenHeader {
     pub(crate) header: SnapshotHeader,
+    /// The channels with other shards that the header lists, normally those that its cut changed.
     pub(crate) changes: LinkChanges,
+    /// The header with our signature, or `None` if this replica was not allowed to sign.
     pub(crate) signed: Option<SignedHeader>,
-    /// The payments of the header's cut, with their positions. They are reported as snapshotted
-    /// once the header is certified.
+    /// The payments of the header's cut, each with its batch's digest and its index in that batch.
+    /// Clients are notified of them once the header is certified.
     pub(crate) joined: Vec<(PaymentId, (Digest, u16))>,
     /// When the header's cut was executed. Signatures are not requested right after that, because
     /// they are probably in flight.
@@ -107,9 +122,10 @@ pub(crate) struct EpochState {
     pub(crate) header: SnapshotHeader,
     /// When this replica last signed its first report of an epoch, or when it started.
     pub(crate) last_report_at: u64,
-    /// The state of the rate limit on early cuts, which start before their epoch is due. This is
-    /// the time at which the early cuts made so far no longer count against the limit.
-    early_cuts_paid_at: u64,
+    /// Rate-limits *early cuts*, which start before their epoch is due in order to replace the
+    /// sequencer. Each early cut adds to a leaky bucket, and this is when that bucket is empty
+    /// again.
+    early_cuts_drained_at: u64,
     view_timer: ViewTimer,
     /// The votes and views of the cut in progress.
     pub(crate) keeper: VoteKeeper,
@@ -117,18 +133,20 @@ pub(crate) struct EpochState {
     pub(crate) reports: BTreeMap<ReplicaIndex, Report>,
     /// The reports for the cut after the one in progress, from replicas that are ahead of us.
     pub(crate) early: BTreeMap<ReplicaIndex, Report>,
+    /// The proposal of each view of the cut in progress. It has not necessarily been validated.
     pub(crate) proposals: BTreeMap<View, Proposal>,
+    /// The known values for the cut in progress, by digest. Votes carry only the digest.
     pub(crate) values: BTreeMap<Digest, CutValue>,
     /// A decided value that is not executed yet.
     pub(crate) decision: Option<Decision>,
-    /// The index rows that still have to be written for the decided cut. This is set only while
-    /// that cut is being executed. A cut can be decided without being executed, because execution
-    /// does not start while batches or credits are missing.
-    executing: Option<Owed>,
+    /// The payments and credits of the decided cut, while the ledger is executing that cut. They go
+    /// into the index for queries afterwards. This is `None` while a decided cut still waits for
+    /// missing data.
+    executing: Option<UnindexedCut>,
     /// The newest epoch that a peer claims to be decided, with or without proof.
     pub(crate) claimed: Epoch,
     /// The newest epoch for which this replica has seen a certified header.
-    pub(crate) shown: Epoch,
+    pub(crate) newest_certified: Epoch,
     /// Whether [`Timer::Propose`] is armed.
     pub(crate) propose_armed: bool,
     /// The time before which the proposer does not check the reports again, unless a new one
@@ -140,8 +158,8 @@ pub(crate) struct EpochState {
     pub(crate) open_headers: BTreeMap<Epoch, OpenHeader>,
     /// The other members' signatures of headers, by epoch.
     pub(crate) header_signatures: BTreeMap<Epoch, BTreeMap<ReplicaIndex, SignedHeader>>,
-    /// The epochs of certified headers that this replica will publish unless another one does so
-    /// first.
+    /// The epochs of certified headers that this replica will publish unless another replica does
+    /// so first.
     pub(crate) unpublished: BTreeSet<Epoch>,
     /// The reconfigurations that this replica's operator approves.
     pub(crate) approved: Vec<Reconfiguration>,
@@ -162,13 +180,14 @@ pub(crate) struct EpochState {
 }
 
 impl EpochState {
+    /// Creates the state of a shard that has made no cut yet. `header` is its genesis header.
     pub(crate) fn genesis(header: SnapshotHeader, keeper: VoteKeeper, now: u64) -> EpochState {
         EpochState {
             decided: Epoch(0),
             base: Digest::ZERO,
             header,
             last_report_at: now,
-            early_cuts_paid_at: 0,
+            early_cuts_drained_at: 0,
             view_timer: ViewTimer::default(),
             keeper,
             reports: BTreeMap::new(),
@@ -178,7 +197,7 @@ impl EpochState {
             decision: None,
             executing: None,
             claimed: Epoch(0),
-            shown: Epoch(0),
+            newest_certified: Epoch(0),
             propose_armed: false,
             propose_at: 0,
             lacking: None,
@@ -205,8 +224,8 @@ impl EpochState {
         Epoch(self.current().0.saturating_add(u64::from(is_closed)))
     }
 
-    /// Resets the state for the next cut, and takes over the reports that have arrived for it
-    /// early.
+    /// Resets the state for the next cut. The reports that arrived early for that cut become its
+    /// first reports.
     fn begin_next(&mut self, id: &Identity) {
         self.keeper.clear();
         self.view_timer = ViewTimer::default();
@@ -217,7 +236,7 @@ impl EpochState {
             report.base == self.base && self.admits(id, report) && !self.is_closed(id)
         });
         self.reports = BTreeMap::new();
-        reports.into_values().for_each(|report| self.take_report(report));
+        reports.into_values().for_each(|report| self.record_report(report));
         self.proposals.clear();
         self.values.clear();
         self.decision = None;
@@ -231,23 +250,27 @@ impl EpochState {
         self.early.clear();
         self.reported.clear();
         self.reported_at.clear();
-        // A state that was fetched from peers may be newer than the closing cut, and may contain a
-        // new announcement.
+        // Reload the announcement rather than clearing it. If this replica has fetched its state
+        // from peers, its newest cut may be later than the closing cut, and may have announced
+        // another reconfiguration.
         self.announced =
             stored::decision(cx.reader, self.decided).and_then(|decision| decision.value.announced);
         self.limit_signing(cx);
     }
 
-    fn take_report(&mut self, report: Report) {
+    /// Records a report for the cut in progress, replacing its signer's earlier report.
+    fn record_report(&mut self, report: Report) {
         self.reported.insert(report.replica, (report.epoch, report.approvals.to_vec()));
         self.reports.insert(report.replica, report);
     }
 
-    /// The stamp of the newest cut.
+    /// Returns the stamp of the newest cut.
     fn stamp(&self) -> Stamp {
         Stamp::new(self.header.lamport, self.header.dense)
     }
 
+    /// Returns the newest vote that `replica` has cast in `phase` of the cut in progress. A peer
+    /// requests its own newest records to check that its store has lost none of them.
     pub(crate) fn newest_vote(
         &self,
         id: &Identity,
@@ -259,6 +282,7 @@ impl EpochState {
         Some(CutVote { committee, epoch, view, phase, value, replica, signature })
     }
 
+    /// Returns the newest report of `replica`, which may be for the cut after the one in progress.
     pub(crate) fn newest_report(&self, replica: ReplicaIndex) -> Option<Report> {
         self.early.get(&replica).or_else(|| self.reports.get(&replica)).cloned()
     }
@@ -325,7 +349,7 @@ impl EpochState {
         self.decision.is_some() || !self.reports.is_empty()
     }
 
-    /// Returns the points of the log that the cut in progress names.
+    /// Returns the log points that the value and the reports of the cut in progress name.
     pub(crate) fn named_entries(&self, cx: &Cx<'_>) -> impl Iterator<Item = LogPoint> + use<> {
         let (value, reports) = self.in_progress(cx.id);
         let value = value.map(|value| value.log.end);
@@ -357,13 +381,16 @@ impl EpochState {
         }
     }
 
-    /// Returns the incoming credits that the cut in progress names. They are those of its value or,
-    /// for a proposer that has no value yet, those in the reports.
+    /// Returns the incoming credits that the cut in progress names. They come from the cut's value
+    /// or, for a proposer that has no value yet, from the reports. Credits that the cut is not
+    /// allowed to consume are left out.
     pub(crate) fn named_sources(&self, cx: &Cx<'_>) -> Vec<Named> {
         let (value, reports) = self.in_progress(cx.id);
         let proposal = self.proposals.get(&self.keeper.view());
         let mut named = Vec::new();
         for point in value.iter().flat_map(|value| value.consumed.iter()) {
+            // Credits are *vouched* for if an honest replica is known to have verified them. We can
+            // then accept them without a header of the shard that sent them.
             let is_vouched = self.decision.is_some()
                 || proposal.is_some_and(|proposal| self.vouches(cx.id, proposal, point));
             named.push(Named { point: *point, by: None, is_vouched });
@@ -380,7 +407,8 @@ impl EpochState {
     }
 
     /// Appends to `missing` what this replica must fetch to advance the cut: decisions, batches
-    /// with their certificates, and signatures for its own headers.
+    /// with their certificates, and signatures for its own headers. Each request is paired with the
+    /// replica that claims to have the item, if any.
     pub(crate) fn missing(&self, cx: &Cx<'_>, certify: &Certify, missing: &mut Vec<Missing>) {
         let (value, reports) = self.in_progress(cx.id);
         if let Some(decision) = &self.decision {
@@ -398,7 +426,7 @@ impl EpochState {
             let reported = reports.iter().map(|report| (&*report.bits, Some(report.replica)));
             for (bits, by) in reported.chain(proposed) {
                 let lacking: Vec<&BatchBits> =
-                    bits.iter().filter(|entry| !certify.holds_entry(entry)).collect();
+                    bits.iter().filter(|entry| !certify.holds_batch_bits(entry)).collect();
                 // If a report or value lists payments that an earlier cut has already decided,
                 // request none of its batches. Peers may have dropped those batches.
                 if !lacking.iter().any(|entry| certify.is_stale(cx, entry)) {
@@ -438,7 +466,7 @@ impl EpochState {
         cx.stop_voting(reason.to_owned());
     }
 
-    /// Restores the state after a start: the newest cut, our headers that lack a quorum, and the
+    /// Restores the state at startup: the newest cut, our headers that lack a quorum, and the
     /// records that this replica has signed for the cut in progress.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>, certify: &mut Certify) {
         let me = cx.me().replica;
@@ -451,8 +479,9 @@ impl EpochState {
             self.base = decision.value.digest();
             cx.clocks.execute(cx.now, &decision);
             self.header = stored.header.clone();
-            // After a closing cut, the announcement of the cut before it stays in force until the
-            // next committee takes over.
+            // Normally the pending announcement is that of the newest cut. But if the newest cut
+            // closed our committee, the previous cut's announcement still applies until the next
+            // committee takes over.
             let is_closing = self.header.is_closing() && self.header.is_of(&cx.id.committee);
             let announcing = if is_closing {
                 stored::decision(cx.reader, Epoch(decided.0.saturating_sub(1)))
@@ -472,14 +501,14 @@ impl EpochState {
         let oldest = decided.0.saturating_sub(OPEN_HEADERS_MAX as u64).saturating_add(1).max(1);
         for epoch in (oldest..=decided.0).map(Epoch) {
             if stored::header(cx.reader, cx.me().shard, epoch).is_some() {
-                self.shown = epoch;
+                self.newest_certified = epoch;
             } else if let Some(stored) = stored::own_header(cx.reader, epoch) {
                 self.open_headers.insert(epoch, OpenHeader::from(stored));
             }
         }
         let current = self.current();
         if let Some(report) = stored::reports(cx.reader, current).pop() {
-            self.take_report(report);
+            self.record_report(report);
         }
         self.limit_signing(cx);
         certify.open_epoch = self.open_epoch(me);
@@ -490,6 +519,8 @@ impl EpochState {
             certificate
         });
         self.keeper.restore(changes, votes, prepared);
+        // Reload our own newest proposal, so that we neither reuse its stamp nor propose another
+        // value in its view.
         if let Some(proposal) = stored::proposal(cx.reader) {
             cx.clocks.merge_within(
                 cx.now,
@@ -512,12 +543,12 @@ impl EpochState {
 pub(crate) struct Wanted {
     /// The highest position that the cut names.
     pub(crate) last: u64,
-    /// Whether to accept the entries however far ahead their stamps are.
+    /// Whether to accept the entries however far in the future their stamps are.
     ///
-    /// In a triad, the sequencer's clock may have been wrong when it made some entries. Those
-    /// entries may be final at a replica that is now down, and the sequencer's report names them.
-    /// The cut is first tried without that report. Once every proposer has failed at this,
-    /// accepting the entries is the only way forward.
+    /// This is a last resort in a triad. A sequencer with a wrong clock may have made entries that
+    /// we refuse, but that became final at the third replica. The sequencer's report names those
+    /// entries. If the third replica is down, no cut is possible without that report. So once each
+    /// replica has had a view as the proposer without success, we accept the entries.
     pub(crate) at_any_time: bool,
 }
 
@@ -537,6 +568,7 @@ pub(crate) fn schedule(cx: &mut Cx<'_>) {
     cx.arm(next.saturating_sub(cx.now), Timer::Epoch);
 }
 
+/// Sends the decision of `epoch` to a peer that is behind, if the store has it.
 fn send_decision(cx: &mut Cx<'_>, to: NodeId, epoch: Epoch) {
     if let Some(decision) = stored::decision(cx.reader, epoch) {
         cx.send(to, Message::Decision(Box::new(decision)));

@@ -1,9 +1,10 @@
-//! The interface to the executor, which runs programs outside the core so that payments never wait
-//! for them (protocol.md 9.4).
+//! The jobs by which programs run outside the core thread, so that payments never wait for them
+//! (protocol.md 9.4).
 //!
-//! The core hands its driver a [`Job`]: a copy of the objects' current state, and final entries of
-//! the log. The driver runs it on any thread and returns the [`Results`] as an input. A replica has
-//! one job outstanding at a time, and ignores the results of any other.
+//! A replica emits a [`Job`], which consists of final log entries and a copy of the objects'
+//! current state. The *executor*, which in a node is the programs thread, runs the job and passes
+//! the [`Results`] back to the replica as an input. A replica has one job outstanding at a time,
+//! and ignores the results of any other job.
 
 use crate::ports::{Column, Executed, ObjectChanges, Ran, Runner, Write};
 use crate::stored;
@@ -30,6 +31,7 @@ pub struct JobId {
 #[derive(Clone)]
 pub struct Job {
     pub(crate) id: JobId,
+    /// The copy of the objects.
     pub(crate) runner: Arc<dyn Runner>,
     pub(crate) entries: Vec<Arc<Entry>>,
 }
@@ -41,6 +43,7 @@ pub struct Results {
     pub(crate) entries: Vec<(Arc<Entry>, Executed)>,
     /// The writes that store the outcomes of the entries.
     pub(crate) writes: Vec<Write>,
+    /// The changes to the objects, which the replica applies to its ledger.
     pub(crate) objects: ObjectChanges,
 }
 
@@ -53,6 +56,9 @@ impl Job {
 
     /// Runs the first entry, and further ones until a few milliseconds' worth of fuel is used. This
     /// is a pure function.
+    ///
+    /// The results include the writes that store each operation's outcome and its `Notes`, such as
+    /// the calls that its program made to other objects.
     #[must_use]
     pub fn run(&self) -> Results {
         let (executed, objects) = self.runner.run(&self.entries);
@@ -65,6 +71,7 @@ impl Job {
                 writes.push(stored::put(Column::Outcome, stored::notes_key(id), notes));
             }
         }
+        // Index the operations by the objects that they have called, directly or through a program.
         for (entry, executed) in self.entries.iter().zip(&executed) {
             let mut ordinals: BTreeMap<_, Vec<u64>> = BTreeMap::new();
             for (ran, item) in executed.with_items(entry) {

@@ -1,12 +1,18 @@
-//! Fetches missing data from peers (protocol.md 5.4).
+//! Fetches missing data from peers, which is how a replica recovers from lost messages (protocol.md
+//! 5.4).
 //!
-//! Each *round* computes from the state what is missing
-//! ([`Parts::missing`](crate::parts::Parts::missing)), so nothing is forgotten, and nothing that
-//! has arrived is requested again. Responses are ordinary messages, and are verified like any
-//! other.
+//! A timer runs a *round* of requests several times a second. Each round derives the missing items
+//! from the replica's state ([`Parts::missing`](crate::parts::Parts::missing)). So no item is
+//! forgotten, and no item is requested again once it has arrived. Responses are ordinary messages,
+//! and are verified like any other.
 //!
-//! A *hint* records that a peer has mentioned a batch which this replica lacks, or lacks votes for.
-//! A *claimant* is a peer that claims to have a missing item.
+//! An item is first requested from its *claimant*, the peer that claims to have it. After that, all
+//! *holders*, the peers that may have the item, are asked in turn with backoff.
+//!
+//! A peer's message may also mention a batch that this replica lacks, or lacks votes for. The
+//! fetcher remembers that as a *hint*, and requests the batch until the hint expires.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use crate::context::{Cx, Identity};
 use crate::planted::{Bug, planted};
@@ -17,24 +23,25 @@ use smt_types::vote::{Applied, Certificate};
 use smt_types::{CutValue, Digest, ReplicaIndex};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most requests to one replica in one round, given that each answer may be a full batch.
-const ASKED_OF_EACH: usize = 16;
+/// A peer's quota of requests in one round, if each answer may be as large as a full batch.
+const REQUESTS_PER_PEER: usize = 16;
 
-/// The most requests to one replica in one round for small batches of a decided cut. A replica that
-/// is catching up must fetch them faster than its shard can make them.
-const SMALL_OF_EACH: usize = 256;
+/// A peer's quota of requests in one round, if they are all for batches that a decided cut shows to
+/// be small. It is higher because a replica that is catching up must fetch batches faster than its
+/// shard can make them.
+const SMALL_REQUESTS_PER_PEER: usize = 256;
 
-/// The most times that the delay between requests for one item doubles. It doubles after each pass
-/// over all peers that may have the item.
+/// The maximum number of times that the delay between requests for one item doubles. It doubles
+/// after each pass over all peers that may have the item.
 const DOUBLINGS: usize = 5;
 
-/// The longest that it may take to ask every peer that may have an item once, as a multiple of
-/// `ask_us`. Perhaps only one peer has the item. Without this cap, the backoff after a long outage
-/// would delay reaching that peer.
-const ROUND_MAX: u64 = 32;
+/// The maximum duration of one pass over all holders of an item, as a multiple of `Params::ask_us`.
+/// Perhaps only one peer has the item. Without this cap, the backoff after a long outage would
+/// delay reaching that peer.
+const PASS_MAX: u64 = 32;
 
-/// The most hints that one replica can cause at a time.
-const HINTS_OF_EACH: usize = 32;
+/// The maximum number of hints that one replica can cause at a time.
+const HINTS_PER_PEER: usize = 32;
 
 /// How long a hint lasts, in microseconds.
 const HINT_US: u64 = 10_000_000;
@@ -45,7 +52,7 @@ pub(crate) type Missing = (Ask, Option<ReplicaIndex>);
 /// An open request.
 #[derive(Clone, Copy, Debug, Default)]
 struct Request {
-    /// The peer to ask next, as an index into those that may have the item.
+    /// The peer to ask next, as an index into the item's holders, modulo their number.
     next: usize,
     /// The replica that last claimed to have the item.
     claimant: Option<ReplicaIndex>,
@@ -55,10 +62,12 @@ struct Request {
     due: u64,
 }
 
-/// A batch that a peer has mentioned outside of a cut.
+/// A reminder to fetch a batch that a peer has mentioned.
 #[derive(Clone, Debug)]
 struct Hint {
+    /// The replica that mentioned the batch.
     by: ReplicaIndex,
+    /// When the hint expires.
     until: u64,
     early: Early,
 }
@@ -92,12 +101,13 @@ pub(crate) struct Fetcher {
     open: BTreeMap<Ask, Request>,
     hints: BTreeMap<Digest, Hint>,
     /// The replica of our shard that sent the newest message, and so is probably up.
-    heard: Option<ReplicaIndex>,
+    last_sender: Option<ReplicaIndex>,
 }
 
 impl Fetcher {
-    /// Records that replica `by` knows more about a batch than we do. Returns the buffer for the
-    /// batch's early records, or `None` if `by` has reached its limit of hints.
+    /// Records a hint that replica `by` has a batch, or votes for it, that we lack, and schedules a
+    /// round of requests. Returns the buffer for the batch's early records, or `None` if `by` has
+    /// reached its limit of hints.
     pub(crate) fn hint(
         &mut self,
         cx: &mut Cx<'_>,
@@ -105,7 +115,7 @@ impl Fetcher {
         batch: Digest,
     ) -> Option<&mut Early> {
         cx.ask_soon();
-        let has_room = self.hints.values().filter(|hint| hint.by == by).count() < HINTS_OF_EACH;
+        let has_room = self.hints.values().filter(|hint| hint.by == by).count() < HINTS_PER_PEER;
         (has_room || self.hints.contains_key(&batch)).then(|| self.expect(cx.now, by, batch))
     }
 
@@ -126,14 +136,17 @@ impl Fetcher {
         self.hints.get_mut(batch).map(|hint| std::mem::take(&mut hint.early)).unwrap_or_default()
     }
 
-    /// Drops the hint for a batch that needs no more fetching. This frees its place at once,
-    /// because a backlog can bring many hints between two rounds.
+    /// Drops the hint for a batch that needs no more fetching. Waiting for the next round to drop
+    /// it could exhaust the peer's limit, because a burst of messages can bring many hints between
+    /// two rounds.
     pub(crate) fn drop_hint(&mut self, batch: &Digest) {
         self.hints.remove(batch);
     }
 
-    pub(crate) fn heard(&mut self, replica: ReplicaIndex) {
-        self.heard = Some(replica);
+    /// Records that `replica` has just sent us a message. A new request without a claimant goes to
+    /// the latest sender first.
+    pub(crate) fn note_sender(&mut self, replica: ReplicaIndex) {
+        self.last_sender = Some(replica);
     }
 
     /// Drops the hints that have expired or whose batches are no longer `wanted`.
@@ -159,11 +172,11 @@ impl Fetcher {
             .into_iter()
             .flat_map(|value| value.bits.iter())
             .map(|entry| (entry.header, entry.bits.count()));
-        let mut shares = Shares { used: BTreeMap::new(), sizes: sizes.collect() };
+        let mut quotas = Quotas { used: BTreeMap::new(), sizes: sizes.collect() };
         let mut known = BTreeSet::new();
         missing.retain(|(ask, _)| known.insert(ask.clone()));
-        // Interleave the claimants' items, so that one which names many items that do not exist
-        // cannot delay the others.
+        // Interleave the claimants' items, so that a claimant which names many items that do not
+        // exist cannot delay the others.
         let mut turns: BTreeMap<Option<ReplicaIndex>, usize> = BTreeMap::new();
         missing.sort_by_cached_key(|(_, hint)| {
             let turn = turns.entry(*hint).or_default();
@@ -179,17 +192,17 @@ impl Fetcher {
                 request.as_mut().zip(hint.map(|replica| cx.id.peer(replica)))
                 && known.claimant != hint
                 && claimant != cx.me()
-                && shares.take(claimant, &ask)
+                && quotas.take(claimant, &ask)
             {
                 known.claimant = hint;
                 cx.send(claimant, Message::Ask(ask.clone()));
             }
             let request = match request {
                 Some(request) if request.due > cx.now => request,
-                Some(request) => send_request(cx, &ask, Some(request), None, &mut shares),
+                Some(request) => send_request(cx, &ask, Some(request), None, &mut quotas),
                 None => Request {
                     claimant: hint,
-                    ..send_request(cx, &ask, None, hint.or(self.heard), &mut shares)
+                    ..send_request(cx, &ask, None, hint.or(self.last_sender), &mut quotas)
                 },
             };
             self.open.insert(ask, request);
@@ -199,41 +212,46 @@ impl Fetcher {
     }
 }
 
-/// How much has been requested from each replica in this round, measured in payments.
-struct Shares {
+/// The peers' quotas for one round, which limit how much data is requested from each peer. A
+/// request is charged the number of payments that its answer may contain.
+struct Quotas {
     used: BTreeMap<NodeId, usize>,
     /// The sizes of the batches that a decided cut names, which can be trusted. Every other answer
     /// counts as a full batch.
     sizes: BTreeMap<Digest, u16>,
 }
 
-impl Shares {
-    const OF_EACH: usize = ASKED_OF_EACH * MAX_BATCH_PAYMENTS as usize;
+impl Quotas {
+    /// Each peer's quota, in payments.
+    const PER_PEER: usize = REQUESTS_PER_PEER * MAX_BATCH_PAYMENTS as usize;
 
     /// Charges a request to `holder`'s quota for this round, and returns whether it fits.
     fn take(&mut self, holder: NodeId, ask: &Ask) -> bool {
         let known =
             if let Ask::Batch(digest) = ask { self.sizes.get(digest).copied() } else { None };
-        let size =
-            usize::from(known.unwrap_or(MAX_BATCH_PAYMENTS)).max(Self::OF_EACH / SMALL_OF_EACH);
+        let size = usize::from(known.unwrap_or(MAX_BATCH_PAYMENTS))
+            .max(Self::PER_PEER / SMALL_REQUESTS_PER_PEER);
         let used = self.used.entry(holder).or_default();
         *used = used.saturating_add(size);
-        *used <= Self::OF_EACH
+        *used <= Self::PER_PEER
     }
 }
 
 /// Sends a request to the next peer that may have the item and has quota left in this round, and
-/// returns the request's new state. A new request goes to `first`.
+/// returns the request's new state. `known` is its previous state, or `None` for a new request,
+/// which goes to `first` if possible.
 fn send_request(
     cx: &mut Cx<'_>,
     ask: &Ask,
     known: Option<Request>,
     first: Option<ReplicaIndex>,
-    shares: &mut Shares,
+    quotas: &mut Quotas,
 ) -> Request {
     let ask_us = cx.id.params.ask_us;
     if matches!(ask, Ask::Records | Ask::RecordsIn(_)) {
-        // Broadcast this request, because a quorum has to answer it and any peer may have evidence.
+        // This request asks for our own newest records, to detect a store that has lost data.
+        // Broadcast it, because a quorum has to answer, and any peer may hold a record that we
+        // lack.
         cx.broadcast(Message::Ask(ask.clone()));
         return Request {
             due: cx.now.saturating_add(cx.wait_us(Wait::Records)),
@@ -248,28 +266,29 @@ fn send_request(
     });
     let mut in_turn = (request.next..request.next.saturating_add(holders.len()))
         .filter_map(|turn| Some((turn, *holders.get(turn.checked_rem(holders.len())?)?)));
-    let Some((turn, holder)) = in_turn.find(|(_, holder)| shares.take(*holder, ask)) else {
+    let Some((turn, holder)) = in_turn.find(|(_, holder)| quotas.take(*holder, ask)) else {
         return request;
     };
     request.next = turn.saturating_add(usize::from(!planted(Bug::AskOneOnly)));
     request.asked = request.asked.saturating_add(1);
     cx.send(holder, Message::Ask(ask.clone()));
-    let rounds =
+    let passes =
         request.asked.saturating_sub(1).checked_div(holders.len()).unwrap_or(0).min(DOUBLINGS);
     let longest =
-        ask_us.saturating_mul(ROUND_MAX).checked_div(holders.len() as u64).unwrap_or(ask_us);
-    // A follower ignores the round trip here. Its driver never repeats a request that is still in
-    // flight, so resending early is harmless. Only requests that the driver has dropped are really
-    // sent again, and those should not wait long.
+        ask_us.saturating_mul(PASS_MAX).checked_div(holders.len() as u64).unwrap_or(ask_us);
+    // A follower does not stretch the delay by the measured round trip. Its node suppresses a
+    // request that is still in flight, so retrying early is harmless. Only requests that the node
+    // has dropped are really sent again, and those should not wait long.
     let round_trip = if cx.me().is_follower() { RoundTrip::default() } else { cx.round_trip() };
     request.due = cx
         .now
-        .saturating_add(round_trip.wait_us(Wait::Answer).saturating_mul(1 << rounds).min(longest));
+        .saturating_add(round_trip.wait_us(Wait::Answer).saturating_mul(1 << passes).min(longest));
     request
 }
 
-/// Returns all peers that may be able to answer `ask`, always in the same order. The peers that a
-/// replica of a large network stays connected to come first.
+/// Returns all peers that may be able to answer `ask`, always in the same order. These are the
+/// replicas of our shard and, for a request about credits, of the shard at the other end of the
+/// channel. Our partners come first, because we stay connected to them.
 fn holders(id: &Identity, ask: &Ask) -> Vec<NodeId> {
     let NodeId { shard: here, replica: me } = id.node;
     let source = match ask {

@@ -14,11 +14,11 @@ use smt_types::cut::Decision;
 use smt_types::message::{Ask, Message, Time};
 use smt_types::{Digest, Epoch, ShardAddress};
 
-/// The most headers in one answer.
+/// The maximum number of headers in one answer.
 const HEADERS_MAX: usize = 16;
 
 /// Answers a follower's request to a replica of shard `here`. The answer is empty if the store has
-/// nothing for it, or if only replicas may make that request. `now_us` is the wall clock.
+/// nothing for it, or if only committee members may make that request. `now_us` is the wall clock.
 #[must_use]
 pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -> Vec<Message> {
     match ask {
@@ -56,11 +56,14 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
     }
 }
 
-/// Everything that a node needs to execute the cut of `epoch`, in the order in which it can use it:
-/// the decision, the credits, the entries, the batches, and last the certified header if there is
-/// one yet. The first `skip` messages are left out, and the others are read when they are needed.
+/// Returns the messages that a node needs to execute the cut of `epoch`, in the order in which the
+/// node can use them: the decision, the credits, the log entries, the batches, and the certified
+/// header if that exists yet.
 ///
-/// Returns `None` if this store has not executed the cut, or has deleted it.
+/// The first `skip` messages are left out, so that a transfer can resume. Log entries, batches and
+/// the header are read from the store only when the iterator reaches them.
+///
+/// Returns `None` if this replica has not executed the cut itself, or has pruned it.
 pub fn cut(
     reader: &dyn Reader,
     here: ShardAddress,
@@ -99,13 +102,17 @@ pub fn cut(
 enum Part {
     Decision(Box<Decision>),
     Chain(ChainPart),
+    /// A log entry's position and term.
     Entry(u64, Epoch),
     Batch(Digest),
     Header,
 }
 
-/// Returns the parcels of credits from `source` that end at the counts `ends`, in consecutive
-/// stretches. The last stretch comes first, because a receiver verifies the chain backwards.
+/// Reads the parcels that a cut has consumed from `source`, and groups them into *stretches*: runs
+/// of consecutive parcels that fit into one message. `ends` identifies each parcel by the number of
+/// credits in the channel up to and including that parcel.
+///
+/// The last stretch comes first, because the receiver verifies the parcels' hash chain backwards.
 fn stretches(
     reader: &dyn Reader,
     source: ShardAddress,

@@ -1,19 +1,21 @@
-//! The index: rows that lead from a payment's id, payer and payee to the batch that contains it.
+//! Writes the index by which queries find a payment from its id, its payer or its payee.
 //!
-//! Each payment has three or more rows, and only queries need them. Writing them with the cut would
-//! delay everything behind it, so they are written later:
-//!
-//! 1. The cut writes a single row, its *debt*, which lists the payments that still need index rows
-//!    ([`Owed`]).
-//! 2. A timer writes those rows in slices. They need no ordering with other writes, so a driver may
-//!    commit them late ([`is_deferrable`]).
-//! 3. After the last slice, the debt is marked as *paid*.
-//!
-//! Until the store has the debt as paid, look-ups by id are answered from memory. Paid debts are
-//! kept, because pruning uses them to find an epoch's rows again ([`crate::prune`]).
-//!
-//! The rows of payers and payees serve only account histories, so an operator may turn them off
+//! The index consists of *rows*, which are key-value pairs in the store. A payment has one row for
+//! its id, and one in the *account history* of its payer and of its payee. Credits and fees have
+//! similar rows. An operator can turn account histories off
 //! ([`Params::account_histories`](crate::Params)).
+//!
+//! Writing all those rows together with a cut would delay the writes that follow. So they are
+//! written later:
+//!
+//! 1. The cut writes a single row to `Column::Unindexed`. This is its *manifest*, which lists the
+//!    cut's payments and credits.
+//! 2. A timer writes the index rows in *slices* of about a thousand. No message depends on them, so
+//!    the node may commit them late ([`is_deferrable`]).
+//! 3. After the last slice, the manifest moves to `Column::Indexed`. Pruning uses it there to find
+//!    the cut's rows again ([`crate::prune`]).
+//!
+//! Until step 3 is committed, look-ups by id are answered from memory ([`UnindexedCut`]).
 
 use crate::context::{Cx, Timer};
 use crate::ports::{Column, Reader, Write, arrived, history_order, recorded};
@@ -26,9 +28,8 @@ use smt_types::{
 };
 use std::collections::VecDeque;
 
-/// The size limit of a row of [`Column::Unindexed`], in bytes. It covers the payments and credits
-/// of the largest cut.
-const MAX_DEBT_BYTES: usize = 512 << 20;
+/// The size limit of a manifest, in bytes. It covers the payments and credits of the largest cut.
+const MAX_MANIFEST_BYTES: usize = 512 << 20;
 
 /// The approximate number of rows in a slice: as many as the store commits in a millisecond or two.
 const SLICE_ROWS: usize = 1024;
@@ -37,20 +38,20 @@ const SLICE_ROWS: usize = 1024;
 /// second.
 const PACE_US: u64 = 10_000;
 
-/// The debt of a cut as it is stored. It points to payments and credits, which are stored
-/// elsewhere.
+/// The stored list of a cut's payments and credits. It only refers to the batches and parcels,
+/// which are stored elsewhere.
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
-struct Debt {
+struct Manifest {
     shard: ShardAddress,
     /// The header digests of the cut's batches.
     batches: Vec<Digest>,
     /// The payments in the order of their slots, each as an index into `batches` and an index into
     /// that batch.
     payments: Vec<(u16, u16)>,
-    /// For each source shard, the number of credits in its channel after each parcel that the cut
-    /// has consumed.
+    /// The parcels that the cut has consumed, by source shard. A parcel is identified by its *end*:
+    /// the number of credits in its channel up to and including that parcel.
     parcels: Vec<(ShardAddress, Vec<u64>)>,
-    /// The payments of this shard's objects.
+    /// The payments and messages that this shard's objects have sent.
     paid: Vec<Credit>,
     /// The fee account and what it has collected.
     fees: Option<(Address, Amount)>,
@@ -58,19 +59,21 @@ struct Debt {
     has_histories: bool,
 }
 
-impl Debt {
-    /// Reads the debt of a cut, paid or not. A cut without payments, credits and fees has none.
-    fn of(reader: &dyn Reader, epoch: Epoch) -> Option<Debt> {
+impl Manifest {
+    /// Reads the manifest of a cut, whether or not the cut is indexed yet. A cut without payments,
+    /// credits and fees has no manifest.
+    fn of(reader: &dyn Reader, epoch: Epoch) -> Option<Manifest> {
         let key = stored::epoch_key(epoch);
-        // Another thread may move the debt from `Unindexed` to `Indexed` between our two reads. We
-        // read the columns in that same order, so that we cannot miss it.
+        // Another thread may move the manifest from `Unindexed` to `Indexed` between our two reads.
+        // We read the columns in that same order, so that we cannot miss it.
         let row = [Column::Unindexed, Column::Indexed]
             .into_iter()
             .find_map(|column| reader.get(column, &key))?;
-        Debt::from_bytes(&row, MAX_DEBT_BYTES).ok()
+        Manifest::from_bytes(&row, MAX_MANIFEST_BYTES).ok()
     }
 
-    /// Reads the payments from their batches, and converts each with its position.
+    /// Reads the cut's payments from their stored batches, and maps them with `convert`. That
+    /// function also gets the payment's pair of indices from `self.payments`.
     fn read_payments<T>(
         &self,
         reader: &dyn Reader,
@@ -85,6 +88,7 @@ impl Debt {
         self.payments.iter().filter_map(payment).collect()
     }
 
+    /// Reads the parcels that the cut has consumed from the store, grouped by source shard.
     fn read_parcels(&self, reader: &dyn Reader) -> Vec<(ShardAddress, Vec<Parcel>)> {
         let read = |(source, ends): &(ShardAddress, Vec<u64>)| {
             let parcel =
@@ -106,7 +110,7 @@ pub(crate) struct JoinedPayment {
     pub(crate) position: (u16, u16),
 }
 
-/// Returns whether a write belongs to the index. A driver may delay such writes past later steps,
+/// Returns whether a write belongs to the index. The node may delay such writes past later steps,
 /// but must keep their order among themselves.
 #[must_use]
 pub fn is_deferrable(write: &Write) -> bool {
@@ -117,19 +121,25 @@ pub fn is_deferrable(write: &Write) -> bool {
     }
 }
 
-/// A pending row of the index. The first field is an index into the cut's payments, its credits, or
-/// the payments of its objects, depending on the variant.
+/// A compact description of an index row that is still to be written. The first field is an index
+/// into a list of `UnindexedCut`: `payments` for the first three variants, `credits` for the next
+/// two, and otherwise `paid`.
 #[derive(Clone, Copy, Debug)]
 enum Row {
+    /// The row that maps a payment's id to its batch and epoch.
     Payment(u32),
+    /// The history row of a payment's payer.
     Payer(u32),
+    /// The history row of a payment's payee.
     Payee(u32),
+    /// The row that maps the id of an incoming credit to the epoch.
     Credit(u32),
     /// The history row of a credit's payee. The second field numbers it among everything that
     /// accounts have received in the cut.
     CreditPayee(u32, u32),
     /// The row that maps the id of an object's payment or message to the epoch.
     Sent(u32),
+    /// The history row of an object that has made a payment.
     ObjectPayer(u32),
     /// The history row of the payee of an object's payment. The second field numbers it among
     /// everything that accounts have received in the cut.
@@ -141,11 +151,13 @@ enum Row {
     FeesId,
 }
 
-/// The debt of a cut in memory, while its index rows are not all in the store.
+/// A cut's payments and credits in memory, from which its index rows are generated. It exists until
+/// all rows are in the store. Pruning loads it again to delete the rows.
 #[derive(Clone, Debug)]
-pub(crate) struct Owed {
+pub(crate) struct UnindexedCut {
     shard: ShardAddress,
     epoch: Epoch,
+    /// The header digests of the cut's batches.
     batches: Vec<Digest>,
     payments: Vec<JoinedPayment>,
     /// The parcels that the cut has consumed, by source.
@@ -153,19 +165,24 @@ pub(crate) struct Owed {
     /// The consumed credits that pay accounts of this shard, each as (source, number, id, payee).
     /// Credits that the shard only relays get no rows.
     credits: Vec<(ShardAddress, u64, PaymentId, Address)>,
-    /// Payments of this shard's objects.
+    /// The payments and messages that this shard's objects have sent.
     paid: Vec<Credit>,
     /// The fee account and what it has collected.
     fees: Option<(Address, Amount)>,
+    /// Whether the cut gets rows for account histories.
     has_histories: bool,
+    /// Each payment's index in `payments`.
     by_id: Table<PaymentId, u32>,
+    /// The ids of everything in `credits` and `paid`.
     credited: Table<PaymentId, ()>,
-    /// The rows that remain to be written, each with the prefix of its key, in descending order. It
-    /// is `None` before the first slice.
+    /// The rows that remain to be written, as `rows` returns them. Slices are taken from the end.
+    /// This is `None` before the first slice.
     unwritten: Option<Vec<(u64, Row)>>,
 }
 
-impl Owed {
+impl UnindexedCut {
+    /// Builds the look-up tables for a cut, and sorts its credits into the order in which account
+    /// histories list them. `payments` must be sorted by slot.
     pub(crate) fn new(
         shard: ShardAddress,
         epoch: Epoch,
@@ -174,7 +191,7 @@ impl Owed {
         consumed: Vec<(ShardAddress, Vec<Parcel>)>,
         mut paid: Vec<Credit>,
         fees: Option<(Address, Amount)>,
-    ) -> Owed {
+    ) -> UnindexedCut {
         let mut by_id = Table::new();
         by_id.reserve(payments.len());
         for (payment, number) in payments.iter().zip(0u32..) {
@@ -196,7 +213,7 @@ impl Owed {
             credited.insert(id, ());
         }
         let (has_histories, unwritten) = (true, None);
-        Owed {
+        UnindexedCut {
             shard,
             epoch,
             batches,
@@ -212,15 +229,15 @@ impl Owed {
         }
     }
 
-    /// Returns the write that stores the debt in `column`: [`Column::Unindexed`] while it is open,
-    /// and [`Column::Indexed`] once it is paid.
+    /// Returns the write that stores the cut's manifest in `column`: [`Column::Unindexed`] at
+    /// first, and [`Column::Indexed`] once all rows are written.
     pub(crate) fn write(&self, column: Column) -> Write {
         let ends = |parcels: &[Parcel]| parcels.iter().map(|parcel| parcel.after().count).collect();
         let parcels =
             self.consumed.iter().map(|(source, parcels)| (*source, ends(parcels))).collect();
         let payments = self.payments.iter().map(|payment| payment.position).collect();
-        let Owed { shard, ref batches, ref paid, fees, has_histories, .. } = *self;
-        let debt = Debt {
+        let UnindexedCut { shard, ref batches, ref paid, fees, has_histories, .. } = *self;
+        let manifest = Manifest {
             shard,
             batches: batches.clone(),
             payments,
@@ -229,32 +246,40 @@ impl Owed {
             fees,
             has_histories,
         };
-        stored::put(column, stored::epoch_key(self.epoch), &debt)
+        stored::put(column, stored::epoch_key(self.epoch), &manifest)
     }
 
-    /// Decodes a stored debt, and reads the payments and credits that it refers to. Returns `None`
-    /// if the row is damaged.
-    pub(crate) fn read(key: &[u8], value: &[u8], reader: &dyn Reader) -> Option<Owed> {
+    /// Decodes a stored manifest, and reads the payments and credits that it refers to. Returns
+    /// `None` if the row is damaged.
+    pub(crate) fn read(key: &[u8], value: &[u8], reader: &dyn Reader) -> Option<UnindexedCut> {
         let epoch = Epoch(u64::from_be_bytes(*key.first_chunk::<8>()?));
-        let debt = Debt::from_bytes(value, MAX_DEBT_BYTES).ok()?;
+        let manifest = Manifest::from_bytes(value, MAX_MANIFEST_BYTES).ok()?;
         let joined = |position, SignedPayment { payment, .. }: &SignedPayment| JoinedPayment {
             slot: payment.slot(),
             id: payment.id(),
             payee: payment.payee,
             position,
         };
-        let (payments, consumed) = (debt.read_payments(reader, joined), debt.read_parcels(reader));
-        let owed =
-            Owed::new(debt.shard, epoch, debt.batches, payments, consumed, debt.paid, debt.fees);
-        Some(Owed { has_histories: debt.has_histories, ..owed })
+        let (payments, consumed) =
+            (manifest.read_payments(reader, joined), manifest.read_parcels(reader));
+        let cut = UnindexedCut::new(
+            manifest.shard,
+            epoch,
+            manifest.batches,
+            payments,
+            consumed,
+            manifest.paid,
+            manifest.fees,
+        );
+        Some(UnindexedCut { has_histories: manifest.has_histories, ..cut })
     }
 
-    /// The batch and index of each payment of this cut.
+    /// Returns each payment's id, with its batch's digest and its index in that batch.
     pub(crate) fn positions(&self) -> impl Iterator<Item = (PaymentId, (Digest, u16))> {
         self.payments.iter().filter_map(|payment| Some((payment.id, self.position_of(payment)?)))
     }
 
-    /// The payments of this cut, by slot.
+    /// Returns the payments of this cut, sorted by slot.
     pub(crate) fn payments(&self) -> &[JoinedPayment] {
         &self.payments
     }
@@ -266,39 +291,43 @@ impl Owed {
             .filter(|credit| credit.has_money())
     }
 
-    /// The payments of this shard's objects.
+    /// Returns the payments and messages that this shard's objects have sent.
     pub(crate) fn paid(&self) -> &[Credit] {
         &self.paid
     }
 
-    /// The fee account, if it has collected something.
+    /// Returns the fee account, if it has collected something.
     pub(crate) fn fee_account(&self) -> Option<Address> {
         self.fees.map(|(account, _)| account)
     }
 
+    /// Returns the cut's fees as a credit to the fee account.
     fn fees(&self) -> Option<Credit> {
         self.fees.map(|(account, sum)| Credit::of_fees(account, self.epoch, sum))
     }
 
+    /// Returns the digest of a payment's batch, and the payment's index in that batch.
     fn position_of(&self, payment: &JoinedPayment) -> Option<(Digest, u16)> {
         let (batch, index) = payment.position;
         Some((*self.batches.get(usize::from(batch))?, index))
     }
 
-    /// Writes the next slice of rows, and after the last one marks the debt as paid.
-    fn pay(&mut self, mut write: impl FnMut(Write)) {
+    /// Writes the next slice of rows. After the last slice, moves the manifest to
+    /// `Column::Indexed`.
+    fn write_slice(&mut self, mut write: impl FnMut(Write)) {
         if self.slice(&mut write) {
             write(stored::delete(Column::Unindexed, stored::epoch_key(self.epoch)));
             write(self.write(Column::Indexed));
         }
     }
 
-    fn is_paid(&self) -> bool {
+    /// Returns whether all slices have been written. The node may not have committed them yet.
+    fn is_written(&self) -> bool {
         self.unwritten.as_ref().is_some_and(Vec::is_empty)
     }
 
     /// Deletes the next slice of this cut's index rows, for pruning. With the last slice it also
-    /// deletes the debt and the credits that the cut consumed, and returns `true`.
+    /// deletes the manifest and the credits that the cut consumed, and returns `true`.
     pub(crate) fn delete_rows(&mut self, mut write: impl FnMut(Write)) -> bool {
         let is_last = self.slice(|row| write(stored::delete(row.column, row.key)));
         if is_last {
@@ -319,7 +348,7 @@ impl Owed {
         // of a cut.
         let last = rows.get(rows.len().saturating_sub(SLICE_ROWS)).map(|(key, _)| *key);
         let left = rows.partition_point(|(key, _)| Some(*key) > last);
-        // Load the payments into the cache first, because the rows visit them in random order.
+        // Load the payments into the CPU cache first, because the rows visit them in random order.
         // `Table::prefetch` explains why this is faster.
         let touch = |row: &Row| match row {
             Row::Payment(number) | Row::Payee(number) => {
@@ -333,8 +362,9 @@ impl Owed {
         left == 0
     }
 
-    /// Returns all rows of the cut, in descending order of column and key prefix. They are sorted
-    /// because a store writes sorted keys much faster.
+    /// Returns all rows of the cut, each with a sort key: its column and the first seven bytes of
+    /// its id or address. A store writes sorted keys much faster. The order is descending, because
+    /// slices are taken from the end.
     fn rows(&self) -> Vec<(u64, Row)> {
         let mut rows = Vec::with_capacity(self.payments.len().saturating_mul(3));
         let mut add = |column: Column, [a, b, c, d, e, f, g, ..]: [u8; 32], row: Row| {
@@ -342,6 +372,8 @@ impl Owed {
                 rows.push((u64::from_be_bytes([column as u8, a, b, c, d, e, f, g]), row));
             }
         };
+        // One counter numbers all payments and credits, so that a payee's history rows get distinct
+        // keys.
         let mut received = 0u32..;
         for (payment, number) in self.payments.iter().zip(&mut received) {
             add(Column::Payment, payment.id.0.0, Row::Payment(number));
@@ -373,6 +405,7 @@ impl Owed {
         rows
     }
 
+    /// Builds the write, with key and value, for the row that `row` describes.
     fn row(&self, row: Row) -> Option<Write> {
         let epoch = self.epoch;
         let history = |key, row: HistoryRow| stored::put(Column::History, key, &row);
@@ -440,47 +473,50 @@ impl Owed {
 /// The cuts whose rows are not all in the store, oldest first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Index {
-    owed: VecDeque<Owed>,
+    cuts: VecDeque<UnindexedCut>,
 }
 
 impl Index {
-    /// Records a cut's debt, in the same write as the cut.
-    pub(crate) fn owe(&mut self, cx: &mut Cx<'_>, owed: Owed) {
-        if owed.payments.is_empty()
-            && owed.consumed.is_empty()
-            && owed.paid.is_empty()
-            && owed.fees.is_none()
+    /// Stores the manifest of an executed cut, in the same commit as the cut, and queues the cut
+    /// for indexing. An empty cut is skipped.
+    pub(crate) fn add_cut(&mut self, cx: &mut Cx<'_>, cut: UnindexedCut) {
+        if cut.payments.is_empty()
+            && cut.consumed.is_empty()
+            && cut.paid.is_empty()
+            && cut.fees.is_none()
         {
             return;
         }
-        let owed = Owed { has_histories: cx.id.params.account_histories, ..owed };
-        if !owed.has_histories {
-            cx.write(stored::put_without_histories(owed.epoch));
+        let cut = UnindexedCut { has_histories: cx.id.params.account_histories, ..cut };
+        if !cut.has_histories {
+            // Record that the account histories are incomplete up to this epoch.
+            cx.write(stored::put_without_histories(cut.epoch));
         }
-        cx.write(owed.write(Column::Unindexed));
-        self.take_debt(cx, owed);
+        cx.write(cut.write(Column::Unindexed));
+        self.enqueue(cx, cut);
     }
 
-    fn take_debt(&mut self, cx: &mut Cx<'_>, owed: Owed) {
-        if self.owed.is_empty() {
+    /// Queues a cut for indexing, and arms the timer if the queue was empty.
+    fn enqueue(&mut self, cx: &mut Cx<'_>, cut: UnindexedCut) {
+        if self.cuts.is_empty() {
             cx.arm(PACE_US, Timer::Index);
         }
-        self.owed.push_back(owed);
+        self.cuts.push_back(cut);
     }
 
-    /// Writes the next slices of rows, oldest cut first. It writes as many slices as there are
-    /// waiting cuts.
+    /// Drops the cuts whose rows are all committed, and writes the next slices, oldest cut first.
+    /// It writes one slice per queued cut, so indexing speeds up when it falls behind.
     pub(crate) fn on_timer(&mut self, cx: &mut Cx<'_>) {
-        let is_stored = |owed: &mut Owed| {
-            owed.is_paid()
-                && cx.reader.get(Column::Unindexed, &stored::epoch_key(owed.epoch)).is_none()
+        let is_stored = |cut: &mut UnindexedCut| {
+            cut.is_written()
+                && cx.reader.get(Column::Unindexed, &stored::epoch_key(cut.epoch)).is_none()
         };
-        while self.owed.pop_front_if(is_stored).is_some() {}
-        for _ in 0..self.owed.len() {
-            let Some(owed) = self.owed.iter_mut().find(|owed| !owed.is_paid()) else { break };
-            owed.pay(|write| cx.write(write));
+        while self.cuts.pop_front_if(is_stored).is_some() {}
+        for _ in 0..self.cuts.len() {
+            let Some(cut) = self.cuts.iter_mut().find(|cut| !cut.is_written()) else { break };
+            cut.write_slice(|write| cx.write(write));
         }
-        if !self.owed.is_empty() {
+        if !self.cuts.is_empty() {
             cx.arm(PACE_US, Timer::Index);
         }
     }
@@ -498,36 +534,36 @@ impl Index {
     /// Looks up a payment in the cuts that are not indexed yet. Returns its batch's header digest,
     /// its index in that batch, and the epoch of its cut.
     pub(crate) fn joined_unindexed(&self, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
-        self.owed.iter().find_map(|owed| {
-            let number = usize::try_from(*owed.by_id.get(id)?).ok()?;
-            let (digest, index) = owed.position_of(owed.payments.get(number)?)?;
-            Some((digest, index, owed.epoch))
+        self.cuts.iter().find_map(|cut| {
+            let number = usize::try_from(*cut.by_id.get(id)?).ok()?;
+            let (digest, index) = cut.position_of(cut.payments.get(number)?)?;
+            Some((digest, index, cut.epoch))
         })
     }
 
-    /// The epoch whose cut has recorded a credit, if that cut is not indexed yet.
+    /// Returns the epoch whose cut has recorded a credit, if that cut is not indexed yet.
     pub(crate) fn credited_unindexed(&self, id: &PaymentId) -> Option<Epoch> {
-        self.owed.iter().find(|owed| owed.credited.contains_key(id)).map(|owed| owed.epoch)
+        self.cuts.iter().find(|cut| cut.credited.contains_key(id)).map(|cut| cut.epoch)
     }
 
     /// Returns the payment at `slot`, if it is in a cut that is not indexed yet.
     pub(crate) fn unindexed_at(&self, slot: &Slot) -> Option<PaymentId> {
-        self.owed.iter().find_map(|owed| {
-            let number = owed.payments.binary_search_by_key(slot, |payment| payment.slot).ok()?;
-            owed.payments.get(number).map(|payment| payment.id)
+        self.cuts.iter().find_map(|cut| {
+            let number = cut.payments.binary_search_by_key(slot, |payment| payment.slot).ok()?;
+            cut.payments.get(number).map(|payment| payment.id)
         })
     }
 
-    /// The oldest epoch that is not indexed yet.
+    /// Returns the oldest epoch that is not indexed yet.
     pub(crate) fn first_unindexed(&self) -> Option<Epoch> {
-        self.owed.front().map(|owed| owed.epoch)
+        self.cuts.front().map(|cut| cut.epoch)
     }
 
-    /// Loads the unpaid debts from the store after a start.
+    /// Queues the cuts whose indexing was unfinished when the replica stopped.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         for (key, value) in stored::rows(cx.reader, Column::Unindexed, &[], &[]) {
-            if let Some(owed) = Owed::read(&key, &value, cx.reader) {
-                self.take_debt(cx, owed);
+            if let Some(cut) = UnindexedCut::read(&key, &value, cx.reader) {
+                self.enqueue(cx, cut);
             }
         }
     }
@@ -538,15 +574,21 @@ impl Index {
 /// has one of the payments.
 #[must_use]
 pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SignedPayment>, Vec<Credit>)> {
-    let debt = Debt::of(reader, epoch)?;
-    let credits = recorded(debt.shard, epoch, &debt.read_parcels(reader), &debt.paid, debt.fees);
-    Some((debt.read_payments(reader, |_, signed| signed.clone()), credits))
+    let manifest = Manifest::of(reader, epoch)?;
+    let credits = recorded(
+        manifest.shard,
+        epoch,
+        &manifest.read_parcels(reader),
+        &manifest.paid,
+        manifest.fees,
+    );
+    Some((manifest.read_payments(reader, |_, signed| signed.clone()), credits))
 }
 
-/// Returns, for each source shard, the number of credits in its channel after each parcel that the
-/// cut of `epoch` has consumed.
+/// Returns the parcels that the cut of `epoch` has consumed, by source shard. Each parcel is given
+/// as the number of credits in its channel up to and including that parcel.
 pub(crate) fn consumed_parcels(reader: &dyn Reader, epoch: Epoch) -> Vec<(ShardAddress, Vec<u64>)> {
-    Debt::of(reader, epoch).map(|debt| debt.parcels).unwrap_or_default()
+    Manifest::of(reader, epoch).map(|manifest| manifest.parcels).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -565,7 +607,7 @@ mod tests {
             position: (0, n),
         };
         let payments = (0..5_000).map(payment).collect();
-        let mut owed = Owed::new(
+        let mut cut = UnindexedCut::new(
             ShardAddress::ROOT,
             Epoch(1),
             vec![Digest::ZERO],
@@ -575,8 +617,8 @@ mod tests {
             None,
         );
         let (mut keys, mut slice_of, mut slices) = (BTreeSet::new(), BTreeMap::new(), 0);
-        while !owed.is_paid() {
-            owed.pay(|write| {
+        while !cut.is_written() {
+            cut.write_slice(|write| {
                 assert!(is_deferrable(&write));
                 if write.column == Column::History {
                     assert_eq!(*slice_of.entry(write.key[..32].to_vec()).or_insert(slices), slices);
@@ -586,6 +628,6 @@ mod tests {
             slices += 1;
         }
         assert_eq!(keys.len(), 3 * 5_000 + 2);
-        assert!(slices > 9 && !is_deferrable(&owed.write(Column::Unindexed)));
+        assert!(slices > 9 && !is_deferrable(&cut.write(Column::Unindexed)));
     }
 }

@@ -1,6 +1,7 @@
 //! The state machines of a shard's protocol: certifying payments, ordering operations, epoch cuts
 //! and evidence. `docs/internals/protocol.md` specifies them, and a reference such as "protocol.md
-//! 4.2" in a comment means a section of that page.
+//! 4.2" in a comment means a section of that page. Comments also cite its rules by their names,
+//! such as "one-vote".
 //!
 //! Everything here is a function `(state, now, input) → effects`. It uses no clock, sockets, disk
 //! or unseeded randomness, and no iteration order that differs between runs. So the node and the
@@ -19,7 +20,7 @@
 //! | [`roster`] | the committees of all shards, as proven by hand-overs |
 //! | [`verify`] | the signature checks that turn a peer's [`smt_types::message::Message`] into a [`Verified`] one |
 //! | [`stored`] | the keys and values of stored records |
-//! | [`executor`] | the jobs by which the driver runs programs outside the core |
+//! | [`executor`] | the jobs by which the driver runs programs outside the core thread |
 //! | [`effect`] | the inputs and effects of a step |
 //! | `clocks`, `context` | the state that all parts of a replica share |
 //! | `remote_headers`, `fetch`, [`index`] | headers of other shards; requests for missing data; look-ups of old payments |

@@ -1,23 +1,30 @@
-//! Sends, receives and verifies the credits between adjacent shards, and offers them to cuts
-//! (protocol.md 4.7).
+//! Sends, receives and verifies the credits between adjacent shards, and chooses the credits that
+//! the next cut consumes (protocol.md 4.7).
 //!
-//! A *source* shard numbers its credits for each destination, and packs them into parcels that form
-//! a hash chain. A *point* names a prefix of that chain by its count and digest. Our *cursor* is
-//! the point up to which our cuts have consumed the chain.
+//! A *source* shard numbers its credits for each *destination* shard, and packs them into parcels
+//! that form a hash chain. A position in the chain is a *count*, the number of credits so far. A
+//! *point* is a count together with the chain's digest there. Our *cursor* is the point up to which
+//! our cuts have consumed the chain.
 //!
-//! When a cut changes a channel, its header *lists* that channel: it commits to the count of the
-//! credits, their sum and the chain. The certified header is sent directly to the shard at the
-//! other end, so credits need no gossip. The destination's headers in turn acknowledge the credits
-//! that it has consumed. If the credits or their acknowledgement get lost, the source requests the
-//! acknowledgement ([`Ask::Consumed`]).
+//! Credits usually travel like this, without any gossip:
 //!
-//! Credits can be verified against the source's header, so it does not matter whether the source or
-//! a member of our committee sends them. A replica is connected to only one replica of the source,
-//! and gets the credits from its own committee while that replica is down.
+//! 1. A cut of the source adds credits to a channel. The cut's header *lists* that channel: it
+//!    commits to the count, the sum of money and the chain's digest.
+//! 2. Each replica of the source sends the certified header and the credits to its partner in the
+//!    destination, which verifies the credits against the header.
+//! 3. A cut of the destination consumes the credits. Its header goes back to the source as the
+//!    acknowledgement.
 //!
-//! A dishonest source can sign several chains. A replica keeps the first chain that it gets until
-//! it has executed a cut, so that the credits which it has reported or voted for stay available. If
-//! a cut names another chain, the replica fetches that chain from its peers, without a header.
+//! If no acknowledgement arrives, the source requests it ([`Ask::Consumed`]). A replica whose
+//! partner is down gets the credits from its own committee. The header proves them, so it does not
+//! matter who sends them.
+//!
+//! A dishonest source can sign several different chains. A replica keeps the first chain that it
+//! gets until it has executed a cut, so that the credits which it has reported or voted for stay
+//! available. If a cut names another chain, the replica fetches that chain from its peers, without
+//! a header.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 mod inbox;
 
@@ -39,7 +46,7 @@ use std::collections::BTreeMap;
 
 /// The number of epochs to wait for an acknowledgement before requesting it. Credits are usually
 /// consumed in the second of these epochs.
-const PATIENCE_EPOCHS: u64 = 3;
+const ACK_WAIT_EPOCHS: u64 = 3;
 
 /// The credits of one source that the cut in progress names.
 #[derive(Clone, Copy, Debug)]
@@ -55,7 +62,8 @@ pub(crate) struct Named {
 /// The credits of one source that the next cut could consume.
 pub(crate) struct Offer<'a> {
     inbox: &'a Inbox,
-    /// The count up to which the next cut could consume them, or `None` if there are none.
+    /// The count up to which the next cut could consume credits, or `None` if it could consume
+    /// none.
     last: Option<u64>,
 }
 
@@ -73,7 +81,7 @@ impl Offer<'_> {
 
 /// Our newest certified header that changed a channel with one adjacent shard.
 #[derive(Clone, Copy, Debug, Default)]
-struct Shown {
+struct SentHeader {
     epoch: Epoch,
     /// The number of credits that we had sent to that shard as of this header.
     sent: u64,
@@ -87,28 +95,30 @@ pub(crate) struct Links {
     /// The incoming credits of each adjacent shard.
     inboxes: BTreeMap<ShardAddress, Inbox>,
     /// For each adjacent shard, our newest certified header that changed a channel with it.
-    shown: BTreeMap<ShardAddress, Shown>,
+    sent_headers: BTreeMap<ShardAddress, SentHeader>,
     /// The headers that this replica has received from other shards.
     pub(crate) remote_headers: RemoteHeaders,
 }
 
 /// Returns how many credits one cut may consume from `source`. Once a cut has this many, it takes
 /// no further parcel from that source.
-fn share(cx: &Cx<'_>, source: ShardAddress) -> u64 {
+fn source_limit(cx: &Cx<'_>, source: ShardAddress) -> u64 {
     cx.id.network.routes.share(source, cx.me().shard, cx.id.params.cut_credits)
 }
 
 /// Returns whether the next cut may consume credits up to `point`. The source must be adjacent, and
-/// the count must be beyond the cursor but within the source's share of a cut.
+/// the count must be beyond the cursor but within the limit per cut (`source_limit`). A cut never
+/// splits a parcel, so the last parcel may extend beyond that limit.
 pub(crate) fn is_source(cx: &Cx<'_>, point: &SourceCount) -> bool {
     let new = point.count.saturating_sub(cx.ledger.cursor(point.source).count);
     cx.id.network.routes.are_adjacent(point.source, cx.me().shard)
-        && (1..share(cx, point.source).saturating_add(MAX_PARCEL_CREDITS as u64)).contains(&new)
+        && (1..source_limit(cx, point.source).saturating_add(MAX_PARCEL_CREDITS as u64))
+            .contains(&new)
 }
 
-/// Returns the most money that the next cut may receive, given that the shard holds `supply`. That
-/// is all the rest of the network's money, so an honest source cannot send more.
-fn room(cx: &Cx<'_>, supply: Amount) -> u128 {
+/// Returns the maximum amount of money that the next cut may receive, given that this shard holds
+/// `supply`. That is all the money outside this shard, so honest sources cannot send more.
+fn receivable_max(cx: &Cx<'_>, supply: Amount) -> u128 {
     if planted(Bug::ConsumeBeyondSupply) {
         u64::MAX.into()
     } else {
@@ -139,8 +149,13 @@ impl Links {
     }
 
     /// Returns the points up to which this replica offers to consume credits in the next cut, in
-    /// ascending order of source. `supply` is the money that the shard holds. `choose` picks a
-    /// count from what is available of each source.
+    /// ascending order of source. Reports and proposals list these points. `supply` is the money
+    /// that the shard holds.
+    ///
+    /// A source's credits are available if a header proves them, and they are within the cut's
+    /// limits on credits and on money. `choose` picks the count up to which to consume them, or
+    /// `None` to skip the source. A source that has certified two headers for one epoch is always
+    /// skipped.
     pub(crate) fn offer(
         &self,
         cx: &Cx<'_>,
@@ -151,14 +166,14 @@ impl Links {
             inbox.held().next().is_some() && !self.remote_headers.is_forked(**source)
         };
         let mut sources: Vec<_> = self.inboxes.iter().filter(is_open).collect();
-        // Rotate which source goes first, because `room` may not suffice for the money of all
-        // sources.
+        // Rotate which source goes first, because `receivable_max` may be less than the money of
+        // all sources.
         let turn = cx.ledger.epoch().0.checked_rem(sources.len() as u64).unwrap_or(0);
         sources.rotate_left(usize::try_from(turn).unwrap_or(0));
-        let mut room = room(cx, supply);
+        let mut room = receivable_max(cx, supply);
         let name = |(source, inbox): (&ShardAddress, &Inbox)| {
             let (cursor, proven) = (inbox.cursor(), inbox.proven(|stamp| !is_early(cx, stamp))?);
-            let share_end = cursor.count.saturating_add(share(cx, *source));
+            let share_end = cursor.count.saturating_add(source_limit(cx, *source));
             let money = |channel: Channel| channel.sum.saturating_sub(cursor.sum);
             let fits = |parcel: &&Parcel| {
                 parcel.before().count < share_end
@@ -193,12 +208,14 @@ impl Links {
         self.up_to(point).is_some()
     }
 
+    /// Returns the parcels from our cursor up to `point`, or `None` if some are missing.
     fn up_to(&self, point: &SourceCount) -> Option<impl Iterator<Item = &Parcel>> {
         self.inboxes.get(&point.source)?.up_to(point)
     }
 
     /// Returns whether, for some source, more replicas than can be Byzantine report credits beyond
-    /// those stored here.
+    /// those stored here. An honest replica then has those credits, so the proposer waits briefly
+    /// to fetch them.
     pub(crate) fn lacks_reported(&self, cx: &Cx<'_>, reports: &[&Report]) -> bool {
         let is_beyond = |point: &&SourceCount| {
             self.inboxes.get(&point.source).is_some_and(|inbox| point.count > inbox.stored())
@@ -227,12 +244,12 @@ impl Links {
             let channel = self.up_to(point)?.last()?.after();
             room.checked_sub(channel.sum.checked_sub(cx.ledger.cursor(point.source).sum)?)
         };
-        value.consumed.iter().try_fold(room(cx, supply), spend).is_some()
+        value.consumed.iter().try_fold(receivable_max(cx, supply), spend).is_some()
     }
 
-    /// Returns the stamp that a report or value must take into account if it names `point`: that of
-    /// the first known header that proves those credits. Returns `None` if there is no such header
-    /// or its stamp is far ahead.
+    /// Returns the stamp of the earliest known header that proves the credits up to `point`. A
+    /// report or value that names those credits must not be stamped lower. Returns `None` if there
+    /// is no such header, or if its stamp is too far ahead of our clock.
     pub(crate) fn stamp(&self, cx: &Cx<'_>, point: &SourceCount) -> Option<Stamp> {
         let stamp = self.inboxes.get(&point.source)?.header_over(point.count)?.stamp;
         (is_adoptable(cx, stamp) && !planted(Bug::ForgetSourceClocks)).then_some(stamp)
@@ -249,15 +266,15 @@ impl Links {
     }
 
     /// Drops the credits that a cut has consumed, after the ledger has executed it. If this replica
-    /// held a different chain than the cut's, that is dropped too.
+    /// held a different chain than the cut's, our chain is dropped too.
     pub(crate) fn consume(&mut self, cx: &mut Cx<'_>, value: &CutValue) {
         for (source, inbox) in &mut self.inboxes {
             inbox.consume(cx, value.consumed.iter().find(|point| point.source == *source));
         }
     }
 
-    /// Handles credits that arrive with a certified header of their source. Returns whether the cut
-    /// in progress may now be able to advance.
+    /// Handles credits that arrive with a certified header of their source. `named` and the result
+    /// are as in `on_chain`.
     pub(crate) fn on_credits(
         &mut self,
         cx: &mut Cx<'_>,
@@ -274,9 +291,11 @@ impl Links {
         )
     }
 
-    /// Handles credits that arrive without a header. They are accepted if they connect to a known
-    /// header or to a point in `named`. Returns whether the cut in progress may now be able to
-    /// advance.
+    /// Handles credits that arrive without a header. They are accepted if their hash chain leads to
+    /// a known header, or to a point in `named` that an honest replica has verified.
+    ///
+    /// Returns whether any credits were accepted. The cut in progress may have been waiting for
+    /// them.
     pub(crate) fn on_chain(
         &mut self,
         cx: &mut Cx<'_>,
@@ -316,24 +335,27 @@ impl Links {
 
     /// Returns a request for each shard that has not acknowledged our credits for some epochs.
     /// Either the credits or the acknowledgement may have been lost.
-    fn unconsumed_elsewhere(&self, cx: &Cx<'_>) -> impl Iterator<Item = Ask> {
+    fn overdue_acknowledgements(&self, cx: &Cx<'_>) -> impl Iterator<Item = Ask> {
         // Measure this by the clock rather than in epochs, because our own cuts may be stalled.
         let (of, now) = (cx.me().shard, cx.now);
-        let patience = cx.id.params.epoch_us.saturating_mul(PATIENCE_EPOCHS);
-        let is_late = move |(peer, shown): &(&ShardAddress, &Shown)| {
-            now >= shown.at.saturating_add(patience)
-                && self.remote_headers.consumed_by(**peer) < shown.sent
+        let wait_us = cx.id.params.epoch_us.saturating_mul(ACK_WAIT_EPOCHS);
+        let is_late = move |(peer, sent_header): &(&ShardAddress, &SentHeader)| {
+            now >= sent_header.at.saturating_add(wait_us)
+                && self.remote_headers.consumed_by(**peer) < sent_header.sent
         };
-        self.shown.iter().filter(is_late).map(move |(by, shown)| Ask::Consumed {
+        self.sent_headers.iter().filter(is_late).map(move |(by, sent_header)| Ask::Consumed {
             by: *by,
             of,
-            sent: shown.sent,
+            sent: sent_header.sent,
         })
     }
 
-    /// Answers a request for proof that shard `by` has consumed the credits of shard `of`, which
-    /// has sent `sent` of them. If we are `by` and have not consumed them all, this also requests
-    /// them.
+    /// Answers a request for an acknowledgement: a header which proves that shard `by` has consumed
+    /// the credits of shard `of`. Shard `of` has sent `sent` credits so far.
+    ///
+    /// If we are in shard `by`, we send our own header, and request the credits if we have not
+    /// consumed them all. If we are in shard `of`, we send the header that we have received from
+    /// `by`.
     pub(crate) fn on_consumed(
         &self,
         cx: &mut Cx<'_>,
@@ -381,6 +403,7 @@ impl Links {
             }
         }
         for (source, inbox) in &self.inboxes {
+            // Ask the replica that has reported the most credits of this source first.
             let claimant = named
                 .iter()
                 .filter(|named| named.point.source == *source)
@@ -389,7 +412,7 @@ impl Links {
                 inbox.missing(cx.now).map(|ask| (ask, claimant.and_then(|named| named.by))),
             );
         }
-        missing.extend(self.unconsumed_elsewhere(cx).map(|ask| (ask, None)));
+        missing.extend(self.overdue_acknowledgements(cx).map(|ask| (ask, None)));
     }
 
     /// Sends a newly certified header of ours, with any new credits, to each shard whose channel it
@@ -398,14 +421,15 @@ impl Links {
     pub(crate) fn push_credits(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) {
         let epoch = certified.header.epoch;
         for change in certified.changes.0.iter() {
-            let before = self.shown.get(&change.peer).copied().unwrap_or_default();
+            let before = self.sent_headers.get(&change.peer).copied().unwrap_or_default();
             if epoch <= before.epoch {
                 // This header is older than one that we have already sent to that shard, so skip
                 // it. This happens if a crash lost the header's signatures and a peer has only now
                 // supplied them.
                 continue;
             }
-            self.shown.insert(change.peer, Shown { epoch, sent: change.sent.count, at: cx.now });
+            self.sent_headers
+                .insert(change.peer, SentHeader { epoch, sent: change.sent.count, at: cx.now });
             cx.write(stored::put(Column::LastChange, stored::shard_key(change.peer), &epoch));
             if let Some(to) =
                 cx.id.network.committee(change.peer).map(|committee| cx.id.counterpart(committee))
@@ -424,8 +448,7 @@ impl Links {
         }
     }
 
-    /// Restores the inboxes, and the newest headers exchanged with each adjacent shard, after a
-    /// start.
+    /// Restores the inboxes, and the newest headers exchanged with each adjacent shard, at startup.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         let here = cx.me().shard;
         self.remote_headers.restore(cx);
@@ -437,16 +460,16 @@ impl Links {
             if let Some(ours) = own_header_for(cx.reader, here, peer)
                 && let Some(change) = ours.changes.with(peer)
             {
-                self.shown.insert(
+                self.sent_headers.insert(
                     peer,
-                    Shown { epoch: ours.header.epoch, sent: change.sent.count, at: cx.now },
+                    SentHeader { epoch: ours.header.epoch, sent: change.sent.count, at: cx.now },
                 );
             }
         }
     }
 }
 
-/// The newest certified header of shard `here` that lists its channels with `peer`.
+/// Returns the newest certified header of shard `here` that lists its channels with `peer`.
 #[must_use]
 pub fn own_header_for(
     reader: &dyn Reader,
@@ -455,8 +478,8 @@ pub fn own_header_for(
 ) -> Option<CertifiedHeader> {
     let changed = reader.get(Column::LastChange, &stored::shard_key(peer));
     let changed = changed.and_then(|row| Epoch::from_bytes(&row, row.len()).ok());
-    // Other shards accept only the last header of a closed committee, which therefore lists all
-    // channels.
+    // Use the previous committee's last header if it is newer. Other shards accept no other header
+    // of a closed committee, which is why that header lists all channels.
     let closing = stored::hand_overs(reader, here).pop().map(|last| last.header.epoch);
     stored::header(reader, here, changed.max(closing)?)
         .filter(|certified| certified.changes.with(peer).is_some())
@@ -464,7 +487,7 @@ pub fn own_header_for(
 
 /// Returns where a replica of shard `here` stores the credits from `source` to `destination`: the
 /// column, and the shard in their keys.
-fn rows_of(
+fn storage_of(
     here: ShardAddress,
     source: ShardAddress,
     destination: ShardAddress,
@@ -476,7 +499,9 @@ fn rows_of(
     }
 }
 
-/// The answer of a replica of shard `here` to [`Ask::Chain`] from a replica of `destination`.
+/// Builds the answer of a replica of shard `here` to [`Ask::Chain`]: the parcels from `source` to
+/// `destination` between the counts `first` and `count`. If they do not fit into one message, it
+/// has the last of them. Returns `None` if no stored parcel ends at `count`.
 pub(crate) fn chain_part(
     reader: &dyn Reader,
     here: ShardAddress,
@@ -484,7 +509,7 @@ pub(crate) fn chain_part(
     first: u64,
     count: u64,
 ) -> Option<Message> {
-    let (column, peer) = rows_of(here, source, destination)?;
+    let (column, peer) = storage_of(here, source, destination)?;
     let parcels = stored::stretch(reader, column, peer, first, count)?;
     Some(Message::Chain(Box::new(ChainPart { source, parcels })))
 }
@@ -497,15 +522,17 @@ pub(crate) fn credits_for(
     (source, destination): (ShardAddress, ShardAddress),
     first: u64,
 ) -> Option<Message> {
-    let header = match rows_of(here, source, destination)? {
+    let header = match storage_of(here, source, destination)? {
         (Column::Outbox, _) => own_header_for(reader, here, destination)?,
         _ => stored::linked_header(reader, source)?,
     };
     Some(with_credits(reader, here, header, destination, first))
 }
 
-/// Builds a message of `header` and the last credits that it proves for `destination`, from number
-/// `first` on. If shard `here` stores none of them, the message has only the header.
+/// Builds a message with `header` and the credits that it proves for `destination`, from number
+/// `first` on. If they do not all fit, the message has the last of them, because the receiver
+/// verifies the chain backwards. If this replica, which is in shard `here`, stores none of the
+/// credits, the message has only the header.
 fn with_credits(
     reader: &dyn Reader,
     here: ShardAddress,
@@ -514,7 +541,7 @@ fn with_credits(
     first: u64,
 ) -> Message {
     let rows =
-        rows_of(here, header.header.shard, destination).zip(header.changes.with(destination));
+        storage_of(here, header.header.shard, destination).zip(header.changes.with(destination));
     match rows.and_then(|((column, peer), change)| {
         stored::stretch(reader, column, peer, first, change.sent.count)
     }) {

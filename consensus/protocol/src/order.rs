@@ -1,10 +1,10 @@
 //! The ordered log of operations on shared objects (protocol.md 9).
 //!
 //! One replica of the shard, the *sequencer*, signs numbered *entries* that list operations and
-//! *tasks* (deliveries, scheduled calls and upgrade steps). The other members vote, and every
-//! replica runs the *final* entries. A replica that *suspects* the sequencer of having failed
-//! states that in its report for the next cut. The cut may then appoint another sequencer, which
-//! begins a new *term*.
+//! *tasks* (deliveries, scheduled calls and upgrade steps). The other *members* of the committee
+//! vote, and every replica runs the *final* entries. A replica that *suspects* the sequencer of
+//! having failed states that in its report for the next cut. The cut may then appoint another
+//! sequencer, which begins a new *term*.
 //!
 //! | file | contains |
 //! | --- | --- |
@@ -15,15 +15,17 @@
 //! | [`mempool`] | the operations that wait to be run |
 //! | [`load`] | what entries have used, and which operations and tasks are waiting |
 //! | [`selection`] | choosing the items of the next entry |
-//! | [`backlog`] | final entries that wait for the executor |
+//! | [`backlog`] | final entries that wait for the programs thread |
 //! | [`gateway`] | admitting and retransmitting clients' operations |
 //! | [`member`] | making entries, voting, and answering clients |
 //!
 //! The sequencer syncs an entry to disk before it sends it. So an operation waits for two syncs in
-//! a row, the sequencer's and then a voter's. This has two reasons. The sequencer's vote can travel
-//! with the entry only if it is durable. And if peers held an entry that the sequencer's store
-//! lacks, the sequencer could not tell whether a crash had lost it or the store had been restored
-//! from a backup.
+//! a row, the sequencer's and then a voter's. There are two reasons not to send the entry sooner:
+//!
+//! - The sequencer's vote travels with the entry, and a vote must be durable before it is sent.
+//! - A replica detects a store that was restored from a backup when peers hold a record of its own
+//!   that the store lacks. If entries were sent before the sync, an ordinary crash would look the
+//!   same.
 
 pub mod backlog;
 mod delays;
@@ -61,8 +63,8 @@ use std::sync::Arc;
 /// How often a replica checks on waiting operations and entries, in microseconds.
 const WAITING_CHECK_US: u64 = 25_000;
 
-/// How long a replica keeps requesting a log position that only a client has named, in
-/// microseconds.
+/// How long a replica keeps requesting a log position that a client waits for, in microseconds. The
+/// time is limited because nothing proves that the position exists.
 const AWAIT_US: u64 = 1_000_000;
 
 /// The times that determine when the sequencer next tries to make an entry.
@@ -70,13 +72,14 @@ const AWAIT_US: u64 = 1_000_000;
 struct Pace {
     /// When the sequencer last made an entry.
     entry_at: u64,
-    /// The deadline of the next entry, if that is being delayed for earlier ones.
+    /// When the next entry is due, if it is being delayed until earlier entries have their votes.
     next_at: Option<u64>,
     /// When the sequencer last put tasks into an entry.
     tasks_at: u64,
     /// When the sequencer last found the budget too low for the next item. New operations reset
     /// this.
     held_at: Option<u64>,
+    /// When `Timer::Tasks` next wakes the sequencer, for a due task or a refilled budget.
     wake_at: u64,
 }
 
@@ -84,27 +87,28 @@ struct Pace {
 #[derive(Clone, Debug)]
 pub(crate) struct Order {
     pub(crate) log: Log,
-    /// The entries that the log holds beyond the newest cut.
+    /// The entries after the newest cut, by position.
     entries: BTreeMap<u64, Arc<Entry>>,
     backlog: Backlog,
     mempool: Mempool,
     shares: Shares,
     delays: Delays,
-    /// The newest cut, and whether this replica was voting, when it last checked for tasks that a
-    /// cut has made due.
-    watched: Option<(Epoch, bool)>,
+    /// The epoch of the newest cut, and whether this replica was voting, at the last check for due
+    /// tasks. The check is repeated when either changes.
+    tasks_checked_for: Option<(Epoch, bool)>,
     pace: Pace,
     /// The operations of this replica's clients that have not been sent to peers yet.
     fresh: Vec<SignedOperation>,
-    /// The clients that wait for a confirmed read whose empty operation is not signed yet.
+    /// The clients that wait for a confirmed (linearizable) read. This replica has yet to sign the
+    /// empty operation that it sends through the log for them.
     confirming: Vec<Token>,
     /// The newest quorum of commit votes known.
     newest: Option<LogCertificate>,
     /// The newest vote of each other member.
     seen: BTreeMap<ReplicaIndex, LogVote>,
-    /// When this replica executed the cut that appointed the sequencer. `final_at` is when an entry
-    /// last became final or ran here.
+    /// When this replica executed the cut that appointed the sequencer.
     appointed_at: u64,
+    /// When an entry last became final or ran here.
     final_at: u64,
     /// Whether [`Timer::Order`] is armed because new operations have arrived.
     is_flushing: bool,
@@ -125,7 +129,7 @@ impl Order {
             mempool: Mempool::default(),
             shares: Shares::default(),
             delays: Delays::default(),
-            watched: None,
+            tasks_checked_for: None,
             pace: Pace::default(),
             fresh: Vec::new(),
             confirming: Vec::new(),
@@ -140,8 +144,7 @@ impl Order {
         }
     }
 
-    /// Restores the log after a start, from the newest cut and the stored entries and votes beyond
-    /// it.
+    /// Restores the log at startup, from the newest cut and the stored entries and votes beyond it.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         // The log does not begin at position 0 if this network continues an earlier one.
         let start = LogHead {
@@ -150,6 +153,7 @@ impl Order {
         };
         let cut = stored::decision(cx.reader, decided).map_or(start, |decision| decision.value.log);
         self.log = Log::new(&cx.id.committee, cx.me().replica, cut);
+        // Reload the quorum of prepare votes that proves our entries to be fixed.
         if let Some(fixed) = stored::log_proof(cx.reader) {
             self.log.prove(fixed);
         }
@@ -169,6 +173,7 @@ impl Order {
                 self.log.count(&vote);
             }
         }
+        // If we have reported a suspicion for the next cut, we must still sign nothing for the log.
         for report in stored::reports(cx.reader, Epoch(decided.0.saturating_add(1))) {
             self.log.resume(&LogReport { log: report.log, doubt: report.doubt });
         }
@@ -184,18 +189,21 @@ impl Order {
     }
 
     /// Returns the number of operations in the mempool.
-    pub(crate) fn pooled(&self) -> usize {
+    pub(crate) fn mempool_len(&self) -> usize {
         self.mempool.len()
     }
 
-    /// Returns since when the oldest operation or task has been waiting that the sequencer could
-    /// have put into an entry.
+    /// Returns when the longest wait began among the operations and tasks that the sequencer could
+    /// have put into an entry. Returns `None` if no such work is waiting.
     fn waiting_since(&self, cx: &Cx<'_>) -> Option<u64> {
         self.delays.waiting_since(self.mempool.waiting_since(entry_time(cx)))
     }
 
-    /// Returns whether this replica wants another sequencer now. After a reconfiguration is
-    /// announced, every replica does, because the change takes effect at the end of a term.
+    /// Returns whether this replica suspects the sequencer, because the sequencer is late or has
+    /// equivocated.
+    ///
+    /// Every replica also suspects the sequencer after a cut has announced new keys, rules or
+    /// budgets, because such a change takes effect at the end of a term.
     pub(crate) fn suspects(&self, cx: &Cx<'_>, epoch: &EpochState) -> bool {
         let suspecting = epoch.reports.values().filter(|report| report.doubt).count();
         let Order { appointed_at, final_at, .. } = *self;
@@ -212,8 +220,15 @@ impl Order {
         epoch.announced.is_some() || has_equivocated || is_late()
     }
 
-    /// Appends a request for the log to `missing` if this replica lacks entries or votes that the
-    /// cut in progress names (`named`), or if its log has stalled and peers may be ahead.
+    /// Appends a request for log entries and votes to `missing` in any of these cases:
+    ///
+    /// - We lack entries or votes up to a point in `named`, which the cut in progress needs.
+    /// - Work is waiting but nothing has become final for a while, so peers may be ahead of us.
+    /// - A client waits for a position that we have not reached.
+    /// - We know that an entry is final, but lack entries or votes up to it.
+    ///
+    /// While the entries that wait to run have reached their memory limit, only the first case
+    /// applies.
     pub(crate) fn missing(
         &self,
         cx: &Cx<'_>,
@@ -233,8 +248,8 @@ impl Order {
         }
     }
 
-    /// Answers a peer's request for the log from `position` on, with the newest quorums, the
-    /// entries and our votes.
+    /// Answers a peer's request for the log from `position` on, with our newest quorums of prepare
+    /// and commit votes, the entries and our votes.
     pub(crate) fn answer(&self, cx: &mut Cx<'_>, from: NodeId, term: Epoch, position: u64) {
         let known =
             self.log.fixed().into_iter().chain(&self.newest).filter(|known| known.term == term);
@@ -255,7 +270,8 @@ impl Order {
         }
     }
 
-    /// Returns the newest known vote and entry that the member `asker` has signed.
+    /// Returns the newest known vote and entry that the member `asker` has signed. That member
+    /// compares them with its store, to detect whether the store has lost data.
     pub(crate) fn records_of(
         &self,
         asker: ReplicaIndex,

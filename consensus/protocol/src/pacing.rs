@@ -8,15 +8,14 @@
 
 use crate::config::Params;
 
-/// The fixed cost of a batch to its voters, expressed as a number of calls.
+/// The fixed overhead of a batch. Voters spend about as much on it as on this many calls.
 const CALLS_PER_BATCH: u64 = 8;
 
 /// The longest wait for answers, in microseconds.
 const ANSWERS_US_MAX: u64 = 70_000;
 
-/// The least time over which a cut's room for batches is spread, in microseconds. It matters with
-/// short epochs, because a view change can delay their cuts as long as it delays those of long
-/// epochs.
+/// The minimum time between cuts that `for_room_us` plans for, in microseconds. Even if epochs are
+/// shorter, a view change can delay a cut by just as much as with long epochs.
 const CUT_US_MIN: u64 = 1_000_000;
 
 /// Returns how long after the newest batch the next one is sent even if answers are still missing,
@@ -31,11 +30,12 @@ pub(crate) fn for_answers_us(params: &Params, open: impl Iterator<Item = u16>) -
     (params.answer_wait_us.saturating_mul(calls) / CALLS_PER_BATCH).min(ANSWERS_US_MAX)
 }
 
-/// Returns the least time between two batches, in microseconds. The next cut can contain `room`
-/// batches, and `used` of them have been made.
+/// Returns the minimum time between two batches, in microseconds, so that the next cut does not
+/// fill up. That cut can contain `room` batches, and `used` batches have been made for it.
 ///
-/// The delay is negligible until half of the room is used. Then it rises, so that one epoch never
-/// uses more than nine tenths of the room. The rest is left for the case that the cut is late.
+/// The delay is epoch length · used² / (4 · room · (room − used)²), capped at half an epoch. It is
+/// negligible until half of the room is used. Then it rises steeply, so that one epoch never uses
+/// more than nine tenths of the room. The rest is a reserve in case the cut is late.
 pub(crate) fn for_room_us(params: &Params, used: u64, room: u64) -> u64 {
     let cut_us = params.epoch_us.max(CUT_US_MIN);
     let divisor =

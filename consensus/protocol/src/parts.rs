@@ -1,5 +1,8 @@
-//! The parts of a replica's state, and the logic that spans several of them: restoring after a
-//! start, requesting missing data, and serving peers' requests.
+//! `Parts` groups the components of a replica's state machine. This file has the logic that spans
+//! several components: restoring them after a start, requesting missing data, and serving peers'
+//! requests. `replica.rs` calls it.
+//!
+//! A request between replicas is an `Ask`. It is answered with ordinary protocol messages.
 
 use crate::certify::Certify;
 use crate::context::{Cx, Voting};
@@ -13,10 +16,11 @@ use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId, Time};
 use std::collections::BTreeSet;
 
-/// The most headers in one answer.
+/// The maximum number of headers in one answer.
 const HEADERS_MAX: usize = 16;
 
-/// The parts of a replica. Each owns its state and methods, and whatever they share is in [`Cx`].
+/// The components of a replica. Each has its own state and methods. What they share, such as the
+/// ledger and the store, is in [`Cx`], the context of the current step.
 #[derive(Clone)]
 pub(crate) struct Parts {
     /// Payments on their way to finality.
@@ -43,6 +47,7 @@ impl Parts {
         self.links.restore(cx);
         self.certify.index.restore(cx);
         self.certify.restore(cx);
+        // We must not vote or apply at the slots that our reports for this epoch list as contested.
         for report in stored::reports(cx.reader, self.epoch.current()) {
             self.certify.freeze(&report);
         }
@@ -53,11 +58,13 @@ impl Parts {
         schedule(cx);
     }
 
-    /// Runs one round of requests for missing data, if it is due.
+    /// Runs one round of requests, if it is due: for the peers' clock readings, and for missing
+    /// data.
     pub(crate) fn on_ask_timer(&mut self, cx: &mut Cx<'_>) {
         if cx.timers.take_ask(cx.now) {
             Parts::compare_clocks(cx);
             let (reader, certify) = (cx.reader, &self.certify);
+            // A hint records that a peer has mentioned a batch that we lack.
             self.fetcher.drop_hints(cx.now, |digest| certify.lacks(reader, digest));
             let missing = self.missing(cx);
             self.fetcher.ask(
@@ -68,17 +75,20 @@ impl Parts {
         }
     }
 
-    /// Returns requests for everything that this replica lacks, the most urgent first.
+    /// Returns requests for everything that this replica lacks, the most urgent first. Each comes
+    /// with the replica that claims to have the data, if there is one.
     pub(crate) fn missing(&self, cx: &Cx<'_>) -> Vec<Missing> {
         let mut missing: Vec<Missing> = Vec::new();
         if matches!(cx.right.voting, Voting::Starting(_)) {
             missing.push((cx.id.ask_records(), None));
         }
-        if !cx.right.is_replaced {
+        // Request nothing for the cut or the log if state sync is about to replace our state.
+        if !cx.right.is_fetching_state {
             self.epoch.missing(cx, &self.certify, &mut missing);
             self.order.missing(cx, self.epoch.named_entries(cx), &mut missing);
         }
         self.links.missing(cx, &self.epoch.named_sources(cx), &mut missing);
+        // The proposer has everything that its proposal refers to, so ask it first.
         if let Some(holder) = self.epoch.holder() {
             let named = |ask: &Ask| {
                 matches!(
@@ -93,7 +103,8 @@ impl Parts {
         missing
     }
 
-    /// Serves a request from another replica.
+    /// Serves a request from another replica. Replicas of other shards may ask only about credits
+    /// and hand-overs. If we lack the requested data, we send no answer.
     pub(crate) fn on_ask(&mut self, cx: &mut Cx<'_>, from: NodeId, ask: Ask) {
         let here = cx.me().shard;
         let before = cx.effects.out.len();
@@ -123,6 +134,7 @@ impl Parts {
             Ask::Time(asked_us) => cx.send(from, Message::Time(Time { asked_us, now_us: cx.now })),
             Ask::Headers(epoch) => {
                 let headers = stored::headers(cx.reader, here, epoch, HEADERS_MAX);
+                // If the requested header is not certified yet, send our own signatures.
                 if headers.first().is_none_or(|first| first.header.epoch != epoch) {
                     let open = self.epoch.open_headers.range(epoch..).take(HEADERS_MAX);
                     for signed in open.filter_map(|(_, open)| open.signed.clone()) {
@@ -144,7 +156,7 @@ impl Parts {
                 }
                 // Also send the newest certified header, which tells the requester how far behind
                 // it is.
-                for epoch in BTreeSet::from([epoch, self.epoch.shown]) {
+                for epoch in BTreeSet::from([epoch, self.epoch.newest_certified]) {
                     if let Some(header) = stored::header(cx.reader, here, epoch) {
                         cx.send(from, Message::Header(Box::new(header)));
                     }
@@ -163,9 +175,9 @@ impl Parts {
             Ask::Records | Ask::RecordsIn(_) => {
                 let records = self.records_of(cx, from.replica);
                 cx.send(from, Message::Records(Box::new(records)));
-                // Evidence is broadcast only once, and the requester has been offline, so resend
-                // it. Skip evidence that can be verified only against the cut of its time, which
-                // has passed by now.
+                // Evidence of misbehaviour is broadcast only once, so resend it in case the
+                // requester was offline. Skip evidence that can be verified only against the state
+                // of a particular cut, because the shard has moved past that cut.
                 for (evidence, by) in stored::evidence(cx.reader) {
                     if by != from.replica
                         && !evidence.needs_cut()
@@ -181,7 +193,8 @@ impl Parts {
         }
     }
 
-    /// Handles evidence that a peer has sent.
+    /// Handles evidence of misbehaviour that a peer has sent, by recording it against the offending
+    /// replica. Its signatures have already been verified.
     pub(crate) fn on_evidence(&mut self, cx: &mut Cx<'_>, evidence: Evidence) {
         let replica = match &evidence {
             Evidence::Batches(pair) => pair.first().map(|first| first.header.gateway),

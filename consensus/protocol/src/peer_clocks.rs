@@ -1,9 +1,11 @@
-//! Compares this replica's wall clock with those of its committee (protocol.md 5.5, rule
-//! clock-first).
+//! Compares this replica's wall clock with those of its committee (protocol.md 5.5, the rule
+//! "clock-first"). `time_exchange.rs` sends the requests and passes in the answers.
 //!
-//! A replica with a wrong clock would sign stamps that the others refuse, and could not take them
-//! back. So it signs nothing until its clock is *confirmed*: q − 1 peers, where q is a quorum, have
-//! a clock near its own. It compares again every ten seconds, and at once if its clock may have
+//! A replica with a wrong clock would sign stamps that the others refuse, and it could not retract
+//! them. So a replica signs nothing until its clock is *confirmed*: the replica and the peers whose
+//! clocks are close to its own form a quorum.
+//!
+//! The replica repeats the comparison every ten seconds, and at once if its clock might have
 //! jumped.
 
 use crate::planted::{Bug, planted};
@@ -15,16 +17,16 @@ use std::collections::BTreeMap;
 /// The time between two comparisons while the clock is confirmed, in microseconds.
 const COMPARE_US: u64 = 10_000_000;
 
-/// The time between two comparisons while the committee may be far apart, in microseconds. It is
-/// shorter because the answers also measure the round trip.
+/// The time between two comparisons while some answers suggest a high network latency, in
+/// microseconds. It is shorter than `COMPARE_US` because the answers also measure the round trip.
 const MEASURE_US: u64 = 1_000_000;
 
 /// The time between two comparisons for a follower that has too few answers, in microseconds.
 const FOLLOWER_RETRY_US: u64 = 2_000_000;
 
-/// The longest normal gap between two steps, in microseconds. A running replica takes several steps
-/// per second. After a longer gap, either the replica was paused or its clock has jumped, and only
-/// its peers can tell which.
+/// The longest normal gap between two steps of the replica's state machine, in microseconds. A
+/// running replica takes several steps per second. After a longer gap, either the replica was
+/// paused or its clock has jumped, and only its peers can tell which.
 const GAP_US: u64 = MAX_DRIFT_US / 2;
 
 /// The longest round trip for which an answer is still used to compare clocks, in microseconds.
@@ -41,14 +43,15 @@ pub struct ClockStatus {
 }
 
 impl ClockStatus {
-    /// Whether the replica signs nothing because its peers disagree with its clock, rather than
-    /// because they have not answered yet.
+    /// Returns whether the replica signs nothing because its peers disagree with its clock, rather
+    /// than because they have not answered yet.
     #[must_use]
     pub fn is_wrong(&self) -> bool {
         !self.is_confirmed && self.ahead_us.is_some_and(|ahead| !is_near(ahead))
     }
 
-    /// The difference in words, such as "this clock is 6000 ms ahead of its peers'".
+    /// Describes the difference in words, such as "this clock is 6000 ms ahead of its peers'".
+    /// Returns `None` until a peer has answered.
     #[must_use]
     pub fn difference(&self) -> Option<String> {
         let side = if self.ahead_us? > 0 { "ahead of" } else { "behind" };
@@ -64,10 +67,13 @@ pub(crate) struct PeerClocks {
     status: ClockStatus,
     /// When these comparisons began. Answers to earlier requests do not count.
     since: u64,
+    /// When the replica's last step began.
     stepped_at: u64,
+    /// When the replica last requested its peers' time.
     asked_at: Option<u64>,
 }
 
+/// Returns whether a difference between two clocks is within the tolerance.
 fn is_near(ahead_us: i64) -> bool {
     ahead_us.unsigned_abs() <= MAX_DRIFT_US
 }
@@ -110,8 +116,9 @@ impl PeerClocks {
         middle.into_iter().flatten().copied().min_by_key(|ahead| ahead.unsigned_abs())
     }
 
-    /// Records a peer's answer and updates the status. Returns `false` if the answer is too old or
-    /// not from a member.
+    /// Records the answer of the peer `from` and updates the status. `time` has our clock reading
+    /// at the request (`asked_us`) and the peer's reading (`now_us`). Returns `false` if the answer
+    /// is too old or not from a committee member.
     pub(crate) fn take(
         &mut self,
         now: u64,
@@ -146,13 +153,15 @@ impl PeerClocks {
         // Normally our own clock is included in the median, so that one wrong peer cannot make our
         // clock look wrong. It is left out if we are a member whose clock is not confirmed, or a
         // follower that reaches only one peer.
-        let has_say = self.status.is_confirmed || (me.is_follower() && self.ahead_us.len() > 1);
-        self.status.ahead_us = self.median(has_say);
+        let includes_own =
+            self.status.is_confirmed || (me.is_follower() && self.ahead_us.len() > 1);
+        self.status.ahead_us = self.median(includes_own);
         true
     }
 
     /// Returns whether the next comparison is due, and if so records it as begun. `retry_us` is the
-    /// interval for a member whose clock is not confirmed.
+    /// interval for a member whose clock is not confirmed. `may_be_far` is whether recent answers
+    /// suggest a high network latency.
     pub(crate) fn begin_comparison(
         &mut self,
         now: u64,

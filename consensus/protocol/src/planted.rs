@@ -1,11 +1,17 @@
-//! Planted bugs: the simulator must catch every one of them.
+//! Deliberate bugs that test the simulator, which must catch every one of them. The protocol's code
+//! calls `planted(Bug::…)` at the place of each bug, and misbehaves if the result is `true`.
 //!
 //! In a release build [`planted`] is the constant `false`, so the compiler removes the bugs. In the
 //! development profile, a test can switch on one bug at a time for its thread. The node never does.
 
 use std::cell::Cell;
 
-/// A deliberate mistake. Each comes from a schedule that breaks a naive version of the protocol.
+/// A deliberate bug. Each is a mistake that a naive version of the protocol would make, and that
+/// some order of events exposes.
+///
+/// A prefix such as "Log:" names the area that the bug affects. n is the size of the committee, and
+/// q is its quorum. Votes and reports select the payments of a batch with one *bit* each. A
+/// *closing* cut, report or header belongs to the last epoch of a committee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// A vote is sent before it is synced.
@@ -18,10 +24,10 @@ pub enum Bug {
     AndInsteadOfCount,
     /// Votes are counted per batch: q votes certify every payment that anyone accepted.
     CountVotesPerBatch,
-    /// The cut is a union of batch numbers instead of bits: every replica takes what it holds as
-    /// certified up to the highest number.
+    /// A cut identifies its payments only by the highest batch numbers instead of by bits. So each
+    /// replica includes the payments of those batches that it happens to know as certified.
     UnionByCounts,
-    /// A certified debit is applied before its funding.
+    /// A certified payment is applied before the payer has received the money for it.
     NegativeIntermediates,
     /// A voter ignores the lock that another payment holds on a slot.
     IgnoreLock,
@@ -31,13 +37,13 @@ pub enum Bug {
     IgnorePrepared,
     /// Consumed credits stay in the inbox, and the next cut credits them again.
     CreditTwice,
-    /// The open epoch is not raised when a report is signed.
+    /// After a replica has reported for an epoch, its applied records still state that it has not.
     KeepEpochOpen,
     /// A cut is stamped without regard to the headers whose credits it consumes.
     ForgetSourceClocks,
     /// A cut voids a contested slot although one of its reports does not list the slot.
     VoidUnlisted,
-    /// A replica votes and applies at slots that its report has listed.
+    /// A replica votes and applies at slots that its report has listed as contested.
     IgnoreFreeze,
     /// A replica requests missing data from the same peer again and again.
     AskOneOnly,
@@ -47,7 +53,7 @@ pub enum Bug {
     ForgetDoubtInNextView,
     /// Log: a restart ends a suspicion.
     ForgetDoubtAtRestart,
-    /// Log: one suspecting report in a cut is enough for another sequencer.
+    /// Log: a cut replaces the sequencer even if only one report suspects it.
     HandOverIfOneDoubts,
     /// Log: reports name what their signer knows to be final, not what it has voted for.
     ReportOnlyFinal,
@@ -71,7 +77,8 @@ pub enum Bug {
     IgnoreOperationSeq,
     /// A lane is forgotten when its last operation expires, although an earlier one has not.
     ForgetLaneEarly,
-    /// A replica votes for a delivery and runs it before it has executed the cut that it names.
+    /// A replica votes for the delivery of a message, and runs it, before it has executed the cut
+    /// that received the message.
     DeliverBeforeCut,
     /// A call that fails sends its payments nonetheless.
     PayDespiteFailure,
@@ -81,20 +88,21 @@ pub enum Bug {
     IgnoreRates,
     /// An object pays for an operation whose caller has chosen to pay.
     ChargeObjectForCaller,
-    /// Hierarchy: a single replica's summary of a triangle is believed.
+    /// Hierarchy: a triangle's summary is accepted even if only one replica vouches for it.
     BelieveOneReplica,
     /// Progress: a cut includes a report however far ahead its stamp is.
     JoinUncheckedStamp,
     /// Progress: a replica signs without having compared its clock with its peers'.
     SignWithWrongClock,
-    /// Progress: a stamp may be seconds above the newest cut, however far ahead that is.
+    /// Progress: a stamp is accepted seconds beyond the newest cut's time, even if that cut is
+    /// already far ahead of the wall clock.
     MovingClockLimit,
     /// Progress: the proposer takes the first q reports, although later ones would make a quorum of
     /// suspicions.
     FirstQuorumDecides,
     /// Progress: a replica prepares a cut without storing the proof that its log is fixed.
     PrepareWithoutProof,
-    /// Progress: entries of other terms use up the size of an answer.
+    /// Progress: entries of other terms count towards the size limit of an answer to a log request.
     CountDroppedEntries,
     /// Progress: an operation behind an expired one counts as waiting, and suspicions trigger cuts
     /// without a rate limit.
@@ -109,10 +117,10 @@ pub enum Bug {
     TakeEveryCertifiedBatch,
     /// Limits: a cut consumes credits of any amount.
     ConsumeBeyondSupply,
-    /// Limits: a replica identifies the credits that a cut names by their count alone, ignoring the
-    /// chain's digest.
+    /// Limits: a replica identifies the credits that a cut consumes by their count alone, ignoring
+    /// the digest of the channel's hash chain.
     CountCreditsOnly,
-    /// Clocks: the time of a shard stands still while it is ahead.
+    /// Clocks: a shard's time stands still while it is ahead of the wall clock.
     TimeStandsStill,
     /// Clocks: credits wait until the wall clock has reached the stamp of their header.
     WaitForSourceClock,
@@ -122,16 +130,17 @@ pub enum Bug {
     ApplyAfterClosing,
     /// Seats, n = 3: the closing cut includes the report of the replaced seat.
     JoinForgetfulReport,
-    /// Seats: votes and certificates of a closed committee come back from the store.
+    /// Seats: the stored votes and certificates of a closed committee are loaded and counted again.
     CountOldCertificates,
     /// Seats: the closing cut announces the same change again.
     AnnounceTwice,
     /// Seats, n ≥ 4: the replaced seat's votes do not count in the closing epoch.
     LeaveOutOfNine,
-    /// Seats: the header after a closing one may be stamped in the same round, so that global cuts
-    /// skip the closing one.
+    /// Seats: a closing header and the next header can be stamped in the same round, so that global
+    /// cuts skip the closing header.
     SkipClosingHeader,
-    /// A store signs for a key that had its seat before the store first ran with it.
+    /// A replica votes although its key had the seat before its store was first used with that key,
+    /// so the store could lack earlier votes.
     VoteFromAbsentState,
     /// A replica stops voting because it lacks an applied record, although it has just pruned that
     /// record or has signed it again since.
@@ -139,7 +148,8 @@ pub enum Bug {
 }
 
 impl Bug {
-    /// The bugs that simulated networks catch.
+    /// The general bugs, which simulated networks catch. Despite its name, this list excludes the
+    /// bugs in the lists below.
     pub const ALL: [Bug; 27] = [
         Bug::SkipVoteSync,
         Bug::SkipAppliedSync,
@@ -206,7 +216,8 @@ impl Bug {
         Bug::ForgetPrepareVotes,
     ];
 
-    /// The bugs of a committee's closing cut, which crafted schedules catch.
+    /// The bugs in a committee's closing cut, which tests with a hand-written order of events
+    /// catch.
     pub const SEATS: [Bug; 7] = [
         Bug::CloseAtOnce,
         Bug::ApplyAfterClosing,
@@ -232,7 +243,7 @@ pub fn plant(bug: Option<Bug>) {
     PLANTED.set(bug);
 }
 
-/// Whether `bug` is on.
+/// Returns whether `bug` is on.
 #[inline]
 #[must_use]
 pub fn planted(bug: Bug) -> bool {

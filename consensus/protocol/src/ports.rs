@@ -21,7 +21,7 @@ use smt_types::{
 use std::any::Any;
 use std::sync::Arc;
 
-/// Declares the columns and their list.
+/// Declares the enum `Column`, and generates `Column::ALL` from its variants.
 macro_rules! columns {
     ($(#[$attr:meta])* pub enum Column { $($(#[$doc:meta])* $name:ident = $tag:literal,)* }) => {
         $(#[$attr])*
@@ -35,10 +35,15 @@ macro_rules! columns {
 }
 
 columns! {
-/// A column of the store. Each variant documents its rows as key → value.
+/// A column of the key-value store. Each variant documents its *rows*, or key-value pairs, as key →
+/// value.
 ///
-/// The number is the first byte of the key on disk, so it never changes and is never reused. 0 and
-/// 255 stay free, so that there is a key before and after every column.
+/// In these descriptions, ‖ is concatenation, and a *header digest* identifies a batch. *Our*
+/// records are signed by this replica. A *fetched state* is a state that was downloaded from peers.
+/// Columns marked "The ledger" are written by the ledger rather than by the protocol.
+///
+/// The variant's number is the first byte of the key on disk, so it never changes and is never
+/// reused. 0 and 255 stay free, so that there is a key before and after every column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Column {
@@ -48,13 +53,15 @@ pub enum Column {
     /// without a batch number holds the gateway's watermark, the highest number that has been
     /// pruned.
     Number = 2,
-    /// The batches that are in memory: header digest → whether the batch is in the window, rather
-    /// than loaded only for the next cut.
+    /// The batches that are in memory: header digest → `true` if the batch is in the window for
+    /// voting and applying, or `false` if it was loaded only because the next cut needs it.
     Live = 3,
-    /// header digest → a certificate with all known votes. header digest ‖ index → a further
-    /// certificate that certifies more payments than those votes.
+    /// header digest → a certificate with all known votes.
+    ///
+    /// header digest ‖ index → an extra certificate that certifies further payments. It is needed
+    /// if a voter has sent different votes to different replicas.
     Certificate = 4,
-    /// (header digest, replica) → that replica's applied record with the most bits.
+    /// (header digest, replica) → that replica's applied record that covers the most payments.
     Applied = 5,
     /// (epoch, view) big endian → our report.
     Report = 6,
@@ -65,28 +72,29 @@ pub enum Column {
     /// epoch big endian → (value, prepare certificate) of the highest view in which a value is
     /// known to be prepared.
     Prepared = 9,
-    /// epoch big endian → decision.
+    /// epoch big endian → the cut's decision: its value with a quorum of commit votes.
     Cut = 10,
     /// epoch big endian → the header that this replica has computed, with its signature if any.
     OwnHeader = 11,
     /// (shard level, shard index, epoch) big endian → certified header.
     Header = 12,
-    /// (source shard, number of its last credit) big endian → a parcel that is not consumed yet, or
-    /// is kept for peers and histories.
+    /// (source shard, number of the parcel's last credit) big endian → an incoming parcel. Consumed
+    /// parcels are kept too, for peers and for account histories.
     Inbox = 13,
-    /// source shard → (count up to which all credits are stored, epoch of the header with that
-    /// count).
+    /// source shard → (number of its credits that are stored without a gap, epoch of the source's
+    /// header that proves this number).
     InboxTip = 14,
     /// evidence id → (evidence, the replica it is against).
     Evidence = 15,
     /// peer shard → epoch of our newest certified header that changed a channel with it.
     LastChange = 16,
-    /// other shard → the newest epochs and acknowledgement known from its headers.
+    /// other shard → what its headers have told us: its newest epochs, and how many of our credits
+    /// it has consumed.
     Other = 17,
     /// empty key → our newest proposal.
     Proposal = 18,
-    /// The replica's ed25519 key, or an empty key for one from genesis → why that key has stopped
-    /// voting for good.
+    /// The replica's ed25519 key → why that key has stopped voting permanently. For a key of the
+    /// genesis committee, the row's key is empty instead.
     Retired = 19,
     /// replica → its newest cut vote in a decided cut. This replica's own row holds the newest cut
     /// vote that it has cast.
@@ -94,7 +102,7 @@ pub enum Column {
     /// Records of what this store has kept:
     ///
     /// - `pruned` → the first epoch that is not deleted;
-    /// - `thinned` → the first epoch of which more than the payments is kept;
+    /// - `thinned` → the first epoch that is kept in full, rather than only its payments;
     /// - (`gap`, epoch of a fetched state) → the epoch of the newest cut before that state;
     /// - `fetched` → the position of the log in the newest fetched state;
     /// - (`held`, a replica's key) → when this store first ran with that key;
@@ -116,9 +124,11 @@ pub enum Column {
     /// (payer, seq big endian) → a payment that this replica has voted for, whose batch has been
     /// evicted from memory and whose slot no cut has decided.
     Lock = 28,
-    /// The ledger: number big endian → a row in the log of accounts.
+    /// The ledger: sequence number big endian → a group of accounts. Each cut appends a row, and an
+    /// account's newest value counts.
     Account = 32,
-    /// The ledger: (destination, number of its last credit) big endian → a parcel.
+    /// The ledger: (destination, number of the parcel's last credit) big endian → an outgoing
+    /// parcel.
     Outbox = 33,
     /// The ledger: peer shard → (outbox, cursor) channels at the newest cut.
     Link = 34,
@@ -148,8 +158,8 @@ pub enum Column {
     /// (position, term, phase) big endian → our vote for an entry. The empty key holds the newest
     /// prepare quorum that one of our votes relies on.
     LogVote = 45,
-    /// operation id → (ordinal, outcome). operation id ‖ 1 → the notes that its program has
-    /// emitted, if any.
+    /// operation id → (ordinal, outcome). operation id ‖ 1 → further details for clients, such as
+    /// the operation's events, if there are any.
     Outcome = 46,
     /// The cuts that have new log entries: the cut's last position, big endian → (epoch, first
     /// position, term).
@@ -159,21 +169,22 @@ pub enum Column {
     /// (object, position big endian) → the ordinals of the operations in that log entry that have
     /// called the object.
     ObjectLog = 49,
-    /// The ledger: epoch big endian → the parts of the state after that cut, and the root and count
-    /// of its transaction trie. The row of genesis or of a fetched state has only the parts.
+    /// The ledger: epoch big endian → the components of the state hash after that cut, and the root
+    /// and size of the cut's transaction trie. The row of genesis or of a fetched state has only
+    /// the components.
     Parts = 50,
     /// The ledger: the second copy of `Account`. A fetched state is written to whichever of the two
     /// is not in use.
     SecondAccount = 56,
     /// The ledger: the second copy of `Object`, which is in use together with `SecondAccount`.
     SecondObject = 57,
-    /// Individual values of the node that runs the core, which identify what its data directory is
-    /// for.
+    /// Values of the node that identify what its data directory is for.
     Meta = 64,
-    /// The state of the node's parts outside the core.
+    /// The state of the node's components other than this protocol.
     Node = 65,
-    /// (8 bytes of an id or of an address's hash, epoch big endian) → (): the archived epochs in
-    /// which they occur. Empty key → the epochs that have such rows.
+    /// The index of the archive: (8 bytes of an id or of an address's hash, epoch big endian) → ().
+    /// A row means that the id or address occurs in that archived epoch. Empty key → the epochs
+    /// that have been indexed.
     Archived = 66,
 }
 }
@@ -191,10 +202,10 @@ pub struct Write {
 
 /// Read access to the store, including the writes of all earlier steps.
 pub trait Reader {
-    /// The value at a key.
+    /// Returns the value at a key.
     fn get(&self, column: Column, key: &[u8]) -> Option<Vec<u8>>;
-    /// Up to `limit` entries whose keys start with `prefix`, at or after `from`, in ascending key
-    /// order.
+    /// Returns up to `limit` entries whose keys start with `prefix`, at or after `from`, in
+    /// ascending key order.
     fn range(
         &self,
         column: Column,
@@ -204,7 +215,7 @@ pub trait Reader {
     ) -> Vec<(Vec<u8>, Vec<u8>)>;
 }
 
-/// A payment with its id and slot, which each take a hash to compute.
+/// A payment with its id and slot. These are cached here, because each costs a hash to compute.
 #[derive(Clone, Copy, Debug)]
 pub struct Known<'a> {
     /// The slot.
@@ -261,8 +272,9 @@ pub struct Arrivals {
     pub fees: Option<(Address, Amount)>,
 }
 
-/// Returns the credits in `consumed` whose payee lives in shard `here`, each with its source and
-/// number. The shard relays the others.
+/// Returns the credits in `consumed` whose payee lives in shard `here`, each with its source shard
+/// and its number in the channel. `consumed` has the parcels that a cut consumes, by source. Their
+/// other credits are only relayed by this shard.
 pub fn arrived(
     here: ShardAddress,
     consumed: &[(ShardAddress, Vec<Parcel>)],
@@ -273,8 +285,11 @@ pub fn arrived(
     all.filter(move |(_, _, credit)| here.contains(&credit.payee))
 }
 
-/// The credits that the history of shard `here` records with the cut of `epoch`. `paid` and `fees`
-/// are those of its [`Arrivals`].
+/// Returns the credits that the cut of `epoch` adds to the history of shard `here`. They are the
+/// incoming credits in `consumed`, the credits that the shard's objects have sent (`paid`), and one
+/// credit for the cut's `fees`. The last two arguments come from the cut's [`Arrivals`].
+///
+/// Incoming messages to objects are left out unless they carry money, so that they stay private.
 #[must_use]
 pub fn recorded(
     here: ShardAddress,
@@ -292,7 +307,8 @@ pub fn recorded(
         .collect()
 }
 
-/// The order in which account histories and archives list the credits of one cut.
+/// Compares two credits of one cut, for the order in which account histories and archives list
+/// them.
 ///
 /// The history commits only to the set of these credits. So their order has to follow from the
 /// credits themselves, or a reader of an archive could not verify it.
@@ -314,9 +330,9 @@ pub struct Snapshot {
     pub levels: SierpinskiClock,
     /// The channels with other shards that this cut has changed.
     pub changes: LinkChanges,
-    /// The payments that were applied here and that this cut has undone, in ascending order,
-    /// because it voided their slots or kept another payment there. This is empty unless a payer
-    /// has signed two payments with one seq.
+    /// The payments that this replica had applied and that the cut has undone, in ascending order.
+    /// A cut undoes a payment by voiding its slot or by including another payment for that slot. So
+    /// this is empty unless a payer has signed two payments with one seq.
     pub displaced: Vec<(Slot, PaymentId)>,
 }
 
@@ -329,17 +345,17 @@ pub struct Ran {
     pub id: OperationId,
     /// The operation's outcome.
     pub outcome: Outcome,
-    /// The notes that its program has emitted while it ran.
+    /// Further details for clients, such as the events that the operation has emitted.
     pub notes: Notes,
 }
 
 /// The results of running one log entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Executed {
-    /// The operations that have run. An operation whose turn had not come has changed nothing, and
-    /// is left out.
+    /// The operations that have run. An operation that was not the next of its lane has changed
+    /// nothing, and is left out.
     pub ran: Vec<Ran>,
-    /// What each item has used.
+    /// The fuel and bytes that each item has used.
     pub used: Vec<Used>,
 }
 
@@ -353,14 +369,17 @@ impl Executed {
     }
 }
 
-/// The changes that log entries have made to the objects. Only the ledger that has lent the objects
-/// can read them.
+/// The changes that log entries have made to the objects. The type is opaque to the protocol, which
+/// only passes it from `Runner::run` to `Ledger::return_objects`.
 pub type ObjectChanges = Arc<dyn Any + Send + Sync>;
 
 /// A copy of a shard's live objects, which any thread can run entries on.
 pub trait Runner: Send + Sync {
-    /// Runs the first of the log's next `entries`, and further ones until a few milliseconds' work
-    /// is done. The cuts whose messages the entries deliver must have been executed.
+    /// Runs the log's next `entries` in order, and stops after a few milliseconds' work, but not
+    /// before the first entry has run. Returns the results of each entry that has run, and the
+    /// changes to the objects.
+    ///
+    /// If an entry delivers a message, the cut that received the message must have been executed.
     fn run(&self, entries: &[Arc<Entry>]) -> (Vec<Executed>, ObjectChanges);
 }
 
@@ -369,10 +388,10 @@ pub trait Runner: Send + Sync {
 pub struct LaneState {
     /// The seq that runs next.
     pub next: Seq,
-    /// The log's time at which the ledger forgets the lane, so that `next` is 0 again, in
-    /// microseconds. It is `u64::MAX` if `next` is 0 already.
+    /// The log time at which the lane expires, in microseconds. The ledger then forgets the lane,
+    /// which resets `next` to 0. This is `u64::MAX` if `next` is 0 already.
     pub until_us: u64,
-    /// Whether the object takes operations. During an upgrade it does not.
+    /// Whether the object accepts operations. During an upgrade it does not.
     pub is_open: bool,
 }
 
@@ -381,8 +400,8 @@ pub struct LaneState {
 pub struct Unpaid {
     /// What the payer is short of.
     pub shortage: Shortage,
-    /// How long the payer's spending rate needs to recover, in microseconds, or `None` if waiting
-    /// does not help.
+    /// How long until the payer's rate limit allows the operation, in microseconds, or `None` if
+    /// waiting does not help.
     pub wait_us: Option<u64>,
 }
 
@@ -425,7 +444,7 @@ pub enum CutError {
         /// The other.
         second: PaymentId,
     },
-    /// The cut has a payment whose predecessor is in no cut.
+    /// The cut has a payment, but the payer's previous seq is in no cut.
     #[error("seq {} of {:?} joins before seq {next}", slot.seq, slot.payer)]
     Gap {
         /// The slot.
@@ -452,7 +471,7 @@ pub enum CutError {
 /// A shard's balances and objects. The ledger holds their state at the newest cut in the trie, and
 /// the live state, which is ahead of that, in memory.
 pub trait Ledger {
-    /// The live account, or `None` if the address has never been paid.
+    /// Returns the live account, or `None` if the address has never been paid.
     fn account(&self, address: &Address) -> Option<LiveAccount>;
 
     /// Hints that these accounts are about to be used, as in
@@ -537,13 +556,14 @@ pub trait Ledger {
     /// Forgets the payments that have been applied and are in no cut.
     fn drop_live(&mut self);
 
-    /// The rules after the newest cut.
+    /// Returns the rules after the newest cut.
     fn rules(&self) -> Rules;
 
-    /// Switches to `rules` after the cut that has begun. No log entry beyond that cut may have run.
+    /// Switches to `rules` after the cut that has begun. The caller must not have run any log entry
+    /// beyond that cut.
     fn change_rules(&mut self, rules: Rules);
 
-    /// All channels at the newest cut.
+    /// Returns all channels at the newest cut.
     fn channels(&self) -> LinkChanges;
 
     /// Returns what we have sent to `peer` as of the newest cut.
@@ -552,7 +572,7 @@ pub trait Ledger {
     /// Returns what we have consumed of `peer`'s credits as of the newest cut.
     fn cursor(&self, peer: ShardAddress) -> Channel;
 
-    /// The newest cut's epoch.
+    /// Returns the newest cut's epoch.
     fn epoch(&self) -> Epoch;
 
     /// Returns the live state of a lane, or `None` if the shard has no such object.
@@ -568,7 +588,7 @@ pub trait Ledger {
     /// Returns the position of the last log entry that has run.
     fn ran(&self) -> u64;
 
-    /// Returns the tasks that can run at `time_us`, in the order in which their turns came. They
+    /// Returns the tasks that can run at `time_us`, in the order in which they became due. They
     /// are:
     ///
     /// - the oldest delivery;
@@ -589,11 +609,11 @@ pub trait Ledger {
     /// Returns the refill rates of the objects' budget after the newest cut.
     fn budgets(&self) -> Budgets;
 
-    /// Switches to `budgets` after the cut that has just begun. No log entry beyond that cut may
-    /// have run.
+    /// Switches to `budgets` after the cut that has just begun. The caller must not have run any
+    /// log entry beyond that cut.
     fn change_budgets(&mut self, budgets: Budgets);
 
-    /// The share of the budget that the operations of a lane use.
+    /// Returns the share of the budget that the operations of a lane use.
     fn share(&self, lane: &LaneId) -> Share;
 
     /// Returns the storage units of a key or object, and at least 1. They are the weight of its
@@ -604,9 +624,9 @@ pub trait Ledger {
     /// `time_us`. Returns `None` if the payer can, or if work is free.
     fn unpaid(&self, lane: &LaneId, time_us: u64) -> Option<Unpaid>;
 
-    /// Returns a copy of the live objects for the executor. The ledger's own objects stay unchanged
-    /// until [`Ledger::return_objects`]. If cuts bring anything for the objects meanwhile, that
-    /// call adds it.
+    /// Returns a copy of the live objects, on which the programs thread runs log entries. The
+    /// ledger's own objects stay unchanged until [`Ledger::return_objects`]. If a cut has anything
+    /// to add to the objects in the meantime, that is deferred until then too.
     fn lend_objects(&mut self) -> Arc<dyn Runner>;
 
     /// Applies the changes that log entries have made to the copy from `lend_objects`. A cut

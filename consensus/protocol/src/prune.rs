@@ -1,24 +1,33 @@
 //! Deletes the records of old epochs from the store.
 //!
-//! A replica that retains only its last epochs deletes everything older. Any other replica *thins*
-//! old epochs: it keeps their payments, and deletes what no payment needs.
+//! An operator can limit how many epochs a replica retains, and everything older is then deleted.
+//! Without such a limit, old epochs are only *thinned*: their payments are kept, but records such
+//! as reports and cut votes are deleted.
 //!
-//! Pruning need not store its progress. It deletes whatever is older than the [`Horizon`], in
-//! slices, and simply starts again after a crash. That works because every record that accumulates
-//! is keyed by epoch, or can be found from a record that is:
+//! The node calls `Pruner::next` repeatedly. Each call returns a *slice*: a small set of deletions
+//! of rows (key-value pairs) that are older than the [`Horizon`]. Before anything is deleted, the
+//! first epoch that stays complete is recorded ([`stored::pruned`]). Readers treat all earlier
+//! epochs as incomplete.
 //!
-//! - Each cut has a record in the index ([`crate::index`]). It leads to the cut's rows in the
-//!   account histories, and to the rows that find its payments by id.
+//! # Finding old records
+//!
+//! Pruning does not store its progress, and simply starts again after a crash. That works because
+//! every record that accumulates either has an epoch in its key, or can be found from such a
+//! record:
+//!
+//! - Each cut has a record that lists its payments ([`crate::index`]). It leads to the cut's *index
+//!   rows*, by which queries find a payment by its id or by its accounts.
 //! - When a batch is evicted from memory, a *note* is written under the current epoch. It leads to
 //!   the batch and its votes.
 //!
-//! Before it deletes anything, pruning records the first epoch that stays complete
-//! ([`stored::pruned`]). Readers treat all earlier epochs as incomplete.
+//! # Batch numbers
 //!
-//! Each gateway numbers its batches, and a replica stores the numbers so that it votes only once on
-//! each. Deleting a batch also deletes its number. So pruning raises the gateway's *watermark*
-//! ([`stored::watermark`]), the highest deleted number, and no number up to it is ever voted on
-//! again.
+//! Each gateway numbers its batches. A replica stores these numbers so that it never votes for two
+//! batches with the same number. Deleting a batch also deletes its number, which would allow a
+//! second vote. So pruning records the gateway's highest deleted number, its *watermark*
+//! ([`stored::watermark`]), and the replica never votes on a number up to the watermark.
+//!
+//! # Exceptions
 //!
 //! These records are kept however old they are:
 //!
@@ -28,14 +37,14 @@
 //! - hand-overs, and the last header of each closed committee;
 //! - the nodes of the hash tree over the shard's history;
 //! - credits that are not consumed;
-//! - for each channel, the newest header of either shard that *lists* it. A header lists the
-//!   channels that its cut has changed, and so proves their state.
+//! - for each channel, the newest header of each of its two shards that has changed the channel,
+//!   because that header proves the channel's state.
 
 mod retention;
 
 pub use retention::{Retention, Written};
 
-use crate::index::Owed;
+use crate::index::UnindexedCut;
 use crate::ports::{Column, Reader, Write};
 use crate::stored::{self, shard_key};
 use smt_types::batch::MAX_BATCH_PAYMENTS;
@@ -45,31 +54,34 @@ use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::{BatchNumber, Canonical, Digest, Epoch, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The fewest epochs that a replica can retain. A replica that has been offline catches up on this
-/// many cuts one by one.
+/// The minimum number of epochs that a replica retains. So a peer that has missed up to this many
+/// cuts can still fetch them one by one.
 pub const RETAINED_MIN: u64 = 64;
 
-/// The number of epochs that a replica which keeps all payments retains in full. That is some
-/// hours, longer than other nodes need to fetch them.
+/// The number of epochs after which a replica that keeps all payments thins an epoch. That is a few
+/// hours, which gives other nodes enough time to fetch the epoch.
 pub const WHOLE_EPOCHS: u64 = 8_192;
 
-/// The fewest epochs for which headers are kept. Proving a cut takes time, and still needs the
-/// headers at its end.
+/// The minimum number of epochs for which headers are kept. Proving a cut takes time, and the cut's
+/// headers must still exist when the proof is finished.
 pub(crate) const HEADERS_MIN: u64 = 1024;
 
-/// The most rows deleted in one slice: as many as the store commits in a millisecond or two.
+/// The maximum number of rows deleted in one slice. The store commits that many in a millisecond or
+/// two.
 const SLICE_ROWS: usize = 1024;
 
-/// The most batches deleted in one slice, each of which has several rows. It also limits how many
-/// potentially large rows are read at once.
-const SLICE_LONG: usize = 64;
+/// The maximum number of batches deleted in one slice, each of which has several rows. It also
+/// limits how many potentially large rows are read at once.
+const SLICE_LARGE_ROWS: usize = 64;
 
-/// The number of log entries read at once. A slice ends after `SLICE_BYTES` bytes of entries.
+/// The number of log entries read at once.
 const PAGE_ENTRIES: usize = 8;
+/// A slice ends once it has deleted this many bytes of log entries and outcomes.
 const SLICE_BYTES: usize = 4 << 20;
 
-/// The number of rows that one epoch or log position usually has in a column at most.
-const ROWS_A_NUMBER: u64 = 8;
+/// A generous estimate of how many rows a column has per epoch or log position. It only determines
+/// how many rows are read at once.
+const ROWS_PER_NUMBER: u64 = 8;
 
 /// The columns whose keys begin with an epoch, and whose rows can be deleted without looking
 /// anything else up.
@@ -90,12 +102,13 @@ pub struct Horizon {
     pub epoch: Epoch,
     /// The first epoch that is kept in full. From `epoch` up to here, only the payments are kept.
     pub whole: Epoch,
-    /// For each shard, the epoch of the first header that is kept. If an earlier header shows that
-    /// the shard has consumed credits of ours, those credits are deleted too.
+    /// For each shard, the epoch of the first header that is kept. Our outgoing credits are deleted
+    /// too if an earlier header shows that the shard has consumed them.
     pub headers: BTreeMap<ShardAddress, Epoch>,
-    /// For each shard, an epoch that lets our credits be deleted sooner than the headers. A credit
-    /// is deleted once a header before this epoch shows that the shard has consumed it. Credits
-    /// take much space, and provers need only the headers.
+    /// For each shard, a second boundary for our outgoing credits. A credit is deleted once a
+    /// header before this epoch shows that the shard has consumed it. This boundary can be later
+    /// than the one in `headers`, because credits take much space and provers need only the
+    /// headers.
     pub credits: BTreeMap<ShardAddress, Epoch>,
 }
 
@@ -139,12 +152,12 @@ fn first_position(reader: &dyn Reader, epoch: Epoch) -> u64 {
 #[derive(Debug)]
 pub struct Pruner {
     here: ShardAddress,
-    /// The epoch whose index rows are being deleted.
-    owed: Option<Owed>,
+    /// The cut whose index rows are being deleted, which can take several slices.
+    current_cut: Option<UnindexedCut>,
     /// Where to resume scanning, for each column and key prefix. All earlier rows have been deleted
     /// or deliberately kept. Scanning from the start each time would read the tombstones of all
     /// deleted rows.
-    passed: BTreeMap<(Column, Vec<u8>), Vec<u8>>,
+    resume_at: BTreeMap<(Column, Vec<u8>), Vec<u8>>,
     /// The progress of reading each other shard's old headers, to find the credits of ours that can
     /// be deleted. The first field is the epoch of the next header to read. The second is the
     /// number of our credits that the shard has consumed, according to the headers read so far.
@@ -154,18 +167,25 @@ pub struct Pruner {
     spared: BTreeSet<(ShardAddress, Epoch)>,
 }
 
+/// A key and its value.
 type Row = (Vec<u8>, Vec<u8>);
 
 impl Pruner {
     /// Creates a pruner for the store of a replica of shard `here`. It starts at the oldest
-    /// records, so it also finds those that an earlier pruner has spared.
+    /// records, so it also revisits those that an earlier pruner had to keep.
     #[must_use]
     pub fn new(here: ShardAddress) -> Pruner {
         // Start the scan of `Column::LogVote` after the empty key. That row is not an old vote and
         // must never be deleted. It holds the newest quorum of prepare votes for the log, which our
         // own votes rely on.
-        let passed = BTreeMap::from([((Column::LogVote, Vec::new()), vec![0])]);
-        Pruner { here, owed: None, passed, consumed: BTreeMap::new(), spared: BTreeSet::new() }
+        let resume_at = BTreeMap::from([((Column::LogVote, Vec::new()), vec![0])]);
+        Pruner {
+            here,
+            current_cut: None,
+            resume_at,
+            consumed: BTreeMap::new(),
+            spared: BTreeSet::new(),
+        }
     }
 
     /// Returns the next slice of deletions. The caller must commit them atomically, before the next
@@ -174,10 +194,10 @@ impl Pruner {
         if stored::pruned(reader) < horizon.epoch {
             // Wait until the old cuts' pending index rows are written, because writing them needs
             // the cuts' batches.
-            let unpaid = reader.range(Column::Unindexed, &[], &[], 1);
-            let is_paid =
-                unpaid.first().is_none_or(|(key, _)| *key >= stored::epoch_key(horizon.epoch));
-            return if is_paid { vec![stored::put_pruned(horizon.epoch)] } else { Vec::new() };
+            let unindexed = reader.range(Column::Unindexed, &[], &[], 1);
+            let is_indexed =
+                unindexed.first().is_none_or(|(key, _)| *key >= stored::epoch_key(horizon.epoch));
+            return if is_indexed { vec![stored::put_pruned(horizon.epoch)] } else { Vec::new() };
         }
         if stored::thinned(reader) < horizon.whole {
             return vec![stored::put_thinned(horizon.whole)];
@@ -185,13 +205,13 @@ impl Pruner {
         // Delete the index rows before the batches, because they are found through the batches'
         // contents.
         let steps = [
-            Pruner::index,
-            Pruner::voids,
-            Pruner::batches,
-            Pruner::log,
-            Pruner::cuts,
-            Pruner::credits,
-            Pruner::headers,
+            Pruner::prune_index,
+            Pruner::prune_voids,
+            Pruner::prune_batches,
+            Pruner::prune_log,
+            Pruner::prune_cuts,
+            Pruner::prune_credits,
+            Pruner::prune_headers,
         ];
         steps
             .iter()
@@ -200,9 +220,10 @@ impl Pruner {
             .unwrap_or_default()
     }
 
-    /// Returns up to `limit` rows of a column, from where the last slice ended, whose keys consist
-    /// of `prefix` and a number below `end`.
-    fn old(
+    /// Returns up to `limit` old rows of a column, starting where the last slice ended. A row is
+    /// old if its key begins with `prefix` followed by a number below `end`. Depending on the
+    /// column, that number is an epoch, a log position or a credit's number.
+    fn old_rows(
         &self,
         reader: &dyn Reader,
         column: Column,
@@ -210,14 +231,15 @@ impl Pruner {
         end: u64,
         limit: usize,
     ) -> Vec<Row> {
-        let from = self.passed.get(&(column, prefix.to_vec())).map_or(prefix, Vec::as_slice);
+        let from = self.resume_at.get(&(column, prefix.to_vec())).map_or(prefix, Vec::as_slice);
         let number = |key: &[u8]| {
             key.get(prefix.len()..)?.first_chunk::<8>().map(|bytes| u64::from_be_bytes(*bytes))
         };
         // Estimate from the first row how many old rows there can be. Rows beyond the last old one
         // would be read in vain, and may be large.
         let first = reader.range(column, prefix, from, 1).first().and_then(|(key, _)| number(key));
-        let left = first.map_or(0, |first| end.saturating_sub(first)).saturating_mul(ROWS_A_NUMBER);
+        let left =
+            first.map_or(0, |first| end.saturating_sub(first)).saturating_mul(ROWS_PER_NUMBER);
         let mut rows = match usize::try_from(left).unwrap_or(usize::MAX).min(limit) {
             0 => Vec::new(),
             limit => reader.range(column, prefix, from, limit),
@@ -229,35 +251,35 @@ impl Pruner {
     }
 
     /// Moves the resume point of a column and prefix past `rows`.
-    fn pass(&mut self, column: Column, prefix: &[u8], rows: &[Row]) {
+    fn resume_after(&mut self, column: Column, prefix: &[u8], rows: &[Row]) {
         if let Some((last, _)) = rows.last() {
-            self.passed.insert((column, prefix.to_vec()), [last.as_slice(), &[0]].concat());
+            self.resume_at.insert((column, prefix.to_vec()), [last.as_slice(), &[0]].concat());
         }
     }
 
     /// Deletes a slice of the index rows of old cuts.
-    fn index(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+    fn prune_index(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let mut writes = Vec::new();
         while writes.is_empty() {
-            if self.owed.is_none() {
-                let rows = self.old(reader, Column::Indexed, &[], horizon.epoch.0, 1);
-                self.pass(Column::Indexed, &[], &rows);
+            if self.current_cut.is_none() {
+                let rows = self.old_rows(reader, Column::Indexed, &[], horizon.epoch.0, 1);
+                self.resume_after(Column::Indexed, &[], &rows);
                 let Some((key, value)) = rows.first() else { break };
-                self.owed = Owed::read(key, value, reader);
+                self.current_cut = UnindexedCut::read(key, value, reader);
             }
             // Skip a damaged row, and keep the rows that it refers to.
-            let Some(owed) = &mut self.owed else { continue };
-            if owed.delete_rows(|write| writes.push(write)) {
-                self.owed = None;
+            let Some(current_cut) = &mut self.current_cut else { continue };
+            if current_cut.delete_rows(|write| writes.push(write)) {
+                self.current_cut = None;
             }
         }
         writes
     }
 
     /// Deletes a slice of the records of payments whose slots old cuts have voided.
-    fn voids(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
-        let rows = self.old(reader, Column::Voided, &[], horizon.epoch.0, SLICE_ROWS);
-        self.pass(Column::Voided, &[], &rows);
+    fn prune_voids(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+        let rows = self.old_rows(reader, Column::Voided, &[], horizon.epoch.0, SLICE_ROWS);
+        self.resume_after(Column::Voided, &[], &rows);
         let both = |(key, _): Row| {
             let id = key.last_chunk::<32>().map(|id| stored::delete(Column::Void, id.to_vec()));
             id.into_iter().chain([stored::delete(Column::Voided, key)])
@@ -266,9 +288,9 @@ impl Pruner {
     }
 
     /// Deletes a slice of the batches evicted in old epochs, and raises their gateways' watermarks.
-    fn batches(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
-        let rows = self.old(reader, Column::Forgotten, &[], horizon.epoch.0, SLICE_LONG);
-        self.pass(Column::Forgotten, &[], &rows);
+    fn prune_batches(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+        let rows = self.old_rows(reader, Column::Forgotten, &[], horizon.epoch.0, SLICE_LARGE_ROWS);
+        self.resume_after(Column::Forgotten, &[], &rows);
         if rows.is_empty() {
             return Vec::new();
         }
@@ -285,8 +307,9 @@ impl Pruner {
             if let Some((digest, (gateway, number))) =
                 note.filter(|(digest, _)| is_last_note(reader, &key, digest))
             {
-                // Find the committee in which this number belongs to this batch. There is none if
-                // the gateway had already used the number for another batch.
+                // Batch numbers are stored per committee, so find the committee under which
+                // `number` maps to this batch. There is none if the gateway had already used the
+                // number for another batch.
                 let has_it =
                     |since: &Epoch| stored::number(reader, *since, gateway, number) == Some(digest);
                 let since = committees.iter().copied().find(has_it);
@@ -306,7 +329,7 @@ impl Pruner {
                         value: Some(value),
                     });
                 } else {
-                    writes.extend(batch_rows(reader, &digest));
+                    writes.extend(delete_batch(reader, &digest));
                     if let Some(since) = since {
                         writes.push(stored::delete(
                             Column::Number,
@@ -328,18 +351,18 @@ impl Pruner {
         writes
     }
 
-    /// Deletes the log entries of old cuts with their operations' outcomes. Our log votes are
-    /// deleted earlier, when an epoch is thinned, like our cut votes.
-    fn log(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+    /// Deletes a slice of the log entries of old cuts, with their operations' outcomes. Also
+    /// deletes our log votes, which unlike the entries are not kept in thinned epochs.
+    fn prune_log(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let [first, whole] = [horizon.epoch, horizon.whole.max(horizon.epoch)]
             .map(|epoch| first_position(reader, epoch));
-        let mut writes = self.take(reader, Column::LogVote, &[], whole);
+        let mut writes = self.delete_old_rows(reader, Column::LogVote, &[], whole);
         let mut bytes = 0usize;
         while writes.len() < SLICE_ROWS && bytes < SLICE_BYTES {
-            let rows = self.old(reader, Column::Entry, &[], first, PAGE_ENTRIES);
-            self.pass(Column::Entry, &[], &rows);
+            let rows = self.old_rows(reader, Column::Entry, &[], first, PAGE_ENTRIES);
+            self.resume_after(Column::Entry, &[], &rows);
             if rows.is_empty() {
-                writes.extend(self.take(reader, Column::LogCut, &[], first));
+                writes.extend(self.delete_old_rows(reader, Column::LogCut, &[], first));
                 break;
             }
             for (key, value) in rows {
@@ -361,19 +384,31 @@ impl Pruner {
         writes
     }
 
-    /// Deletes a slice of short rows with `prefix` and a number before `end`.
-    fn take(&mut self, reader: &dyn Reader, column: Column, prefix: &[u8], end: u64) -> Vec<Write> {
-        let rows = self.old(reader, column, prefix, end, SLICE_ROWS);
-        self.pass(column, prefix, &rows);
+    /// Deletes a slice of the rows whose keys begin with `prefix` followed by a number below `end`.
+    /// It reads up to `SLICE_ROWS` rows at once, so it is meant for columns with small rows.
+    fn delete_old_rows(
+        &mut self,
+        reader: &dyn Reader,
+        column: Column,
+        prefix: &[u8],
+        end: u64,
+    ) -> Vec<Write> {
+        let rows = self.old_rows(reader, column, prefix, end, SLICE_ROWS);
+        self.resume_after(column, prefix, &rows);
         rows.into_iter().map(|(key, _)| stored::delete(column, key)).collect()
     }
 
     /// Deletes a slice of the old rows of the columns in `BY_EPOCH`.
-    fn cuts(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+    fn prune_cuts(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         for column in BY_EPOCH {
             loop {
-                let mut rows =
-                    self.old(reader, column, &[], horizon.whole.max(horizon.epoch).0, SLICE_LONG);
+                let mut rows = self.old_rows(
+                    reader,
+                    column,
+                    &[],
+                    horizon.whole.max(horizon.epoch).0,
+                    SLICE_LARGE_ROWS,
+                );
                 // Keep the column's newest row. Do not move the resume point past it, because it
                 // must be deleted once there is a newer one.
                 rows.pop_if(|(key, _)| {
@@ -382,17 +417,17 @@ impl Pruner {
                 if rows.is_empty() {
                     break;
                 }
-                self.pass(column, &[], &rows);
+                self.resume_after(column, &[], &rows);
                 // Keep a cut as long as its payments are kept, because it records what became of
                 // their slots.
                 let has_payments = |key: &[u8]| {
                     let is_kept = key >= stored::epoch_key(horizon.epoch).as_slice();
-                    let owes = || {
+                    let has_index_record = || {
                         [Column::Unindexed, Column::Indexed]
                             .iter()
-                            .any(|owed| reader.get(*owed, key).is_some())
+                            .any(|index| reader.get(*index, key).is_some())
                     };
-                    column == Column::Cut && is_kept && owes()
+                    column == Column::Cut && is_kept && has_index_record()
                 };
                 let old = rows.into_iter().filter(|(key, _)| !has_payments(key));
                 let writes: Vec<Write> = old.map(|(key, _)| stored::delete(column, key)).collect();
@@ -404,16 +439,17 @@ impl Pruner {
         Vec::new()
     }
 
-    /// Deletes our outgoing credits that old headers of other shards acknowledge. No history refers
-    /// to them, so they are deleted even if all payments are kept.
-    fn credits(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+    /// Deletes a slice of our outgoing credits that their destination has consumed, according to
+    /// its old headers. No account history refers to these credits, so they are deleted even if all
+    /// payments are kept.
+    fn prune_credits(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let here = self.here;
         for (shard, first) in horizon.headers.iter().filter(|(shard, _)| **shard != here) {
             let end = *horizon.credits.get(shard).unwrap_or(first).max(first);
             let (next, consumed) = self.consumed.entry(*shard).or_default();
             while *next < end {
                 let left = usize::try_from(end.0.saturating_sub(next.0)).unwrap_or(usize::MAX);
-                let headers = stored::headers(reader, *shard, *next, left.min(SLICE_LONG));
+                let headers = stored::headers(reader, *shard, *next, left.min(SLICE_LARGE_ROWS));
                 *next = headers
                     .last()
                     .and_then(|last| last.header.epoch.next())
@@ -425,7 +461,7 @@ impl Pruner {
                 *consumed = changes.map(|change| change.received.count).fold(*consumed, u64::max);
             }
             let consumed = *consumed;
-            let writes = self.take(reader, Column::Outbox, &shard_key(*shard), consumed);
+            let writes = self.delete_old_rows(reader, Column::Outbox, &shard_key(*shard), consumed);
             if !writes.is_empty() {
                 return writes;
             }
@@ -433,8 +469,9 @@ impl Pruner {
         Vec::new()
     }
 
-    /// Deletes a slice of old headers, except closing ones and the newest that list a channel.
-    fn headers(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+    /// Deletes a slice of old headers. Keeps the last header of each closed committee, and each
+    /// header that is the newest proof of a channel's state.
+    fn prune_headers(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let changes = reader.range(Column::LastChange, &[], &[], usize::MAX);
         let ours = changes
             .iter()
@@ -442,17 +479,19 @@ impl Pruner {
         let theirs =
             stored::remote_shards(reader).into_iter().map(|(shard, remote)| (shard, remote.linked));
         let needed: BTreeSet<(ShardAddress, Epoch)> = ours.chain(theirs).collect();
+        // If a header that we kept is no longer needed, scan its shard from the start again.
         for (shard, _) in self.spared.extract_if(.., |spared| !needed.contains(spared)) {
-            self.passed.remove(&(Column::Header, shard_key(shard)));
+            self.resume_at.remove(&(Column::Header, shard_key(shard)));
         }
         for (shard, first) in &horizon.headers {
             let prefix = shard_key(*shard);
             loop {
-                let rows = self.old(reader, Column::Header, &prefix, first.0, SLICE_LONG);
+                let rows =
+                    self.old_rows(reader, Column::Header, &prefix, first.0, SLICE_LARGE_ROWS);
                 if rows.is_empty() {
                     break;
                 }
-                self.pass(Column::Header, &prefix, &rows);
+                self.resume_after(Column::Header, &prefix, &rows);
                 let epoch = |key: &[u8]| stored::number_of(key).map(Epoch);
                 let is_spared = |epoch| needed.contains(&(*shard, epoch));
                 let spared =
@@ -488,15 +527,15 @@ fn is_last_note(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
 }
 
 /// Returns the writes that delete a batch with its votes and applied records.
-fn batch_rows(reader: &dyn Reader, digest: &Digest) -> Vec<Write> {
+fn delete_batch(reader: &dyn Reader, digest: &Digest) -> Vec<Write> {
     let key = digest.0.to_vec();
     let mut writes = vec![stored::delete(Column::Forgotten, stored::last_forgotten_key(digest))];
-    for (column, most) in
+    for (column, limit) in
         [(Column::Applied, MAX_REPLICAS), (Column::Certificate, usize::from(MAX_BATCH_PAYMENTS))]
     {
         writes.extend(
             reader
-                .range(column, &key, &key, most)
+                .range(column, &key, &key, limit)
                 .into_iter()
                 .map(|(key, _)| stored::delete(column, key)),
         );

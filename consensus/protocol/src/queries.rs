@@ -1,4 +1,8 @@
 //! Read-only queries of a replica's state, for the node or simulator that drives it.
+//!
+//! Some queries mention *index rows*: the records in the store that find a payment by its id or by
+//! its accounts. They are written shortly after a cut has been executed. Until then, the cut's
+//! payments are looked up in memory.
 
 use crate::certify::Position;
 use crate::context::Voting;
@@ -16,8 +20,8 @@ use smt_types::{
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// A payment with its batch's header digest and its index in that batch, or `None` while it waits
-/// in the mempool.
+/// A payment and its location: its batch's header digest and its index in that batch. The location
+/// is `None` while the payment waits in the mempool.
 pub type Found = (SignedPayment, Option<(Digest, u16)>);
 
 impl<L: Ledger> Replica<L> {
@@ -28,7 +32,7 @@ impl<L: Ledger> Replica<L> {
         self.id.node
     }
 
-    /// The committee that this replica works in, or follows.
+    /// Returns the committee that this replica works in, or follows.
     #[must_use]
     pub fn committee(&self) -> &Arc<Committee> {
         &self.id.committee
@@ -40,27 +44,28 @@ impl<L: Ledger> Replica<L> {
         &self.id.succession
     }
 
-    /// The rules after the newest cut.
+    /// Returns the rules after the newest cut.
     #[must_use]
     pub fn rules(&self) -> Rules {
         self.parts.epoch.header.rules
     }
 
-    /// Returns the reconfiguration that a cut has announced and that has not taken effect yet.
+    /// Returns the reconfiguration, such as new keys for a seat, that a cut has announced and that
+    /// has not taken effect yet.
     #[must_use]
     pub fn announced(&self) -> Option<&Reconfiguration> {
         self.parts.epoch.announced.as_ref()
     }
 
-    /// Returns the epoch and the approvals of each seat's newest report. It covers the current
-    /// committee, since this replica started.
+    /// Returns, for each seat, the epoch of its newest report and the reconfigurations that the
+    /// report approves. Only the current committee's reports since this replica started are known.
     #[must_use]
     pub fn reported(&self) -> &BTreeMap<ReplicaIndex, (Epoch, Vec<Reconfiguration>)> {
         &self.parts.epoch.reported
     }
 
-    /// When each seat last sent a signed report, in microseconds since 1970. It covers this
-    /// committee, since this replica started.
+    /// Returns when each seat last sent a signed report, in microseconds since 1970. Only the
+    /// current committee's reports since this replica started are known.
     #[must_use]
     pub fn signed_at(&self) -> &BTreeMap<ReplicaIndex, u64> {
         &self.parts.epoch.reported_at
@@ -72,30 +77,31 @@ impl<L: Ledger> Replica<L> {
         &self.right.voting
     }
 
-    /// How this replica's wall clock compares with those of its committee.
+    /// Returns how this replica's wall clock compares with those of its committee.
     #[must_use]
     pub fn clock(&self) -> ClockStatus {
         self.right.clock.status()
     }
 
-    /// The committee's round trip, which this replica's timeouts follow.
+    /// Returns the measured round-trip time to the committee, from which timeouts are derived.
     #[must_use]
     pub fn round_trip(&self) -> RoundTrip {
         self.round_trips.of_committee()
     }
 
-    /// The ledger, for queries.
+    /// Returns the ledger, for queries.
     #[must_use]
     pub fn ledger(&self) -> &L {
         &self.ledger
     }
 
-    /// Returns the ledger for changes that affect no balance, such as keeping a cut readable.
+    /// Returns the ledger for changes that affect no balance, such as retaining an older cut's
+    /// state for readers.
     pub fn ledger_mut(&mut self) -> &mut L {
         &mut self.ledger
     }
 
-    /// The newest decided epoch.
+    /// Returns the newest decided epoch.
     #[must_use]
     pub fn decided(&self) -> Epoch {
         self.parts.epoch.decided
@@ -104,7 +110,7 @@ impl<L: Ledger> Replica<L> {
     /// Returns how many epochs this replica is behind the newest certified header that it has seen.
     #[must_use]
     pub fn behind(&self) -> u64 {
-        self.parts.epoch.shown.0.saturating_sub(self.parts.epoch.decided.0)
+        self.parts.epoch.newest_certified.0.saturating_sub(self.parts.epoch.decided.0)
     }
 
     /// Returns the time of the newest decided cut, or of the genesis header before the first cut,
@@ -127,8 +133,8 @@ impl<L: Ledger> Replica<L> {
         self.parts.links.remote_headers.consumed_by(peer)
     }
 
-    /// Each shard with which there is a channel, and the number of our credits that it is not known
-    /// to have consumed.
+    /// Returns each shard with which we have a channel, and the number of credits that we have sent
+    /// to it and that its headers do not yet show as consumed.
     pub fn unacknowledged(&self) -> impl Iterator<Item = (ShardAddress, u64)> {
         let channels = self.ledger.channels().0.into_inner().into_iter();
         channels
@@ -144,7 +150,7 @@ impl<L: Ledger> Replica<L> {
     /// Returns the number of operations in the mempool.
     #[must_use]
     pub fn pooled(&self) -> usize {
-        self.parts.order.pooled()
+        self.parts.order.mempool_len()
     }
 
     /// Returns the refill rates of the objects' budget after the newest cut.
@@ -175,7 +181,8 @@ impl<L: Ledger> Replica<L> {
         self.parts.certify.contested.len()
     }
 
-    /// Returns the number of pairs of a replica and a kind of evidence that is stored against it.
+    /// Returns the number of distinct offences for which evidence is stored. Each kind of
+    /// misbehaviour counts once per replica.
     #[must_use]
     pub fn misbehaviour(&self) -> usize {
         self.misbehaviour.len()
@@ -190,7 +197,7 @@ impl<L: Ledger> Replica<L> {
             .filter(move |credit| credit.payee == *payee && credit.has_money())
     }
 
-    /// This replica's Lamport clock.
+    /// Returns this replica's Lamport clock.
     #[must_use]
     pub fn lamport(&self) -> Lamport {
         self.clocks.last().lamport
@@ -208,8 +215,9 @@ impl<L: Ledger> Replica<L> {
         self.parts.order.log.ready().position.saturating_sub(self.ledger.ran())
     }
 
-    /// Returns the payment that occupies a slot here. An applied payment takes precedence over a
-    /// certified one, and that over one which this replica has only voted for.
+    /// Returns the payment that occupies a slot at this replica. In order of preference, that is
+    /// the applied payment, the certified payment, the payment that we have voted for, or the
+    /// payment in a cut whose index rows are not written yet.
     #[must_use]
     pub fn holder(&self, slot: &Slot) -> Option<PaymentId> {
         let entry = self.parts.certify.slots.get(slot);
@@ -256,7 +264,8 @@ impl<L: Ledger> Replica<L> {
             .or_else(|| any().map(|(_, digest, index)| (*digest, *index)))
     }
 
-    /// Returns the stage that a payment has reached, or `None` if it is unknown.
+    /// Returns how far a payment has progressed, such as certified or final, or `None` if it is
+    /// unknown.
     #[must_use]
     pub fn stage(&self, reader: &dyn Reader, slot: &Slot, id: &PaymentId) -> Option<Stage> {
         self.parts.certify.stage_of(reader, &self.ledger, slot, id)
@@ -269,8 +278,8 @@ impl<L: Ledger> Replica<L> {
         self.parts.certify.index.joined(reader, id)
     }
 
-    /// Like `joined`, but searches only the cuts whose index rows are not written yet. For older
-    /// cuts, read the store.
+    /// Works like `joined`, but searches only the cuts whose index rows are not written yet. For
+    /// older cuts, read the store.
     #[must_use]
     pub fn joined_unindexed(&self, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
         self.parts.certify.index.joined_unindexed(id)

@@ -1,6 +1,8 @@
-//! The certified headers of other shards (protocol.md 4.7). The headers of the other shards in our
-//! triangle arrive by gossip. Any other shard's header arrives only if it changes a channel between
-//! that shard and ours.
+//! Stores the certified headers of other shards (protocol.md 4.7). A replica learns from them how
+//! many of its shard's credits have been consumed, and whether another shard has forked.
+//!
+//! The headers of the other shards in our triangle arrive by gossip. Any other shard's header
+//! arrives only if it changes a channel between that shard and ours.
 
 use crate::context::Cx;
 use crate::effect::Event;
@@ -20,7 +22,8 @@ pub(crate) struct RemoteHeaders {
 }
 
 impl RemoteHeaders {
-    /// Stores a certified header of another shard. Returns whether it was new.
+    /// Stores a certified header of another shard, and updates what we know of that shard. Returns
+    /// `false` if the header is not stored, because its epoch already has one or it is too old.
     ///
     /// Very old headers are not stored, because anybody could fill our disk by replaying them. The
     /// exception is that shard's newest header that has changed a channel with our shard, because
@@ -28,8 +31,8 @@ impl RemoteHeaders {
     pub(crate) fn take(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) -> bool {
         let (shard, epoch) = (certified.header.shard, certified.header.epoch);
         if let Some(known) = stored::header(cx.reader, shard, epoch) {
-            // That shard has more faulty replicas than its committee tolerates. We cannot repair
-            // that, only report it.
+            // Two different headers for one epoch mean that the shard has more faulty replicas than
+            // its committee tolerates. We cannot repair that, only report it.
             if known.header != certified.header && self.forked.insert(shard) {
                 cx.event(Event::OtherForked(shard, epoch));
             }
@@ -58,8 +61,9 @@ impl RemoteHeaders {
         !is_old
     }
 
-    /// Returns whether this replica has seen a shard certify two headers for one epoch since it
-    /// started. If so, it no longer reports or proposes that shard's credits.
+    /// Returns whether `shard` has been seen to certify two headers for one epoch since this
+    /// replica started. If so, this replica leaves that shard's credits out of its reports and
+    /// proposals.
     pub(crate) fn is_forked(&self, shard: ShardAddress) -> bool {
         self.forked.contains(&shard)
     }

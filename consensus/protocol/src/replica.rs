@@ -1,5 +1,6 @@
-//! One replica of one shard. Its *driver*, the node or the simulator, calls [`Replica::step`] and
-//! carries out the [`Effects`].
+//! The state machine of one replica of one shard. Its *driver*, the node or the simulator, calls
+//! [`Replica::step`] with each input and carries out the resulting [`Effects`], such as writes and
+//! messages.
 //!
 //! Each input goes to one handler:
 //!
@@ -20,7 +21,7 @@
 //! | a client's operation on an object | `Order::on_operate` | `order/gateway.rs` |
 //! | `Operations` | `Order::on_operations` | `order/gateway.rs` |
 //! | `Entry`, `LogVote`, `LogCertificate` | `Order::on_entry`, `on_vote`, `on_certificate` | `order/member.rs` |
-//! | results of the executor | `Order::on_results` | `order/member.rs` |
+//! | results of running log entries | `Order::on_results` | `order/member.rs` |
 //! | `Ask`, `Evidence` | `Parts::on_ask`, `on_evidence` | `parts.rs` |
 //! | `Records` | `Parts::on_records` | `right_to_vote.rs` |
 //! | `Time` | `Parts::on_time` | `time_exchange.rs` |
@@ -58,13 +59,17 @@ use std::collections::BTreeSet;
 
 /// The state machine of one replica. Its driver owns it exclusively.
 pub struct Replica<L> {
+    /// The replica's seat, committee, signing key and settings.
     pub(crate) id: Identity,
     pub(crate) ledger: L,
     pub(crate) clocks: Clocks,
     pub(crate) timers: Timers,
     pub(crate) round_trips: RoundTrips,
+    /// Whether the replica may sign at present.
     pub(crate) right: RightToVote,
+    /// The replicas against which evidence is stored, each with the kind of misbehaviour.
     pub(crate) misbehaviour: BTreeSet<(ReplicaIndex, &'static str)>,
+    /// The components that handle payments, cuts, credits, the log and requests for missing data.
     pub(crate) parts: Parts,
 }
 
@@ -93,6 +98,8 @@ impl<L: Ledger> Replica<L> {
         let genesis =
             network.genesis_headers.get(usize::try_from(seat.shard.index()).ok()?)?.clone();
         let known = stored::succession(reader, &first);
+        // The store can hold hand-overs that are ahead of the ledger. Start in the committee that
+        // decides the ledger's next cut.
         let passed =
             known.hand_overs().filter(|hand_over| hand_over.header.epoch <= ledger.epoch());
         let succession = Succession::restore(first, passed.cloned());
@@ -108,7 +115,7 @@ impl<L: Ledger> Replica<L> {
             right: RightToVote {
                 voting,
                 clock,
-                is_replaced: false,
+                is_fetching_state: false,
                 is_left_out: false,
                 is_closing: false,
             },
@@ -200,17 +207,18 @@ impl<L: Ledger> Replica<L> {
             let Some(timer) = cx.timers.pop_due(now) else { return };
             on_timer(parts, &mut cx, timer);
             if timer == Timer::Forget {
-                // End the step here. The handler has moved locks to the store, where only a later
-                // step can read them. Another timer in this step could vote on a batch without
-                // seeing those locks.
+                // End the step here. The handler has evicted batches from memory and moved their
+                // locks to the store, where only a later step can read them. Another timer in this
+                // step could vote on a batch without seeing those locks.
                 return;
             }
         }
     }
 
     /// Handles one input like [`step`](Replica::step), but leaves all timers to the next step.
-    /// Batches and log entries are made by timers. So a driver uses this while it has more inputs
-    /// ready, and their payments or operations then share one batch or entry.
+    ///
+    /// A driver calls this while it has more inputs queued. Batches and log entries are made by
+    /// timers, so the payments or operations of all these inputs then share one batch or entry.
     pub fn receive(&mut self, now: u64, input: Input, reader: &dyn Reader, effects: &mut Effects) {
         self.right.clock.step(now);
         if self.parts.epoch.is_closed(&self.id) {
@@ -261,17 +269,17 @@ impl<L: Ledger> Replica<L> {
         parts.open_committee(&mut cx);
     }
 
-    /// When the next [`Input::Tick`] is due.
+    /// Returns when the next [`Input::Tick`] is due.
     #[must_use]
     pub fn deadline(&self) -> Option<u64> {
         self.timers.next_at()
     }
 
-    /// Tells the replica whether its state is about to be replaced by that of a later cut. While it
-    /// is, the replica signs nothing and requests no cuts, but keeps the messages that it receives
-    /// for afterwards.
+    /// Tells the replica whether state sync is about to replace its state with that of a later cut.
+    /// While `is_expected` is set, the replica signs nothing and requests no cuts, but keeps the
+    /// messages that it receives for afterwards.
     pub fn expect_state(&mut self, is_expected: bool) {
-        self.right.is_replaced = is_expected;
+        self.right.is_fetching_state = is_expected;
     }
 
     /// Stops voting for as long as this process runs, because another running node has this
@@ -295,8 +303,11 @@ impl<L: Ledger> Replica<L> {
     }
 }
 
-/// Returns the id under which the holder of `key` acts in `committee`, and its initial right to
-/// vote. `known` has all known committees, including later ones.
+/// Decides whether the replica with `key` is a member of `committee` or a follower. Returns its id
+/// in that role, and its initial right to vote.
+///
+/// `known` has all known committees, including later ones. The replica is a member only if its key
+/// has `seat` both in `committee` and in the newest known committee.
 fn role(
     seat: NodeId,
     key: &PublicKey,
@@ -305,7 +316,7 @@ fn role(
     reader: &dyn Reader,
 ) -> (NodeId, Voting) {
     if committee.seats(seat.replica, key) && known.newest().seats(seat.replica, key) {
-        if is_newer_than_seat(seat.replica, key, known, reader)
+        if is_store_newer_than_seat(seat.replica, key, known, reader)
             && !planted(Bug::VoteFromAbsentState)
         {
             let reason = "its key had the seat before it first ran with this store, so the store \
@@ -328,12 +339,14 @@ fn role(
 /// Returns whether `key` got its seat before this store first ran with that key. If so, the key may
 /// have signed records while running on another store, and this store lacks them. Asking the peers
 /// cannot rule that out, because their stores may be new as well.
-fn is_newer_than_seat(
+fn is_store_newer_than_seat(
     seat: ReplicaIndex,
     key: &PublicKey,
     known: &Succession,
     reader: &dyn Reader,
 ) -> bool {
+    // The key got its seat when the last committee without it closed. `MAX_DRIFT_US` allows for the
+    // difference between that header's time and our clock.
     let without =
         known.committees().zip(known.hand_overs()).filter(|(closed, _)| !closed.seats(seat, key));
     // A key of genesis has had its seat since time 0.
@@ -344,15 +357,16 @@ fn is_newer_than_seat(
     stored::held_since(reader, key).is_some_and(|held_us| held_us > seated_us)
 }
 
-/// Returns why a message must be ignored regardless of its content: it is of another committee, or
-/// it relies on the seat that is being replaced.
+/// Returns why a message must be ignored, or `None` if it should be handled. A message is ignored
+/// if it belongs to another committee, or is for the log of a committee that has closed. It is also
+/// ignored if it relies on the vote of a seat that is excluded because it is being replaced.
 fn why_irrelevant(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignored> {
     let is_signed_log =
         matches!(message, Message::Entry(..) | Message::LogVote(_) | Message::LogCertificate(_));
     if !message.is_of(&cx.id.committee) || (is_signed_log && parts.epoch.is_closed(cx.id)) {
         Some(Ignored::OtherCommittee)
     } else {
-        parts.epoch.rests_on_left_out(cx.id, message).then_some(Ignored::LeftOut)
+        parts.epoch.relies_on_left_out(cx.id, message).then_some(Ignored::LeftOut)
     }
 }
 
@@ -361,7 +375,7 @@ fn why_irrelevant(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignor
 fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: VerifiedMessage) {
     let (message, payments) = message.into_parts();
     if from.shard == cx.me().shard {
-        parts.fetcher.heard(from.replica);
+        parts.fetcher.note_sender(from.replica);
     }
     if let Some(reason) = why_irrelevant(parts, cx, &message) {
         return match message {
@@ -423,6 +437,7 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
     }
 }
 
+/// Passes a timer that is due to its handler.
 fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
     let Parts { certify, epoch, order, fetcher, .. } = parts;
     match timer {

@@ -1,4 +1,5 @@
-//! The right to vote (protocol.md 5.3).
+//! Decides whether a replica can safely vote after a start (protocol.md 5.3). That requires its
+//! store to contain everything that it has signed.
 //!
 //! After a start, a replica asks its peers which of its own signed records they hold. If its store
 //! lacks one, then the store was lost or restored from a backup, or another node runs with the same
@@ -16,9 +17,9 @@ use smt_types::vote::Vote;
 use smt_types::{Batch, Bounded, Digest, ReplicaIndex};
 use std::collections::BTreeMap;
 
-/// Handles a new connection to a peer by requesting its time and the records that it holds of ours.
-/// The peer may meanwhile have been connected to another node that uses our address and signs with
-/// our key.
+/// Handles a new connection to a peer of our shard, by requesting the peer's time and the records
+/// of ours that it holds. We ask on every connection, because the peer might meanwhile have been
+/// connected to another node that uses our address and signs with our key.
 pub(crate) fn on_met(cx: &mut Cx<'_>, peer: NodeId) {
     if peer.shard == cx.me().shard && peer != cx.me() && !matches!(cx.right.voting, Voting::No(_)) {
         cx.send(peer, Message::Ask(Ask::Time(cx.now)));
@@ -27,8 +28,10 @@ pub(crate) fn on_met(cx: &mut Cx<'_>, peer: NodeId) {
 }
 
 impl Parts {
-    /// Checks a peer's answer, the newest records of ours that it holds, against our store. Once
-    /// enough peers have answered and nothing is missing, this replica starts to vote.
+    /// Handles a peer's answer, which has the newest records that the peer has seen us sign. If our
+    /// store lacks one of them, and pruning does not explain that, `lost_record` stops this replica
+    /// from voting permanently. Otherwise the replica starts to vote once it forms a quorum with
+    /// the peers that have answered.
     pub(crate) fn on_records(&mut self, cx: &mut Cx<'_>, from: NodeId, records: Records) {
         for vote in records.votes.iter() {
             self.certify.check_own_vote(cx, vote);
@@ -105,17 +108,20 @@ impl Parts {
         self.certify.settle(cx);
         self.epoch.sign_open_headers(cx);
         self.epoch.repeat(cx);
-        // Clients may be waiting for a confirmed read whose operation could not be signed.
+        // Clients may be waiting for a read that this replica must first confirm as up to date, by
+        // signing an empty operation for the log.
         self.order.flush_soon(cx);
         self.order.advance(cx);
         self.certify.flush_if_delayed(cx);
+        // A cut has announced a reconfiguration, so do not wait for the end of the epoch.
         if self.epoch.announced.is_some() {
             self.report_early(cx);
         }
         self.poll_epoch(cx);
     }
 
-    /// Returns the newest records that `asker` has signed and this replica knows.
+    /// Returns the newest known records of each kind that the peer `asker` has signed. The peer
+    /// checks them against its store in `on_records`.
     pub(crate) fn records_of(&self, cx: &Cx<'_>, asker: ReplicaIndex) -> Records {
         let reader = cx.reader;
         let mut votes: BTreeMap<ReplicaIndex, Vote> = BTreeMap::new();

@@ -12,13 +12,14 @@ use smt_types::{
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
+/// Each shard's `Succession`: its committees since genesis, with the hand-overs between them.
 type Shards = BTreeMap<ShardAddress, Arc<Succession>>;
 
 /// The committees whose signatures count. Clones share their state, and a committee is never
 /// removed once it is known.
 ///
-/// The driver uses the roster to verify messages. A replica's core instead reads its own committee
-/// from its store.
+/// The node or simulator uses the roster to verify incoming messages. The replica's state machine
+/// does not use it, and reads its committee from the store instead.
 #[derive(Clone, Debug)]
 pub struct Roster(Arc<RwLock<Shards>>);
 
@@ -61,20 +62,21 @@ impl Roster {
         genesis.iter().for_each(|genesis| self.learn(stored::succession(reader, genesis)));
     }
 
-    /// The committees of a shard.
+    /// Returns the committees of a shard.
     #[must_use]
     pub fn of(&self, shard: ShardAddress) -> Option<Arc<Succession>> {
         self.read().get(&shard).cloned()
     }
 
-    /// The newest committee of a shard.
+    /// Returns the newest committee of a shard.
     #[must_use]
     pub fn newest(&self, shard: ShardAddress) -> Option<Arc<Committee>> {
         self.read().get(&shard).map(|known| known.newest().clone())
     }
 
-    /// Returns the committee that signs `header`, and whether the header is obsolete because that
-    /// committee has closed with a different one.
+    /// Returns the committee that must have signed `header`, and whether the header is obsolete. A
+    /// header is obsolete if its committee has closed and it is not that committee's last header.
+    /// No signatures are verified here.
     ///
     /// # Errors
     /// [`Refused::Closed`] if the header names a committee that did not serve in its epoch, and
@@ -118,7 +120,9 @@ impl Roster {
         Ok(hand_over.clone())
     }
 
-    /// The request for all hand-overs that are not known here.
+    /// Builds a request for the hand-overs that this roster lacks. The request lists the first
+    /// epoch of each shard's newest known committee, and omits shards that still have their genesis
+    /// committee.
     #[must_use]
     pub fn ask(&self) -> Ask {
         let shards = self.read();

@@ -1,13 +1,18 @@
 //! The route that a credit takes from its payer's shard to its payee's.
 //!
-//! A shard's address is a *word* of ternary digits (*trits*), one per level of the hierarchy. A
-//! *district* is a triangle of 27 shards, or the whole of a smaller network. Two shards are
-//! *adjacent* if they are in one district, or if their words differ in one trit.
+//! A shard's address has one base-3 digit, or *trit*, per level of the hierarchy. A *district* is a
+//! triangle of 27 shards, or the whole of a smaller network. So the last three trits select a shard
+//! within its district, and the leading trits select the district.
 //!
-//! Only adjacent shards exchange credits. A credit's *route* corrects the trits above the district
-//! one by one, the highest first, and then goes straight to the payee's shard. For example, it
-//! leads from `0.0.0.0.0` to `2.1.1.1.1` by way of `2.0.0.0.0` and `2.1.0.0.0`. The route depends
-//! only on the shards of payer and payee, so the credits between two accounts keep their order.
+//! Only adjacent shards exchange credits. Two shards are *adjacent* if they are in one district, or
+//! if their addresses differ in exactly one trit.
+//!
+//! Each hop of a route changes one leading trit to match the payee's shard, from left to right.
+//! Once the credit is in the right district, it goes straight to the payee's shard. For example,
+//! the route from `0.0.0.0.0` to `2.1.1.1.1` passes through `2.0.0.0.0` and `2.1.0.0.0`.
+//!
+//! The route depends only on the shards of payer and payee, so the credits between two accounts
+//! keep their order.
 
 use smt_types::ShardAddress;
 use smt_types::credit::Credit;
@@ -27,7 +32,7 @@ impl Routes {
     /// The routes of every real network.
     pub const STANDARD: Routes = Routes { district_levels: DISTRICT_LEVELS };
 
-    /// The district of a shard.
+    /// Returns the district of a shard.
     #[must_use]
     pub fn district(self, shard: ShardAddress) -> ShardAddress {
         shard
@@ -35,11 +40,11 @@ impl Routes {
             .unwrap_or(ShardAddress::ROOT)
     }
 
-    /// The shards with which `shard` has channels, those of its district first.
+    /// Returns the shards with which `shard` has channels, those of its district first.
     pub fn adjacent(self, shard: ShardAddress) -> impl Iterator<Item = ShardAddress> {
         let changed = move |at: u8, trit: u8| {
-            (0..shard.level()).try_fold(ShardAddress::ROOT, |word, i| {
-                word.child(if i == at { trit } else { shard.trit(i)? })
+            (0..shard.level()).try_fold(ShardAddress::ROOT, |prefix, i| {
+                prefix.child(if i == at { trit } else { shard.trit(i)? })
             })
         };
         let district = self.district(shard);
@@ -48,14 +53,14 @@ impl Routes {
         district.shards(shard.level()).chain(outside).filter(move |other| *other != shard)
     }
 
-    /// Whether two shards have channels with each other.
+    /// Returns whether two shards have channels with each other.
     #[must_use]
     pub fn are_adjacent(self, one: ShardAddress, other: ShardAddress) -> bool {
         one.level() == other.level() && one != other && self.next(one, other) == other
     }
 
-    /// The shard to which `here` sends a credit whose payee lives in shard `home`. That is `here`
-    /// itself if the credit has arrived.
+    /// Returns the shard to which `here` sends a credit whose payee lives in shard `home`. That is
+    /// `here` itself if the credit has arrived.
     #[must_use]
     pub fn next(self, here: ShardAddress, home: ShardAddress) -> ShardAddress {
         match self.first_wrong_trit(here, home) {
@@ -64,11 +69,13 @@ impl Routes {
         }
     }
 
-    /// Whether the hop from `source` to `destination` lies on the route of a credit.
+    /// Returns whether the hop from `source` to `destination` lies on the route of a credit.
     #[must_use]
     pub fn carries(self, source: ShardAddress, destination: ShardAddress, credit: &Credit) -> bool {
         let [start, home] =
             [credit.payer, credit.payee].map(|address| address.shard(source.level()));
+        // A shard is on the route if its address begins with the trits that already match the
+        // payee's shard, and continues with those of the payer's shard.
         let corrected =
             self.first_wrong_trit(source, home).unwrap_or(self.district(source).level());
         source != destination
@@ -76,8 +83,8 @@ impl Routes {
             && self.next(source, home) == destination
     }
 
-    /// Returns how many of a cut's `total` credits may come from the channel from `source` to
-    /// `destination`. The result is at least one.
+    /// Returns how many credits from `source` a cut of `destination` may consume, if it may consume
+    /// `total` credits from all channels together. The result is at least 1.
     ///
     /// The total is divided among the destination's channels in proportion to the traffic that each
     /// would carry if payees were random. A channel from inside the district has the weight 1. A
@@ -88,6 +95,8 @@ impl Routes {
         let inner =
             u64::from(ShardAddress::count(destination.level().saturating_sub(district.level())));
         let outer_weight = inner / 3;
+        // There are two outside channels per level above the district. `inner` includes the
+        // destination itself, which is why 1 is subtracted below.
         let weights = outer_weight
             .saturating_mul(district.level().into())
             .saturating_mul(2)
@@ -96,14 +105,15 @@ impl Routes {
         total.saturating_mul(weight).checked_div(weights.saturating_sub(1)).unwrap_or(0).max(1)
     }
 
-    /// The highest trit above the district in which two shards differ.
+    /// Returns the index of the first trit in which the districts of two shards differ, or `None`
+    /// if the shards are in the same district.
     fn first_wrong_trit(self, here: ShardAddress, home: ShardAddress) -> Option<u8> {
         (0..here.level().saturating_sub(self.district_levels))
             .find(|at| here.trit(*at) != home.trit(*at))
     }
 }
 
-/// Returns the shard whose word consists of the first `length` trits of `head` and the remaining
+/// Returns the shard whose address consists of the first `length` trits of `head` and the remaining
 /// trits of `tail`.
 fn spliced(head: ShardAddress, length: u8, tail: ShardAddress) -> ShardAddress {
     let size = ShardAddress::count(tail.level().saturating_sub(length));

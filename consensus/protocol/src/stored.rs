@@ -3,7 +3,9 @@
 //!
 //! This file uses these terms:
 //!
+//! - A *row* is a key with its value. In the layout of a key, ‖ is concatenation.
 //! - *Our* records are those that this replica has signed.
+//! - A batch is identified by the digest of its header, so `header: &Digest` names a batch.
 //! - A batch is *forgotten* when it is evicted from memory. That writes a *note*, by which pruning
 //!   later finds the batch.
 //! - A gateway's *watermark* is the highest of its batch numbers that has been pruned.
@@ -56,7 +58,7 @@ pub(crate) fn forget(
     ]
 }
 
-/// Key of (epoch, view).
+/// Returns the key of (epoch, view).
 #[must_use]
 pub fn view_key(epoch: Epoch, view: View) -> Vec<u8> {
     let mut key = epoch_key(epoch);
@@ -64,7 +66,7 @@ pub fn view_key(epoch: Epoch, view: View) -> Vec<u8> {
     key
 }
 
-/// Key of (epoch, view, phase).
+/// Returns the key of (epoch, view, phase).
 #[must_use]
 pub fn phase_key(epoch: Epoch, view: View, phase: Phase) -> Vec<u8> {
     let mut key = view_key(epoch, view);
@@ -93,7 +95,7 @@ pub(crate) fn last_forgotten_key(header: &Digest) -> Vec<u8> {
     forgotten_key(Epoch(u64::MAX), header)
 }
 
-/// Key of (header digest, replica).
+/// Returns the key of (header digest, replica).
 #[must_use]
 pub fn applied_key(header: &Digest, replica: ReplicaIndex) -> Vec<u8> {
     let mut key = header.0.to_vec();
@@ -106,7 +108,7 @@ pub(crate) fn slot_key(slot: &Slot) -> Vec<u8> {
     [&slot.payer.0[..], &slot.seq.0.to_be_bytes()].concat()
 }
 
-/// Key of a shard.
+/// Returns the key of a shard.
 #[must_use]
 pub fn shard_key(shard: ShardAddress) -> Vec<u8> {
     let mut key = vec![shard.level()];
@@ -121,7 +123,7 @@ pub fn key_shard(key: &[u8]) -> Option<ShardAddress> {
     ShardAddress::new(*level, u32::from_be_bytes(*index.first_chunk()?))
 }
 
-/// Key of (shard, number or epoch).
+/// Returns the key of (shard, number or epoch).
 #[must_use]
 pub fn shard_number_key(shard: ShardAddress, number: u64) -> Vec<u8> {
     let mut key = shard_key(shard);
@@ -129,19 +131,19 @@ pub fn shard_number_key(shard: ShardAddress, number: u64) -> Vec<u8> {
     key
 }
 
-/// Key of (position in the log, term).
+/// Returns the key of (position in the log, term).
 #[must_use]
 pub fn log_key(position: u64, term: Epoch) -> Vec<u8> {
     [position.to_be_bytes(), term.0.to_be_bytes()].concat()
 }
 
-/// Key of (object, position in the log).
+/// Returns the key of (object, position in the log).
 #[must_use]
 pub fn object_log_key(object: &Address, position: u64) -> Vec<u8> {
     [&object.0[..], &position.to_be_bytes()].concat()
 }
 
-/// Key of (position in the log, term, phase).
+/// Returns the key of (position in the log, term, phase).
 #[must_use]
 pub fn log_vote_key(position: u64, term: Epoch, phase: Phase) -> Vec<u8> {
     let mut key = log_key(position, term);
@@ -152,7 +154,7 @@ pub fn log_vote_key(position: u64, term: Epoch, phase: Phase) -> Vec<u8> {
     key
 }
 
-/// The number or epoch at the end of a key.
+/// Returns the number or epoch at the end of a key.
 #[must_use]
 pub fn number_of(key: &[u8]) -> Option<u64> {
     key.last_chunk::<8>().map(|bytes| u64::from_be_bytes(*bytes))
@@ -189,6 +191,7 @@ pub fn received_key(payee: &Address, epoch: Epoch, number: u64) -> Vec<u8> {
     history_key(payee, epoch, 1, number)
 }
 
+/// Returns the key of a row in an account's history. `side` is 0 for the payer and 1 for the payee.
 fn history_key(address: &Address, epoch: Epoch, side: u8, number: u64) -> Vec<u8> {
     let mut key = Vec::with_capacity(49);
     key.extend(address.0);
@@ -215,7 +218,7 @@ pub fn put<T: borsh::BorshSerialize>(column: Column, key: Vec<u8>, value: &T) ->
     Write { column, key, value: Some(smt_types::codec::to_bytes(value)) }
 }
 
-/// A deletion.
+/// Returns a write that deletes the row at `key`.
 #[must_use]
 pub fn delete(column: Column, key: Vec<u8>) -> Write {
     Write { column, key, value: None }
@@ -224,10 +227,13 @@ pub fn delete(column: Column, key: Vec<u8>) -> Write {
 /// A batch as it is stored, together with this replica's vote on it, if any.
 pub type StoredBatch = (Batch, Option<Vote>);
 
+/// Reads and decodes the value at `key`. Returns `None` if it is missing or cannot be decoded.
 fn get<T: Canonical>(reader: &dyn Reader, column: Column, key: &[u8]) -> Option<T> {
     T::from_bytes(&reader.get(column, key)?, MAX_MESSAGE_BYTES).ok()
 }
 
+/// Reads and decodes the values of up to `limit` rows whose keys start with `prefix`, from the key
+/// `from` on. Skips values that cannot be decoded.
 fn scan<T: Canonical>(
     reader: &dyn Reader,
     column: Column,
@@ -243,8 +249,8 @@ fn scan<T: Canonical>(
 /// long.
 const PAGE_ROWS: usize = 256;
 
-/// All rows whose keys start with `prefix`, at or after `from`, in key order, read a page at a
-/// time.
+/// Returns all rows whose keys start with `prefix`, at or after `from`, in key order, read a page
+/// at a time.
 pub fn rows<'a>(
     reader: &'a dyn Reader,
     column: Column,
@@ -264,38 +270,39 @@ pub fn rows<'a>(
     pages.flatten()
 }
 
-/// All evidence held, each with the replica it is against.
+/// Returns all evidence held, each with the replica it is against.
 #[must_use]
 pub fn evidence(reader: &dyn Reader) -> Vec<(Evidence, ReplicaIndex)> {
     scan(reader, Column::Evidence, &[], &[], usize::MAX)
 }
 
-/// A stored batch.
+/// Returns a stored batch.
 #[must_use]
 pub fn batch(reader: &dyn Reader, header: &Digest) -> Option<StoredBatch> {
     get(reader, Column::Batch, &header.0)
 }
 
-/// Returns the payment that this replica has voted for at `slot`, if that lock has moved to the
-/// store.
+/// Returns the payment that this replica has voted for at `slot`, if that lock is in the store. A
+/// lock moves there when its batch is forgotten before a cut has decided the slot.
 pub(crate) fn lock(reader: &dyn Reader, slot: &Slot) -> Option<SignedPayment> {
     get(reader, Column::Lock, &slot_key(slot))
 }
 
-/// Returns the first slot at or after `from` that has a lock in the store. It may belong to a later
-/// payer.
+/// Returns the first slot at or after `from` that has a lock in the store. Slots are ordered by
+/// payer and then by seq, so the result can belong to another payer.
 pub(crate) fn next_lock(reader: &dyn Reader, from: &Slot) -> Option<Slot> {
     let (key, _) = reader.range(Column::Lock, &[], &slot_key(from), 1).pop()?;
     Some(Slot { payer: Address(*key.first_chunk()?), seq: Seq(number_of(&key)?) })
 }
 
-/// Whether a batch is stored.
+/// Returns whether a batch is stored.
 #[must_use]
 pub fn has_batch(reader: &dyn Reader, header: &Digest) -> bool {
     reader.get(Column::Batch, &header.0).is_some()
 }
 
-/// The header digest of (gateway, number) in the committee that begins with epoch `since`.
+/// Returns the header digest of the batch to which `gateway` has given `number`, in the committee
+/// that begins with epoch `since`.
 #[must_use]
 pub fn number(
     reader: &dyn Reader,
@@ -306,15 +313,18 @@ pub fn number(
     get(reader, Column::Number, &number_key(since, gateway, number))
 }
 
-/// Returns the highest batch number of a gateway whose row has been pruned. Any number up to it may
-/// have been voted on, even if it has no row.
+/// Returns the highest batch number of a gateway whose row has been pruned. The caller must assume
+/// that we have voted on every number up to that watermark, even if the number has no row.
 #[must_use]
 pub fn watermark(reader: &dyn Reader, since: Epoch, gateway: ReplicaIndex) -> Option<BatchNumber> {
     get(reader, Column::Number, &watermark_key(since, gateway))
 }
 
-/// Returns the highest known batch number of a gateway, whose row is never pruned. This costs two
-/// look-ups for each doubling of the count of stored numbers.
+/// Returns the highest stored batch number of a gateway, in the committee that begins with epoch
+/// `since`. That number's row is never pruned.
+///
+/// A `Reader` cannot scan backwards, so this searches, with about 2 · log₂ n look-ups for n stored
+/// numbers.
 #[must_use]
 pub fn newest_number(
     reader: &dyn Reader,
@@ -343,18 +353,21 @@ pub fn newest_number(
     Some(BatchNumber(newest))
 }
 
-/// Returns why a key of this store has stopped voting for good, if one has.
+/// Returns why a signing key that was used with this store has stopped voting permanently, or
+/// `None` if no key has.
 #[must_use]
 pub fn retired(reader: &dyn Reader) -> Option<String> {
     scan(reader, Column::Retired, &[], &[], 1).pop()
 }
 
-/// Returns why the signing key with this `row` has stopped voting for good, if it has.
+/// Returns why one particular signing key has stopped voting permanently, if it has. `row` is the
+/// public key, or is empty for a key of the genesis committee.
 pub(crate) fn retired_at(reader: &dyn Reader, row: &[u8]) -> Option<String> {
     get(reader, Column::Retired, row)
 }
 
-/// The prefix of the rows in [`Column::Kept`] that record when the store first ran with a key.
+/// The prefix of the rows in [`Column::Kept`] that record when the store was first used with a
+/// signing key.
 const HELD: &[u8] = b"held";
 
 /// Returns the wall time at which this store first ran with `key`, in microseconds. It is 0 if the
@@ -365,16 +378,16 @@ pub fn held_since(reader: &dyn Reader, key: &PublicKey) -> Option<u64> {
     get(reader, Column::Kept, &[HELD, key.as_bytes().as_slice()].concat())
 }
 
-/// The row that [`held_since`] reads.
+/// Returns the write that stores the time that [`held_since`] reads.
 #[must_use]
 pub fn put_held_since(key: &PublicKey, time_us: u64) -> Write {
     put(Column::Kept, [HELD, key.as_bytes().as_slice()].concat(), &time_us)
 }
 
-/// The most hand-overs in one answer.
+/// The maximum number of hand-overs in one answer.
 const HAND_OVERS_MAX: usize = 64;
 
-/// The row of a hand-over that has been verified.
+/// Returns the write that stores a hand-over. The caller must have verified the hand-over.
 #[must_use]
 pub fn put_hand_over(hand_over: &HandOver) -> Write {
     put(
@@ -384,25 +397,30 @@ pub fn put_hand_over(hand_over: &HandOver) -> Write {
     )
 }
 
-/// Whether the hand-over after epoch `closing` of a shard is stored.
+/// Returns whether the hand-over after epoch `closing` of a shard is stored.
 pub(crate) fn has_hand_over(reader: &dyn Reader, shard: ShardAddress, closing: Epoch) -> bool {
     reader.get(Column::HandOver, &shard_number_key(shard, closing.0)).is_some()
 }
 
-/// The hand-overs of a shard, oldest first.
+/// Returns the hand-overs of a shard, oldest first.
 #[must_use]
 pub fn hand_overs(reader: &dyn Reader, shard: ShardAddress) -> Vec<HandOver> {
     scan(reader, Column::HandOver, &shard_key(shard), &shard_key(shard), MAX_HAND_OVERS)
 }
 
-/// Returns a shard's committees from `genesis` on. This costs a Poseidon hash over the keys of
-/// each.
+/// Returns a shard's committees, starting with `genesis` and following the stored hand-overs. This
+/// costs one Poseidon hash over the keys of each committee.
 #[must_use]
 pub fn succession(reader: &dyn Reader, genesis: &Arc<Committee>) -> Succession {
     Succession::restore(genesis.clone(), hand_overs(reader, genesis.shard()))
 }
 
-/// The answer to [`Ask::HandOvers`](smt_types::message::Ask::HandOvers).
+/// Returns the hand-overs that a peer lacks, in answer to its
+/// [`Ask::HandOvers`](smt_types::message::Ask::HandOvers).
+///
+/// `known` has the first epoch of the newest committee that the peer knows of each shard. For an
+/// unlisted shard, the peer knows only the genesis committee. The answer is limited in size, and
+/// the listed shards come first.
 #[must_use]
 pub fn hand_overs_for(reader: &dyn Reader, known: &[(ShardAddress, Epoch)]) -> Vec<Message> {
     let known: std::collections::BTreeMap<ShardAddress, Epoch> = known.iter().copied().collect();
@@ -424,20 +442,20 @@ pub fn certificates(reader: &dyn Reader, header: &Digest) -> Vec<Certificate> {
     scan(reader, Column::Certificate, &header.0, &header.0, usize::from(MAX_BATCH_PAYMENTS))
 }
 
-/// Returns the key of a batch's extra certificate number `index`. An extra certificate certifies
-/// more payments than the known votes do.
+/// Returns the key of a batch's extra certificate number `index`. See `certificates` for why a
+/// batch can have several.
 #[must_use]
 pub fn proof_key(header: &Digest, index: usize) -> Vec<u8> {
     [&header.0[..], &u16::try_from(index).unwrap_or(u16::MAX).to_be_bytes()].concat()
 }
 
-/// The applied records for a batch.
+/// Returns the applied records for a batch.
 #[must_use]
 pub fn applied(reader: &dyn Reader, header: &Digest) -> Vec<Applied> {
     scan(reader, Column::Applied, &header.0, &header.0, smt_types::committee::MAX_REPLICAS)
 }
 
-/// One replica's applied record for a batch.
+/// Returns one replica's applied record for a batch.
 #[must_use]
 pub fn applied_by(reader: &dyn Reader, header: &Digest, replica: ReplicaIndex) -> Option<Applied> {
     get(reader, Column::Applied, &applied_key(header, replica))
@@ -473,7 +491,7 @@ pub fn view_changes(reader: &dyn Reader, epoch: Epoch) -> Vec<ViewChange> {
     scan(reader, Column::ViewChange, &epoch_key(epoch), &epoch_key(epoch), 1024)
 }
 
-/// The highest prepared value of an epoch.
+/// Returns the highest prepared value of an epoch.
 #[must_use]
 pub fn prepared(reader: &dyn Reader, epoch: Epoch) -> Option<(CutValue, PhaseCertificate)> {
     get(reader, Column::Prepared, &epoch_key(epoch))
@@ -492,7 +510,7 @@ pub fn decision(reader: &dyn Reader, epoch: Epoch) -> Option<Decision> {
     if epoch < pruned(reader) { None } else { get(reader, Column::Cut, &epoch_key(epoch)) }
 }
 
-/// All entries of a term from a position on.
+/// Returns all entries of a term from a position on.
 pub fn entries_from(
     reader: &dyn Reader,
     term: Epoch,
@@ -503,12 +521,15 @@ pub fn entries_from(
     rows.filter_map(|(_, value)| Entry::from_bytes(&value, MAX_MESSAGE_BYTES).ok())
 }
 
-/// The most log entries in one answer. It is limited because each has signatures to verify, however
-/// short it is.
+/// The maximum number of log entries in one answer to a peer. A limit on bytes is not enough,
+/// because even a short entry has signatures that the peer must verify.
 const ANSWER_ENTRIES: usize = 512;
 
-/// Returns consecutive entries of `term` from `position` on, until they reach `bytes` bytes.
-/// Dropped entries of other terms are not read, so they neither fill the answer nor cost time.
+/// Returns the entries with which to answer a peer's request for the log: consecutive entries of
+/// `term` from `position` on, until their size reaches `bytes`.
+///
+/// The store can also hold abandoned entries of other terms at these positions. They are not read,
+/// so they neither fill the answer nor cost time.
 #[must_use]
 pub fn answer_entries(reader: &dyn Reader, term: Epoch, position: u64, bytes: usize) -> Vec<Entry> {
     let (mut found, mut length) = (Vec::new(), 0usize);
@@ -530,13 +551,13 @@ pub fn answer_entries(reader: &dyn Reader, term: Epoch, position: u64, bytes: us
     found
 }
 
-/// The entry at a position of a term.
+/// Returns the entry at a position of a term.
 #[must_use]
 pub fn entry(reader: &dyn Reader, position: u64, term: Epoch) -> Option<Entry> {
     get(reader, Column::Entry, &log_key(position, term))
 }
 
-/// This replica's votes for the entry at a position of a term, by phase.
+/// Returns this replica's votes for the entry at a position of a term, by phase.
 #[must_use]
 pub fn log_votes(reader: &dyn Reader, term: Epoch, position: u64) -> Vec<LogVote> {
     let key = log_key(position, term);
@@ -555,7 +576,8 @@ pub fn outcome(reader: &dyn Reader, id: &OperationId) -> Option<(u64, Outcome)> 
     get(reader, Column::Outcome, &id.0.0)
 }
 
-/// Returns the notes that an operation's program has emitted while it ran.
+/// Returns the details that are kept about an operation besides its outcome, such as its events.
+/// These `Notes` are unrelated to the notes of forgotten batches.
 #[must_use]
 pub fn notes(reader: &dyn Reader, id: &OperationId) -> Notes {
     get(reader, Column::Outcome, &notes_key(id)).unwrap_or_default()
@@ -576,12 +598,12 @@ pub fn log_cut(reader: &dyn Reader, position: u64) -> Option<(Epoch, u64, u64, E
     (first <= position).then_some((epoch, number_of(&key)?, first, term))
 }
 
-/// The new entries of the cut of `epoch`, in order. Each is read when it is needed.
+/// Returns the new entries of the cut of `epoch`, in order. Each is read when it is needed.
 pub fn entries_of(reader: &dyn Reader, epoch: Epoch) -> impl Iterator<Item = Entry> {
     entry_keys(reader, epoch).filter_map(|(position, term)| entry(reader, position, term))
 }
 
-/// The position and the term of each new entry of the cut of `epoch`.
+/// Returns the position and the term of each new entry of the cut of `epoch`.
 pub(crate) fn entry_keys(
     reader: &dyn Reader,
     epoch: Epoch,
@@ -593,7 +615,7 @@ pub(crate) fn entry_keys(
         .flat_map(|(_, last, first, term)| (first..=last).map(move |position| (position, term)))
 }
 
-/// The operations that have run in an entry, in order, with their ordinals.
+/// Returns the id, ordinal and outcome of each operation that has run in an entry, in order.
 pub fn outcomes(reader: &dyn Reader, entry: &Entry) -> Vec<(OperationId, u64, Outcome)> {
     let ran = |(ordinal, item)| {
         outcome_at(reader, ordinal, item).map(|(id, outcome)| (id, ordinal, outcome))
@@ -601,7 +623,9 @@ pub fn outcomes(reader: &dyn Reader, entry: &Entry) -> Vec<(OperationId, u64, Ou
     entry.numbered().filter_map(ran).collect()
 }
 
-/// Returns the writes that delete an entry from the logs of the objects that it has called.
+/// Returns the writes that delete an entry from `Column::ObjectLog`, the index of operations by
+/// object. The entry has a row there for each object that it has called, directly or through
+/// another object.
 pub(crate) fn delete_object_log(reader: &dyn Reader, entry: &Entry) -> impl Iterator<Item = Write> {
     let nested = outcomes(reader, entry).into_iter().flat_map(|(id, ..)| notes(reader, &id).calls);
     let objects: std::collections::BTreeSet<_> =
@@ -611,15 +635,16 @@ pub(crate) fn delete_object_log(reader: &dyn Reader, entry: &Entry) -> impl Iter
     })
 }
 
-/// The ordinals of the operations in the entry at `position` that have called an object, directly
-/// or through another one.
+/// Returns the ordinals of the operations in the entry at `position` that have called an object,
+/// directly or through another one.
 #[must_use]
 pub fn object_log(reader: &dyn Reader, object: &Address, position: u64) -> Vec<u64> {
     get(reader, Column::ObjectLog, &object_log_key(object, position)).unwrap_or_default()
 }
 
-/// Returns the id and outcome of an item if it has run at `ordinal`. An operation that entered the
-/// log before its turn runs at a later ordinal, or never.
+/// Returns the id and outcome of an item if it has run at `ordinal`. Being listed there is not
+/// enough: an operation that was not the next of its lane is skipped, and runs at a later ordinal
+/// or never.
 #[must_use]
 pub fn outcome_at(
     reader: &dyn Reader,
@@ -633,7 +658,8 @@ pub fn outcome_at(
 /// Key in [`Column::Kept`] of the first epoch that is not deleted.
 const PRUNED: &[u8] = b"pruned";
 
-/// Key in [`Column::Kept`] of the first epoch of which more is kept than its payments.
+/// The key in [`Column::Kept`] of the first epoch that is kept in full, rather than only its
+/// payments.
 const THINNED: &[u8] = b"thinned";
 
 /// The prefix of the rows in [`Column::Kept`] that record gaps. The epoch of the fetched state
@@ -647,8 +673,8 @@ const FETCHED: &[u8] = b"fetched";
 /// histories.
 const HISTORIES: &[u8] = b"histories";
 
-/// Returns the first epoch from which on account histories are complete. Earlier rows may exist,
-/// but some cuts have left theirs out.
+/// Returns the epoch since which account histories are complete. Some earlier cuts were indexed
+/// without account histories, so earlier rows can be missing.
 #[must_use]
 pub fn histories_since(reader: &dyn Reader) -> Epoch {
     get(reader, Column::Kept, HISTORIES).unwrap_or_default()
@@ -659,7 +685,7 @@ pub(crate) fn put_without_histories(epoch: Epoch) -> Write {
     put(Column::Kept, HISTORIES.to_vec(), &Epoch(epoch.0.saturating_add(1)))
 }
 
-/// The first epoch that is not deleted. Any record of earlier ones may be missing.
+/// Returns the first epoch that is not deleted. Any record of earlier ones may be missing.
 #[must_use]
 pub fn pruned(reader: &dyn Reader) -> Epoch {
     get(reader, Column::Kept, PRUNED).unwrap_or_default()
@@ -700,6 +726,7 @@ pub fn fetched_position(reader: &dyn Reader) -> u64 {
     get(reader, Column::Kept, FETCHED).unwrap_or_default()
 }
 
+/// Returns the write that stores the position that `fetched_position` reads.
 pub(crate) fn put_fetched_position(position: u64) -> Write {
     put(Column::Kept, FETCHED.to_vec(), &position)
 }
@@ -710,16 +737,16 @@ pub(crate) fn put_gap(before: Epoch, fetched: Epoch) -> Write {
     put(Column::Kept, [GAP, &epoch_key(fetched)].concat(), &before)
 }
 
-/// Returns the first epoch from which on this store has all payments. Earlier ones have been pruned
-/// or skipped.
+/// Returns the epoch since which this store has all payments. Earlier epochs have been pruned or
+/// skipped.
 #[must_use]
 pub fn first_kept(reader: &dyn Reader) -> Epoch {
     let fetched = gaps(reader).last().map(|(_, fetched)| Epoch(fetched.0.saturating_add(1)));
     pruned(reader).max(fetched.unwrap_or_default())
 }
 
-/// Returns a time of the log from which on this store has the outcomes of all operations, in
-/// microseconds, or `None` if no such time is known.
+/// Returns a time such that this store has the outcomes of all operations in entries with later
+/// stamps. The time is in microseconds, and is `None` if no such time is known.
 #[must_use]
 pub(crate) fn outcomes_since_us(reader: &dyn Reader) -> Option<u64> {
     let first = first_kept(reader);
@@ -752,14 +779,14 @@ pub(crate) fn was_deleted(reader: &dyn Reader, epoch: Epoch) -> bool {
 /// record's field of that name: the first epoch for which we had not reported when we signed it.
 #[must_use]
 pub(crate) fn was_applied_deleted(reader: &dyn Reader, open_epoch: Epoch) -> bool {
-    // The record's batch may be pruned together with the cut that was our newest when we signed. If
-    // we had already reported for the next cut, the open epoch is two higher than that of the
-    // newest cut.
+    // Suppose that our newest cut was e when we signed the record. Its batch can be pruned together
+    // with cut e. `open_epoch` is e + 1, or e + 2 if we had already reported for the next cut. So e
+    // is at least `open_epoch` − 2.
     Epoch(open_epoch.0.saturating_sub(2)) < pruned(reader) && !is_in_gap(reader, open_epoch)
 }
 
-/// Whether this store cannot have signed a record that names `epoch`, because it has skipped that
-/// epoch by fetching a state.
+/// Returns whether `epoch` lies in a gap, so that the replica cannot have signed a record for that
+/// epoch while it used this store.
 fn is_in_gap(reader: &dyn Reader, epoch: Epoch) -> bool {
     // A record that was signed just before the gap may name an epoch up to two after the store's
     // newest cut.
@@ -783,13 +810,13 @@ pub struct StoredHeader {
     pub signed: Option<SignedHeader>,
 }
 
-/// A certified header.
+/// Returns a certified header.
 #[must_use]
 pub fn header(reader: &dyn Reader, shard: ShardAddress, epoch: Epoch) -> Option<CertifiedHeader> {
     get(reader, Column::Header, &shard_number_key(shard, epoch.0))
 }
 
-/// Certified headers of a shard from `epoch` on.
+/// Returns the certified headers of a shard from `epoch` on.
 #[must_use]
 pub fn headers(
     reader: &dyn Reader,
@@ -813,7 +840,7 @@ pub struct RemoteShard {
     pub consumed: u64,
 }
 
-/// The other shards of which a store has headers.
+/// Returns the other shards of which a store has headers.
 #[must_use]
 pub fn remote_shards(reader: &dyn Reader) -> std::collections::BTreeMap<ShardAddress, RemoteShard> {
     let rows = reader.range(Column::Other, &[], &[], usize::MAX);
@@ -824,15 +851,15 @@ pub fn remote_shards(reader: &dyn Reader) -> std::collections::BTreeMap<ShardAdd
         .collect()
 }
 
-/// The epoch of the newest header of another shard.
+/// Returns the epoch of the newest header of another shard.
 #[must_use]
 pub fn newest_of(reader: &dyn Reader, shard: ShardAddress) -> Option<Epoch> {
     let other: RemoteShard = get(reader, Column::Other, &shard_key(shard))?;
     Some(other.newest)
 }
 
-/// Returns the newest stored header of another shard that lists its channels with ours. That header
-/// is never pruned.
+/// Returns the newest stored header of another shard that has changed a channel with our shard.
+/// That header is never pruned.
 #[must_use]
 pub fn linked_header(reader: &dyn Reader, shard: ShardAddress) -> Option<CertifiedHeader> {
     let other: RemoteShard = get(reader, Column::Other, &shard_key(shard))?;
@@ -873,7 +900,8 @@ pub(crate) fn parcel_key(peer: ShardAddress, count: u64) -> Vec<u8> {
     shard_number_key(peer, count.saturating_sub(1))
 }
 
-/// The row of a parcel in the outbox for `peer`, or in the inbox from it.
+/// Returns the write that stores a parcel sent to or received from `peer`. `column` selects the
+/// outbox or the inbox.
 #[must_use]
 pub fn put_parcel(column: Column, peer: ShardAddress, parcel: &Parcel) -> Write {
     put(column, parcel_key(peer, parcel.after().count), parcel)
@@ -903,8 +931,9 @@ pub(crate) fn parcel_ending_at(
     get(reader, column, &parcel_key(peer, count))
 }
 
-/// Returns the parcels of the channel with `peer` from credit `first` up to `count`, or the last of
-/// them that fit into a message. Returns `None` if no stored parcel ends at `count`.
+/// Returns the parcels of the channel with `peer` that hold the credits `first..count`. If they do
+/// not all fit into a message, the oldest parcels are left out. Returns `None` if no stored parcel
+/// ends at `count`.
 #[must_use]
 pub fn stretch(
     reader: &dyn Reader,
@@ -924,8 +953,8 @@ pub fn credit(reader: &dyn Reader, source: ShardAddress, number: u64) -> Option<
     parcel.numbered().find(|(found, _)| *found == number).map(|(_, credit)| credit.clone())
 }
 
-/// The epoch whose cut has recorded a credit: one from another shard, one of this shard's objects,
-/// or the fees.
+/// Returns the epoch of the cut that has recorded the credit `id` in the shard's history. The
+/// credit can come from another shard or from an object of this shard, or can hold a cut's fees.
 #[must_use]
 pub fn credited(reader: &dyn Reader, id: &PaymentId) -> Option<Epoch> {
     get(reader, Column::Credited, &id.0.0)

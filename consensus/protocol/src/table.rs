@@ -8,8 +8,8 @@ use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::hash::Hash;
 
-/// The most keys to prefetch at a time, so that their entries are still in the processor's cache
-/// when they are used.
+/// The maximum number of keys to prefetch at a time, so that their entries are still in the
+/// processor's cache when they are used.
 pub const PREFETCH_MAX: usize = 512;
 
 /// A hash map that is accessed by key only. It is seeded per process, so an attacker cannot choose
@@ -24,13 +24,13 @@ impl<K, V> Default for Table<K, V> {
 }
 
 impl<K: Eq + Hash, V> Table<K, V> {
-    /// An empty table.
+    /// Returns an empty table.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// The value at `key`.
+    /// Returns the value at `key`.
     pub fn get<Q: Eq + Hash + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
@@ -46,7 +46,7 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.0.get_mut(key)
     }
 
-    /// Whether there is a value at `key`.
+    /// Returns whether there is a value at `key`.
     pub fn contains_key<Q: Eq + Hash + ?Sized>(&self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -66,8 +66,9 @@ impl<K: Eq + Hash, V> Table<K, V> {
         self.prefetch_values(keys, |_| true);
     }
 
-    /// Like `prefetch`, but for values that are larger than a cache line. `touch` should read each
-    /// part of a value.
+    /// Works like `prefetch`, but for values that are larger than a cache line. `touch` should read
+    /// a field in each cache line of a value. Its result only keeps the compiler from removing the
+    /// reads.
     pub fn prefetch_values<'a>(
         &self,
         keys: impl IntoIterator<Item = &'a K>,
@@ -80,7 +81,7 @@ impl<K: Eq + Hash, V> Table<K, V> {
         );
     }
 
-    /// The entry of `key`, with or without a value.
+    /// Returns the entry of `key`, with or without a value.
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
         self.0.entry(key)
     }

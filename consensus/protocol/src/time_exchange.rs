@@ -7,7 +7,7 @@ use crate::parts::Parts;
 use smt_types::message::{Ask, Message, NodeId, Time};
 
 impl Parts {
-    /// Requests the time of all members if a comparison is due.
+    /// Requests the time from all other committee members, if it is time to compare clocks again.
     pub(crate) fn compare_clocks(cx: &mut Cx<'_>) {
         let (now, id) = (cx.now, cx.id);
         if cx.right.clock.begin_comparison(
@@ -22,7 +22,9 @@ impl Parts {
         }
     }
 
-    /// Handles a peer's answer to [`Ask::Time`], which may allow this replica to start voting.
+    /// Handles a peer's answer to [`Ask::Time`], by recording the peer's clock and the round trip.
+    /// A replica signs nothing until enough peers agree with its clock, so this answer can be the
+    /// one that lets it start voting.
     pub(crate) fn on_time(&mut self, cx: &mut Cx<'_>, from: NodeId, time: Time) {
         let (was_voting, id) = (cx.is_voting(), cx.id);
         if from == cx.me()

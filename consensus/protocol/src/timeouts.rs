@@ -24,7 +24,7 @@ pub const SAMPLES: usize = 4;
 /// expire because a nearby peer that has crashed must not hide how far away the others are.
 const SILENT_US: u64 = 25_000_000;
 
-/// The most times that a timeout doubles.
+/// The maximum number of times that exponential backoff doubles a timeout.
 pub(crate) const DOUBLINGS_MAX: u8 = 4;
 
 /// The kinds of timeouts.
@@ -34,8 +34,8 @@ pub enum Wait {
     Signatures,
     /// The wait for the answer to a request, before it is sent to the next peer.
     Answer,
-    /// The wait for a quorum to answer which of this replica's records they hold, before all are
-    /// asked again.
+    /// The wait for peers to send the records that this replica has signed, which it requests after
+    /// a start. If too few have answered by then, all peers are asked again.
     Records,
     /// The wait for an operation or a log entry to become final, before it is retransmitted.
     Resend,
@@ -124,9 +124,10 @@ impl RoundTrip {
         near_us.max(self.0.saturating_mul(round_trips))
     }
 
-    /// Returns the length of the timeout `wait` after `doublings` steps of backoff, in
-    /// microseconds. The cap is the same at any distance, so distance does not delay recovery after
-    /// a fault.
+    /// Returns the length of the timeout `wait` after `doublings` steps of exponential backoff, in
+    /// microseconds. The result is capped at 16 times the timeout's fixed length. That cap does not
+    /// depend on the round trip, so a distant committee recovers from an outage as soon as a near
+    /// one.
     #[must_use]
     pub fn backed_off_us(self, wait: Wait, doublings: u32) -> u64 {
         let longest_us = wait.length().0 << DOUBLINGS_MAX;
@@ -183,8 +184,9 @@ impl RoundTrips {
         self.longest = self.without_slowest(committee, Ord::max);
     }
 
-    /// Returns the longest round trip after ignoring as many of the slowest peers as may be
-    /// Byzantine. Silent peers count as the slowest. `choose` picks among each peer's samples.
+    /// Returns the longest round trip among the peers, ignoring the f slowest, where f is the
+    /// number of Byzantine replicas that the committee tolerates. Peers without samples count as
+    /// the slowest. `choose` is `min` or `max`, and reduces each peer's samples to one value.
     fn without_slowest(
         &self,
         committee: &Committee,

@@ -1,11 +1,15 @@
 //! Decides which replicas stay connected to each other.
 //!
 //! A replica's *partners* are its committee, and the replica with the same index in each
-//! [adjacent](crate::routes) shard. So each level of the hierarchy above a district (a triangle of
-//! 27 shards) adds two partners, and gossip reaches every replica of a triangle without leaving it.
+//! [adjacent](crate::routes) shard. Two shards are adjacent if they are in the same district (a
+//! triangle of 27 shards), or if their addresses differ in exactly one trit.
 //!
-//! Clients' requests do not travel along these links. A node dials their shard instead, so that no
-//! node in between can drop or read them.
+//! So the number of partners grows slowly: each level of the hierarchy above a district adds two.
+//! The replicas of any triangle are also connected among themselves, so the triangle's gossip needs
+//! no replica outside it.
+//!
+//! Clients' requests are not relayed from partner to partner. A node connects directly to the shard
+//! that a request is for, so that no node in between can drop or read the request.
 
 use crate::config::Network;
 use crate::routes::Routes;
@@ -15,19 +19,20 @@ use smt_types::message::NodeId;
 /// In a network of up to this many replicas, all are partners of each other.
 const FULL_MESH_MAX: usize = 27;
 
-/// The district of a shard.
+/// Returns the district of a shard.
 #[must_use]
 pub fn district(shard: ShardAddress) -> ShardAddress {
     Routes::STANDARD.district(shard)
 }
 
-/// The shards that are adjacent to `shard`, those of its district first.
+/// Returns the shards that are adjacent to `shard`, those of its district first.
 pub fn adjacent(shard: ShardAddress) -> impl Iterator<Item = ShardAddress> {
     Routes::STANDARD.adjacent(shard)
 }
 
-/// Returns the fewest hops between adjacent shards that lead from one shard to another, which is at
-/// most seven.
+/// Returns the number of hops between adjacent shards on the shortest path from `from` to `to`.
+/// Each differing trit above the district takes one hop, and all trits within the district take one
+/// hop together. A network has at most nine levels, so the result is at most 7.
 #[must_use]
 pub fn distance(from: ShardAddress, to: ShardAddress) -> usize {
     let (above, differs) = (district(from).level(), |at: u8| from.trit(at) != to.trit(at));
@@ -38,7 +43,7 @@ pub fn distance(from: ShardAddress, to: ShardAddress) -> usize {
 }
 
 impl Network {
-    /// The replicas that the replica `node` stays connected to.
+    /// Returns the replicas that the replica `node` stays connected to.
     #[must_use]
     pub fn partners(&self, node: NodeId) -> Vec<NodeId> {
         let is_small = self

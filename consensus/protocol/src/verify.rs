@@ -3,9 +3,11 @@
 //! can create those.
 //!
 //! The gate verifies every signature, with one exception in a triad (protocol.md 3.4). A replica
-//! may receive a certificate for all payments of a batch before the batch itself. The certificate
-//! proves that both of its peers have verified the payers' signatures. So the replica does not
-//! verify them again, and does not vote on that batch.
+//! can receive a certificate for all payments of a batch before the batch itself. The replica has
+//! not voted yet, so the certificate's two votes come from its two peers, which have both verified
+//! the payers' signatures. The replica then skips these signatures, and does not vote on the batch.
+//!
+//! Checks that depend on the replica's state are left to the *core*, the replica's state machine.
 
 pub(crate) mod verified;
 
@@ -50,8 +52,10 @@ const CERTIFICATES_KNOWN: usize = 1_024;
 /// The number of verified operations that a gate remembers, which is a few seconds' worth.
 const OPERATIONS_KNOWN: usize = 8_192;
 
+/// A signature to verify, with the signer's key and the signed digest.
 type Signed = (PublicKey, Digest, Signature);
 
+/// Converts the error from verifying a certified header into the reason for refusing its message.
 fn header_refused(error: HeaderError) -> Refused {
     if matches!(error, HeaderError::Foreign(_)) {
         Refused::Foreign("header")
@@ -64,10 +68,10 @@ fn header_refused(error: HeaderError) -> Refused {
 /// signature to verify.
 fn caller(signed: &SignedOperation) -> ([u8; 32], Signed) {
     let SignedOperation { operation, signature } = signed;
-    let (id, mut mark) = (operation.id().0, hash::hasher(Domain::Operation));
-    mark.update(&id.0);
-    mark.update(&signature.0);
-    (*mark.finalize().as_bytes(), (operation.caller, id, *signature))
+    let (id, mut hasher) = (operation.id().0, hash::hasher(Domain::Operation));
+    hasher.update(&id.0);
+    hasher.update(&signature.0);
+    (*hasher.finalize().as_bytes(), (operation.caller, id, *signature))
 }
 
 impl Gate {
@@ -121,17 +125,18 @@ impl Gate {
         &self,
         operations: Vec<SignedOperation>,
     ) -> Vec<Result<Verified<SignedOperation>, Refused>> {
-        let (marks, items): (Vec<_>, Vec<_>) = operations.iter().map(caller).unzip();
+        let (cache_keys, items): (Vec<_>, Vec<_>) = operations.iter().map(caller).unzip();
         let valid = self.checker.check_each(&items);
-        let each =
-            operations.into_iter().zip(marks).zip(valid).map(|((operation, mark), is_valid)| {
+        let each = operations.into_iter().zip(cache_keys).zip(valid).map(
+            |((operation, cache_key), is_valid)| {
                 if is_valid {
-                    self.valid.hold(&mark, ());
+                    self.valid.hold(&cache_key, ());
                     Ok(Verified(operation))
                 } else {
                     Err(Refused::Signature("operation"))
                 }
-            });
+            },
+        );
         each.collect()
     }
 
@@ -179,18 +184,19 @@ impl Gate {
                 let message = Message::HandOver(Box::new(self.roster.take(hand_over, checker)?));
                 return Ok(VerifiedMessage { message, payments });
             }
+            // These messages have no signatures, and may come from any shard.
             Message::Ask(_) | Message::Chain(_) => {}
             _ if from.shard != here => return Err(Refused::Foreign("message")),
             Message::HeaderSignature(signed) => {
-                self.under(&self.roster.signer_of(&signed.header)?.0).message(&message)?;
+                self.for_committee(&self.roster.signer_of(&signed.header)?.0).message(&message)?;
             }
             _ => {
                 // Accept the records of any known committee, because a replica that is behind needs
                 // those of closed ones. The core ignores all but its current committee's.
                 let known = self.roster.of(here).ok_or(Refused::Foreign("message"))?;
                 let named = known.committees().rev().find(|committee| message.is_of(committee));
-                let under = self.under(named.ok_or(Refused::Unknown(message.kind()))?);
-                payments = under.message(&message)?;
+                let gate = self.for_committee(named.ok_or(Refused::Unknown(message.kind()))?);
+                payments = gate.message(&message)?;
             }
         }
         Ok(VerifiedMessage { message, payments })
@@ -203,11 +209,11 @@ impl Gate {
     /// signatures, if the checker has one, so that [`Gate::message`] is faster afterwards.
     pub fn check_ahead<'a>(&self, messages: impl Iterator<Item = &'a Message>) {
         let Some(committee) = self.roster.newest(self.node.shard) else { return };
-        let under = self.under(&committee);
+        let gate = self.for_committee(&committee);
         let mut certified = Vec::new();
         let signatures = |message: &Message| match message {
             Message::Batch(batch, vote) => {
-                let mut items = under.gateway_signatures(batch, vote.as_deref())?;
+                let mut items = gate.gateway_signatures(batch, vote.as_deref())?;
                 if !certified.contains(&batch.header.digest()) {
                     items.extend(
                         batch
@@ -219,12 +225,14 @@ impl Gate {
                 Some(items)
             }
             Message::Certificate(certificate) => {
-                certified.extend(under.spares_payers(certificate).map(|_| certificate.header));
-                under.votes(certificate)
+                certified.extend(gate.can_skip_payers(certificate).map(|_| certificate.header));
+                gate.votes(certificate)
             }
-            Message::Applied(applied) => {
-                Some(vec![under.item(applied.replica, applied.digest(), applied.signature)?])
-            }
+            Message::Applied(applied) => Some(vec![gate.with_member_key(
+                applied.replica,
+                applied.digest(),
+                applied.signature,
+            )?]),
             Message::Operations(operations) => {
                 Some(operations.iter().map(|signed| caller(signed).1).collect())
             }
@@ -236,11 +244,13 @@ impl Gate {
         self.checker.check_all(&ours.filter_map(signatures).flatten().collect::<Vec<_>>());
     }
 
-    /// Verifies a certified header. Unless `takes_old` is set, only the last header of a closed
-    /// committee is accepted, because that committee's keys may have leaked since.
-    fn header(&self, certified: &CertifiedHeader, takes_old: bool) -> Result<(), Refused> {
+    /// Verifies a certified header.
+    ///
+    /// The keys of a closed committee might have leaked since it closed. So only its last header is
+    /// accepted, unless `accepts_old` is set. Callers set that for the headers of our own shard.
+    fn header(&self, certified: &CertifiedHeader, accepts_old: bool) -> Result<(), Refused> {
         let (committee, is_old) = self.roster.signer_of(&certified.header)?;
-        if is_old && !takes_old {
+        if is_old && !accepts_old {
             return Err(Refused::Closed("header"));
         }
         certified.verify(&committee, self.checker.as_ref()).map_err(header_refused)
@@ -260,7 +270,8 @@ impl Gate {
         self.checker.as_ref()
     }
 
-    fn under<'a>(&'a self, committee: &'a Committee) -> CommitteeGate<'a> {
+    /// Returns a view of this gate that verifies records against `committee`.
+    fn for_committee<'a>(&'a self, committee: &'a Committee) -> CommitteeGate<'a> {
         let Gate { node, network, checker, valid, certified, .. } = self;
         CommitteeGate {
             node: *node,
@@ -284,9 +295,11 @@ struct CommitteeGate<'a> {
 }
 
 impl CommitteeGate<'_> {
-    /// Verifies a message. Returns its payments if it is a batch.
+    /// Verifies the form and the signatures of a message from our own shard. Returns the ids and
+    /// slots of its payments if it is a batch, and an empty value otherwise.
     fn message(&self, message: &Message) -> Result<BatchPayments, Refused> {
         match message {
+            // These messages have no signatures, or `Gate::message` verifies them itself.
             Message::Header(_)
             | Message::Credits(_)
             | Message::HandOver(_)
@@ -296,6 +309,8 @@ impl CommitteeGate<'_> {
             Message::Batch(batch, vote) => return self.batch(batch, vote.as_deref()),
             Message::Vote(vote, advice) => {
                 self.vote(vote)?;
+                // `advice` has the voter's reasons for refusing payments. If a reason cites a
+                // conflicting payment, the payer must really have signed that payment.
                 for (_, refusal) in advice.iter() {
                     if let VoteRefusal::Locked(other) = refusal
                         && !self.checker.check(
@@ -330,7 +345,7 @@ impl CommitteeGate<'_> {
                     return Err(Refused::Malformed("contested pair"));
                 }
                 let items = [a, b].map(|p| (p.payment.payer, p.payment.id().0, p.signature));
-                self.all(&items, "contested pair")?;
+                self.check_signatures(&items, "contested pair")?;
             }
             Message::Evidence(evidence) => {
                 if evidence.convicts(self.committee, self.checker).is_none() {
@@ -358,11 +373,20 @@ impl CommitteeGate<'_> {
         Ok(BatchPayments::default())
     }
 
-    fn item(&self, replica: ReplicaIndex, digest: Digest, signature: Signature) -> Option<Signed> {
+    /// Pairs a digest and its signature with the key of `replica`, for later verification. Returns
+    /// `None` if the committee has no such member.
+    fn with_member_key(
+        &self,
+        replica: ReplicaIndex,
+        digest: Digest,
+        signature: Signature,
+    ) -> Option<Signed> {
         self.committee.keys(replica).map(|keys| (keys.ed25519, digest, signature))
     }
 
-    fn one(
+    /// Verifies that the committee member `replica` has signed `digest`. `what` names the kind of
+    /// record in the error.
+    fn check_signature(
         &self,
         replica: ReplicaIndex,
         digest: Digest,
@@ -370,7 +394,7 @@ impl CommitteeGate<'_> {
         what: &'static str,
     ) -> Result<(), Refused> {
         let (key, digest, signature) =
-            self.item(replica, digest, signature).ok_or(Refused::Foreign(what))?;
+            self.with_member_key(replica, digest, signature).ok_or(Refused::Foreign(what))?;
         if self.checker.check_member(&key, &digest, &signature) {
             Ok(())
         } else {
@@ -378,20 +402,27 @@ impl CommitteeGate<'_> {
         }
     }
 
-    fn all(&self, items: &[Signed], what: &'static str) -> Result<(), Refused> {
+    /// Verifies several signatures at once, and fails if any is invalid.
+    fn check_signatures(&self, items: &[Signed], what: &'static str) -> Result<(), Refused> {
         if self.checker.check_all(items) { Ok(()) } else { Err(Refused::Signature(what)) }
     }
 
-    fn ours(&self, committee: &Digest, what: &'static str) -> Result<(), Refused> {
+    /// Checks that the committee digest in a record is that of this committee.
+    fn check_committee(&self, committee: &Digest, what: &'static str) -> Result<(), Refused> {
         if *committee == self.committee.digest() { Ok(()) } else { Err(Refused::Foreign(what)) }
     }
 
     /// Returns the gateway's signatures of a batch and of its vote, to be verified. Returns `None`
     /// if the gateway is not a member.
     fn gateway_signatures(&self, batch: &Batch, vote: Option<&Vote>) -> Option<Vec<Signed>> {
-        let mut items =
-            vec![self.item(batch.header.gateway, batch.header.digest(), batch.signature)?];
-        items.extend(vote.and_then(|vote| self.item(vote.replica, vote.digest(), vote.signature)));
+        let mut items = vec![self.with_member_key(
+            batch.header.gateway,
+            batch.header.digest(),
+            batch.signature,
+        )?];
+        items.extend(
+            vote.and_then(|vote| self.with_member_key(vote.replica, vote.digest(), vote.signature)),
+        );
         Some(items)
     }
 
@@ -400,7 +431,7 @@ impl CommitteeGate<'_> {
     ///
     /// Two conditions must hold: the committee is a triad, and every payment of the batch has a
     /// quorum of votes. A follower never skips the signatures, because it audits the committee.
-    fn spares_payers(&self, certificate: &Certificate) -> Option<u16> {
+    fn can_skip_payers(&self, certificate: &Certificate) -> Option<u16> {
         let (count, quorum) = (certificate.votes.first()?.bits.count(), self.committee.quorum());
         let is_in_triad = quorum == 2 && !self.node.is_follower();
         (is_in_triad && certificate.certified(count, quorum).is_full()).then_some(count)
@@ -410,7 +441,7 @@ impl CommitteeGate<'_> {
     /// individually only if that fails.
     fn batch(&self, batch: &Batch, vote: Option<&Vote>) -> Result<BatchPayments, Refused> {
         let header = &batch.header;
-        self.ours(&header.committee, "batch")?;
+        self.check_committee(&header.committee, "batch")?;
         if header.network != self.network.id || header.shard != self.node.shard {
             return Err(Refused::Foreign("batch"));
         }
@@ -445,7 +476,7 @@ impl CommitteeGate<'_> {
         {
             return Ok(payments);
         }
-        self.one(header.gateway, digest, batch.signature, "batch")?;
+        self.check_signature(header.gateway, digest, batch.signature, "batch")?;
         if let Some(vote) = vote {
             self.vote(vote)?;
         }
@@ -470,7 +501,7 @@ impl CommitteeGate<'_> {
     /// Verifies a log entry, its sequencer's vote, and the operations in it.
     fn entry(&self, entry: &Entry, vote: Option<&LogVote>) -> Result<(), Refused> {
         let SignedEntryHeader { header, signature } = &entry.signed;
-        self.ours(&header.committee, "log entry")?;
+        self.check_committee(&header.committee, "log entry")?;
         if header.network != self.network.id || header.shard != self.node.shard {
             return Err(Refused::Foreign("log entry"));
         }
@@ -482,7 +513,7 @@ impl CommitteeGate<'_> {
         if !entry.is_consistent() || header.position == 0 || !vote.is_none_or(is_own) {
             return Err(Refused::Malformed("log entry"));
         }
-        self.one(header.sequencer, digest, *signature, "log entry")?;
+        self.check_signature(header.sequencer, digest, *signature, "log entry")?;
         if let Some(vote) = vote {
             self.log_vote(vote)?;
         }
@@ -490,8 +521,8 @@ impl CommitteeGate<'_> {
     }
 
     fn log_vote(&self, vote: &LogVote) -> Result<(), Refused> {
-        self.ours(&vote.committee, "vote for the log")?;
-        self.one(vote.replica, vote.digest(), vote.signature, "vote for the log")
+        self.check_committee(&vote.committee, "vote for the log")?;
+        self.check_signature(vote.replica, vote.digest(), vote.signature, "vote for the log")
     }
 
     /// Verifies the callers' signatures of operations. Valid ones are cached, because each
@@ -500,26 +531,32 @@ impl CommitteeGate<'_> {
         &self,
         operations: impl Iterator<Item = &'a SignedOperation>,
     ) -> Result<(), Refused> {
-        let unknown = operations.map(caller).filter(|(mark, _)| self.valid.held(mark).is_none());
-        let (marks, items): (Vec<_>, Vec<_>) = unknown.unzip();
-        self.all(&items, "operation")?;
-        marks.iter().for_each(|mark| self.valid.hold(mark, ()));
+        let unknown =
+            operations.map(caller).filter(|(cache_key, _)| self.valid.held(cache_key).is_none());
+        let (cache_keys, items): (Vec<_>, Vec<_>) = unknown.unzip();
+        self.check_signatures(&items, "operation")?;
+        cache_keys.iter().for_each(|cache_key| self.valid.hold(cache_key, ()));
         Ok(())
     }
 
     fn vote(&self, vote: &Vote) -> Result<(), Refused> {
-        self.ours(&vote.committee, "vote")?;
-        self.one(vote.replica, vote.digest(), vote.signature, "vote")
+        self.check_committee(&vote.committee, "vote")?;
+        self.check_signature(vote.replica, vote.digest(), vote.signature, "vote")
     }
 
+    /// Verifies the form of a batch's certificate and all its votes. If the certificate lets us
+    /// skip the payers' signatures, remembers that for when the batch arrives.
     fn certificate(&self, certificate: &Certificate) -> Result<(), Refused> {
-        self.ours(&certificate.committee, "certificate")?;
+        self.check_committee(&certificate.committee, "certificate")?;
         let count = certificate.votes.first().map_or(0, |part| part.bits.count());
         if !certificate.is_well_formed(self.committee, count) {
             return Err(Refused::Malformed("certificate"));
         }
-        self.all(&self.votes(certificate).ok_or(Refused::Foreign("certificate"))?, "certificate")?;
-        if let Some(count) = self.spares_payers(certificate) {
+        self.check_signatures(
+            &self.votes(certificate).ok_or(Refused::Foreign("certificate"))?,
+            "certificate",
+        )?;
+        if let Some(count) = self.can_skip_payers(certificate) {
             self.certified.hold(&certificate.header.0, count);
         }
         Ok(())
@@ -530,17 +567,19 @@ impl CommitteeGate<'_> {
     fn votes(&self, certificate: &Certificate) -> Option<Vec<Signed>> {
         certificate
             .votes()
-            .map(|vote| self.item(vote.replica, vote.digest(), vote.signature))
+            .map(|vote| self.with_member_key(vote.replica, vote.digest(), vote.signature))
             .collect()
     }
 
     fn applied(&self, applied: &Applied) -> Result<(), Refused> {
-        self.ours(&applied.committee, "applied")?;
-        self.one(applied.replica, applied.digest(), applied.signature, "applied")
+        self.check_committee(&applied.committee, "applied")?;
+        self.check_signature(applied.replica, applied.digest(), applied.signature, "applied")
     }
 
+    /// Verifies that a report is for this committee and shard, is well formed and within the size
+    /// limit, and is signed by its replica.
     fn report(&self, report: &Report) -> Result<(), Refused> {
-        self.ours(&report.committee, "report")?;
+        self.check_committee(&report.committee, "report")?;
         let is_long = report.to_bytes().len() > Report::bytes_max(self.committee.quorum());
 
         if !report.is_well_formed()
@@ -550,11 +589,13 @@ impl CommitteeGate<'_> {
         {
             return Err(Refused::Malformed("report"));
         }
-        self.one(report.replica, report.digest(), report.signature, "report")
+        self.check_signature(report.replica, report.digest(), report.signature, "report")
     }
 
+    /// Verifies the form and the signature of a proposal for a cut, and the reports and view
+    /// changes that are attached to justify it.
     fn proposal(&self, proposal: &Proposal) -> Result<(), Refused> {
-        self.ours(&proposal.committee, "proposal")?;
+        self.check_committee(&proposal.committee, "proposal")?;
         let value = &proposal.value;
         if !value.is_well_formed()
             || value.network != self.network.id
@@ -563,18 +604,19 @@ impl CommitteeGate<'_> {
         {
             return Err(Refused::Malformed("proposal"));
         }
-        self.one(proposal.replica, proposal.digest(), proposal.signature, "proposal")?;
+        self.check_signature(proposal.replica, proposal.digest(), proposal.signature, "proposal")?;
         proposal.reports.iter().try_for_each(|report| self.report(report))?;
         proposal.view_changes.iter().try_for_each(|change| self.view_change(change))
     }
 
     fn cut_vote(&self, vote: &CutVote) -> Result<(), Refused> {
-        self.ours(&vote.committee, "cut vote")?;
-        self.one(vote.replica, vote.digest(), vote.signature, "cut vote")
+        self.check_committee(&vote.committee, "cut vote")?;
+        self.check_signature(vote.replica, vote.digest(), vote.signature, "cut vote")
     }
 
+    /// Verifies a quorum of prepare or commit votes for a cut.
     fn phase_certificate(&self, certificate: &PhaseCertificate) -> Result<(), Refused> {
-        self.ours(&certificate.committee, "phase certificate")?;
+        self.check_committee(&certificate.committee, "phase certificate")?;
         if !certificate.is_well_formed(self.committee.quorum()) {
             return Err(Refused::Malformed("phase certificate"));
         }
@@ -582,20 +624,23 @@ impl CommitteeGate<'_> {
         if is_signed { Ok(()) } else { Err(Refused::Signature("phase certificate")) }
     }
 
+    /// Verifies a replica's request to move a cut to a later view. If the request cites a prepared
+    /// value, it must have a quorum of prepare votes from an earlier view of the same epoch.
     fn view_change(&self, change: &ViewChange) -> Result<(), Refused> {
-        self.ours(&change.committee, "view change")?;
+        self.check_committee(&change.committee, "view change")?;
         if let Some(prepared) = &change.prepared {
-            let right = prepared.epoch == change.epoch
+            let is_earlier_prepare = prepared.epoch == change.epoch
                 && prepared.view < change.view
                 && prepared.phase == smt_types::cut::Phase::Prepare;
-            if !right {
+            if !is_earlier_prepare {
                 return Err(Refused::Malformed("view change"));
             }
             self.phase_certificate(prepared)?;
         }
-        self.one(change.replica, change.digest(), change.signature, "view change")
+        self.check_signature(change.replica, change.digest(), change.signature, "view change")
     }
 
+    /// Verifies a decided cut: a value for our shard, with a quorum of commit votes.
     fn decision(&self, decision: &Decision) -> Result<(), Refused> {
         let value = &decision.value;
         if !decision.is_well_formed(self.committee.quorum())
@@ -607,6 +652,8 @@ impl CommitteeGate<'_> {
         self.phase_certificate(&decision.commits)
     }
 
+    /// Verifies one member's signature of a snapshot header. A member signs a header twice:
+    /// `digest` with ed25519, and `message` with a second key for the circuits.
     fn signed_header(&self, signed: &SignedHeader) -> Result<(), Refused> {
         let header = &signed.header;
         if !header.is_of(self.committee) {
@@ -650,8 +697,13 @@ impl CommitteeGate<'_> {
         }
         if let Some(batch) = &records.batch {
             mine(batch.header.gateway)?;
-            self.ours(&batch.header.committee, "records")?;
-            self.one(batch.header.gateway, batch.header.digest(), batch.signature, "records")?;
+            self.check_committee(&batch.header.committee, "records")?;
+            self.check_signature(
+                batch.header.gateway,
+                batch.header.digest(),
+                batch.signature,
+                "records",
+            )?;
         }
         if let Some(vote) = &records.log_vote {
             mine(vote.replica)?;
@@ -659,8 +711,13 @@ impl CommitteeGate<'_> {
         }
         if let Some(entry) = &records.entry {
             mine(entry.header.sequencer)?;
-            self.ours(&entry.header.committee, "records")?;
-            self.one(entry.header.sequencer, entry.header.digest(), entry.signature, "records")?;
+            self.check_committee(&entry.header.committee, "records")?;
+            self.check_signature(
+                entry.header.sequencer,
+                entry.header.digest(),
+                entry.signature,
+                "records",
+            )?;
         }
         Ok(())
     }

@@ -1,4 +1,5 @@
-//! Chooses the *base state* from which each old shard is continued, and verifies it.
+//! Chooses and verifies each shard's *base state*: the state from which a restart continues that
+//! shard of a stopped network. `last_cut.rs` does this as its first step.
 //!
 //! The candidates come from *exports*, the untrusted extracts of the stopped network's stores. If
 //! the exports cannot prove that a state includes everything that was final, the shard is *in
@@ -21,6 +22,7 @@ pub(crate) type Named = (String, Export);
 /// Everything that the exports contain about one shard.
 pub(crate) struct Sources<'a> {
     pub(crate) shard: ShardAddress,
+    /// The shard's committees since genesis, as far as the exports' hand-overs prove them.
     pub(crate) succession: Arc<Succession>,
     pub(crate) exports: Vec<&'a Named>,
     /// The verified headers of this shard that were found in other shards' stores.
@@ -31,14 +33,18 @@ pub(crate) struct Sources<'a> {
 
 /// The state from which a shard is continued.
 pub(crate) struct Base<'a> {
+    /// The name of the export's file, for errors.
     name: &'a str,
     pub(crate) export: &'a Export,
+    /// The state's header, as the new genesis records it.
     pub(crate) last: LastHeader,
+    /// The shard's entry in the restart's report.
     pub(crate) end: ShardEnd,
 }
 
-/// Groups the exports by shard, in shard order. Hand-overs and headers carry their own proofs, so
-/// any that do not verify are simply ignored.
+/// Groups the exports by shard, in shard order. Also collects each shard's hand-overs and certified
+/// headers from all exports, and ignores those with invalid signatures. Fails if an export belongs
+/// to another network.
 pub(crate) fn by_shard<'a>(
     network: &'a Network,
     exports: &'a [Named],
@@ -87,8 +93,11 @@ fn invalid(name: &str, why: impl ToString) -> RestartError {
 }
 
 impl<'a> Sources<'a> {
-    /// Chooses the export whose header is among `chosen`, or else the newest one, and records any
-    /// doubt about it.
+    /// Chooses the shard's base state, and records in the result whether the shard is in doubt.
+    ///
+    /// `chosen` has the digests of the headers that the operators have chosen. An export with such
+    /// a header is preferred, and otherwise the newest export is used. Fails if the shard has no
+    /// export or an invalid export.
     pub(crate) fn choose(&self, chosen: &[Digest]) -> Result<Base<'a>, RestartError> {
         self.exports.iter().try_for_each(|(name, export)| {
             self.check_cut(export).map_err(|why| invalid(name, why))
@@ -165,7 +174,8 @@ impl<'a> Sources<'a> {
         ))
     }
 
-    /// Builds the ledger of a chosen state, and verifies that its header commits to it.
+    /// Builds the ledger of a base state, and verifies that its accounts and objects match the
+    /// state's header.
     pub(crate) fn open(
         &self,
         base: &Base<'_>,
@@ -205,8 +215,9 @@ impl<'a> Sources<'a> {
             .then_some(report.replica.0)
     }
 
-    /// Checks an export apart from its accounts and objects: its state parts must match its header,
-    /// this release must know its rules, and a quorum must have decided its cut.
+    /// Checks an export, apart from its accounts and objects. The roots and channels that it states
+    /// must match its header, this release must support its rules, and a quorum must have decided
+    /// its cut.
     fn check_cut(&self, export: &Export) -> Result<(), String> {
         let header = export.header();
         export.opening.check().map_err(|error| error.to_string())?;
@@ -250,7 +261,7 @@ impl<'a> Sources<'a> {
             || (header.is_of(committee) && signers.len() > committee.liars().max(1))
     }
 
-    /// The epochs and digests of all headers that the shard is known to have signed.
+    /// Returns the epochs and digests of all headers that the shard is known to have signed.
     fn signed_headers(&self) -> BTreeSet<(Epoch, Digest)> {
         let proven = self
             .exports

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// The strength of the evidence for a payment, weakest first. If two payments have the same payer
-/// and seq, the last cut executes the one with the stronger evidence.
+/// and seq, the last cut executes the payment with the stronger evidence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Claim {
     /// A quorum has voted for the payment.
@@ -27,26 +27,30 @@ pub(crate) enum Claim {
     Credited,
 }
 
-/// A balance in base units, and the next seq.
+/// An account during the last cut: its balance in base units, which can be negative, and its next
+/// seq.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Position {
     pub(crate) balance: i128,
     pub(crate) next_seq: Seq,
 }
 
-/// The accounts, and the payments that the last cut may make.
+/// All accounts, and the payments that are candidates for the last cut. A payment is represented as
+/// a `Credit` here, even within one shard.
 pub(crate) struct Books<'a> {
     genesis: &'a Genesis,
     pub(crate) accounts: BTreeMap<Address, Position>,
-    /// The credits that a payee's base state has received, although the sender's base state has not
-    /// sent them. If the last cut sends them again, they must not be delivered a second time.
+    /// The *early* credits: those that a payee's base state has received, although the sender's
+    /// base state has not sent them. If the last cut sends them again, they must not be delivered a
+    /// second time.
     early: BTreeMap<PaymentId, Vec<Credit>>,
+    /// The proposed payments that have not been made yet, by slot.
     candidates: BTreeMap<Slot, BTreeMap<PaymentId, (Claim, Credit)>>,
     /// The messages and replies that have been credited to objects, in order.
     pub(crate) brought: Vec<Credit>,
     /// The payments that have been made.
     pub(crate) made: Vec<Credit>,
-    /// The seqs that were passed without their payments.
+    /// The seqs of each payer that were skipped to make a later payment.
     pub(crate) skipped: Vec<(Address, Range<u64>)>,
 }
 
@@ -72,7 +76,8 @@ impl<'a> Books<'a> {
         self.accounts.get(address).copied().unwrap_or_default()
     }
 
-    /// Changes a balance. Like a cut, it opens no account for an amount of 0.
+    /// Adds `amount`, which can be negative, to a balance. As in an ordinary cut, an amount of 0
+    /// does not create an account.
     pub(crate) fn add(&mut self, address: Address, amount: i128) {
         if amount != 0 {
             let balance = &mut self.accounts.entry(address).or_default().balance;
@@ -80,21 +85,22 @@ impl<'a> Books<'a> {
         }
     }
 
-    fn take(&mut self, address: Address, amount: Amount) {
+    fn debit(&mut self, address: Address, amount: Amount) {
         self.add(address, i128::from(amount.0).saturating_neg());
     }
 
-    /// Moves a fee to the fee account of its payer's old shard.
+    /// Moves a fee from `payer` to the fee account of the payer's shard in the old network. Does
+    /// nothing if that shard has no fee account.
     pub(crate) fn charge(&mut self, payer: Address, fee: Amount) {
         if let Some(collector) = self.genesis.fee_account(payer.shard(self.genesis.level)) {
-            self.take(payer, fee);
+            self.debit(payer, fee);
             self.add(collector, fee.0.into());
         }
     }
 
-    /// Debits a credit and its fee, and delivers it.
+    /// Debits the payer for a credit's amount and fee, and delivers the credit.
     pub(crate) fn send(&mut self, credit: Credit) {
-        self.take(credit.payer, credit.amount);
+        self.debit(credit.payer, credit.amount);
         self.charge(credit.payer, credit.fee(self.genesis.limits.fee()));
         self.deliver(credit);
     }
@@ -107,9 +113,10 @@ impl<'a> Books<'a> {
         }
     }
 
-    fn take_early(&mut self, id: &PaymentId, is_it: impl Fn(&Credit) -> bool) -> Option<Credit> {
+    /// Removes and returns the first early credit that has this id and satisfies the predicate.
+    fn take_early(&mut self, id: &PaymentId, is_match: impl Fn(&Credit) -> bool) -> Option<Credit> {
         let credits = self.early.get_mut(id)?;
-        credits.iter().position(is_it).map(|index| credits.remove(index))
+        credits.iter().position(is_match).map(|index| credits.remove(index))
     }
 
     /// Returns the credits that payees have received, but for which no payer has been debited.
@@ -117,21 +124,24 @@ impl<'a> Books<'a> {
         self.early.values().flatten()
     }
 
-    /// Returns whether a message that still waits at its receiver was already refused in a lost
-    /// cut, and its sender has received that refusal.
+    /// Takes back the money of a message that has already been refunded, and returns whether it
+    /// did. The caller then drops the message.
     ///
-    /// If so, the sender has its money back, while the receiver's base state still has it too. So
-    /// this also debits the receiver.
+    /// An object that refuses a message returns the attached money to the sender. If that happened
+    /// in a lost cut, the sender's base state can have the refund, while the object's base state
+    /// still has the message and its money. The money would then exist twice, so the object is
+    /// debited.
     pub(crate) fn reclaim_if_refused(&mut self, message: &Credit) -> bool {
         let is_refusal = |reply: &Credit| {
             matches!(reply.content, Content::Refusal(..)) && reply.amount == message.amount
         };
         let refusal = self.take_early(&message.payment.reply(), is_refusal);
-        refusal.inspect(|refusal| self.take(refusal.payer, refusal.amount)).is_some()
+        refusal.inspect(|refusal| self.debit(refusal.payer, refusal.amount)).is_some()
     }
 
-    /// Proposes a key's payment for the last cut. Returns `false` if the payer's next seq is
-    /// already beyond the payment's.
+    /// Adds a user's signed payment to the candidates for the last cut. If the payment is a
+    /// candidate already, it keeps the stronger claim. Returns `false` if the payment's seq is
+    /// already used.
     pub(crate) fn propose(&mut self, payment: Credit, claim: Claim) -> bool {
         let is_open = payment.seq >= self.position(&payment.payer).next_seq;
         if is_open {

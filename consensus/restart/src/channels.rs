@@ -5,11 +5,13 @@
 //! There are three cases:
 //!
 //! - Usually the sender is ahead, and the credits in between are in flight.
-//! - If the sender has lost cuts, the receiver can be ahead instead.
+//! - If the sender's newest cuts could not be recovered, the receiver can be ahead instead.
 //! - After a fork, both can have credits that the other lacks.
 //!
-//! The same procedure handles all three. It follows the hash chain of parcels back from both ends
-//! until they meet.
+//! The same procedure handles all three cases. A channel's parcels form a hash chain, and each end
+//! of the channel is a point on that chain (a `Channel`). The procedure follows the chain back from
+//! both points until they meet. The parcels come from *exports*, the data extracted from the
+//! stopped replicas' stores.
 
 use crate::base::{Base, Named, Sources};
 use smt_consensus::routes::Routes;
@@ -55,7 +57,8 @@ impl Parcels<'_> {
     }
 }
 
-/// Compares all channels. `shards` has the sources and the base of every shard.
+/// Compares the two ends of every channel, and returns the credits by which they differ. For each
+/// shard, `shards` has what the exports contain about it, and its base state.
 pub(crate) fn compare(
     shards: &[(Sources<'_>, Base<'_>)],
     exports: &[Named],
@@ -93,6 +96,8 @@ pub(crate) fn compare(
     in_flight.sort_by_key(|(hops, _)| *hops);
     differences.in_flight = in_flight.into_iter().map(|(_, credit)| credit).collect();
 
+    // Other shards can hold headers of a shard that are newer than its base state. Collect the
+    // credits that those headers prove to have been sent.
     for (sources, base) in shards {
         let later =
             sources.seen.iter().filter(|certified| certified.header.epoch > base.last.epoch);
@@ -114,7 +119,7 @@ pub(crate) fn compare(
     differences
 }
 
-/// How many more shards a credit would have to enter after `here`.
+/// Returns the number of hops from shard `here` to the shard of a credit's payee.
 fn hops_left(routes: Routes, here: ShardAddress, credit: &Credit) -> usize {
     let home = credit.payee.shard(here.level());
     std::iter::successors(Some(here), |at| Some(routes.next(*at, home)))

@@ -1,15 +1,16 @@
-//! Why a network cannot be continued.
+//! The errors of a restart, which builds a new genesis from the stores of a stopped network. An
+//! *export* is the data that has been extracted from one of these stores.
 
 use smt_ledger::LedgerError;
 use smt_ledger::objects::TooMuchGas;
 use smt_types::receipt::ReceiptError;
 use smt_types::{Digest, Epoch, ShardAddress};
 
-/// Why a network cannot be continued. Each message says what the operators can do about it.
+/// Why a network cannot be continued. The messages tell the operators what they can do about it.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RestartError {
-    /// A store lacks a record that every store has.
+    /// A store lacks the header of its newest cut, which has this epoch.
     #[error(
         "the store is damaged: it lacks the header of its newest cut, which is that of epoch {0}"
     )]
@@ -31,14 +32,16 @@ pub enum RestartError {
          will one that `smt-node snapshot import` has made from a backup"
     )]
     NoExport(ShardAddress),
-    /// The exports leave doubt about the state of some shards. The text has a paragraph for each.
+    /// The exports do not prove which state of some shards was the last. The text has a paragraph
+    /// for each such shard.
     #[error(
         "the exports leave doubt about where these shards have ended:{0}\nAdd more exports if \
          there are any. Otherwise choose the header from which each of these shards goes on, and \
          list them as `headers = [\"HEADER\"]` in the table [restart]"
     )]
     Undecided(String),
-    /// A chosen header belongs to no export, or is the second one of its shard.
+    /// A header that the operators have chosen to continue from is in no export, or they have
+    /// chosen two headers for one shard.
     #[error(
         "restart.headers names {0}, but it must name the header of an export, and at most one for \
          each shard"
@@ -54,7 +57,7 @@ pub enum RestartError {
     Unsettled {
         /// The discrepancies, one per line.
         discrepancies: String,
-        /// The old supply less the sum of all balances.
+        /// The old network's money supply minus the sum of all balances.
         missing: i128,
     },
     /// An account's balance would be negative or too large.

@@ -1,5 +1,8 @@
-//! An *export* is everything that a restart needs from one stopped store. It holds no secret key,
-//! and nothing in it is trusted.
+//! Reads an *export* from a stopped replica's store: everything that a restart needs from that
+//! store to build a new genesis.
+//!
+//! An export holds no secret key, so operators can exchange their exports. The restart does not
+//! trust an export, and verifies what it uses.
 
 use crate::error::RestartError;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -35,8 +38,8 @@ const RECENT_CUTS: u64 = 3;
 pub struct Export {
     /// The replica or follower that the store belonged to.
     pub node: NodeId,
-    /// The header of the newest cut, with the parts of its state. It may have fewer signatures than
-    /// a quorum.
+    /// The header of the newest cut, with the roots and channels that its state hash commits to.
+    /// The header can have fewer signatures than a quorum.
     pub opening: Opening,
     /// The decision of that cut; `None` at epoch 0.
     pub decision: Option<Decision>,
@@ -90,12 +93,16 @@ impl Export {
         let remotes = stored::remote_shards(store);
         for peer in network.routes.adjacent(node.shard) {
             let remote = remotes.get(&peer).copied().unwrap_or_default();
+            // `linked` is the peer's newest header that has changed a channel with us, and
+            // `offered` is the number of credits that the peer had sent us by then.
             let linked = stored::header(store, peer, remote.linked);
             let offered = linked
                 .as_ref()
                 .and_then(|linked| linked.changes.with(node.shard))
                 .map(|link| link.sent.count);
             let (sent, received) = (ledger.outbox(peer).count, ledger.cursor(peer).count);
+            // Export three ranges of credits: those that we have sent, those that we have recently
+            // consumed, and those that have arrived but are not consumed yet.
             parcels.extend(newest_parcels(
                 store,
                 Column::Outbox,
@@ -150,8 +157,9 @@ impl Export {
     }
 }
 
-/// Returns the header of the newest cut. It has a quorum's signatures if the store has them, and
-/// otherwise only this replica's signature.
+/// Returns the header of the store's newest cut, which is that of `epoch`. The header has a
+/// quorum's signatures if the store has them, and otherwise at most this replica's signature. The
+/// genesis header has no signatures.
 fn newest_header(
     store: &dyn Reader,
     network: &Network,
@@ -196,8 +204,9 @@ fn batches(store: &dyn Reader, epoch: Epoch) -> Vec<(Batch, Vec<Vote>)> {
     digests.iter().filter_map(with_votes).collect()
 }
 
-/// Returns a channel's parcels before credit number `end`, newest first. They include all parcels
-/// back to credit number `first`, and about `bytes` of older ones.
+/// Returns parcels of the channel with `peer`, newest first: those with the credits `first..end`,
+/// and then about `bytes` bytes of older parcels. Stops early at a missing parcel. `column` selects
+/// the outbox or the inbox.
 fn newest_parcels(
     store: &dyn Reader,
     column: Column,

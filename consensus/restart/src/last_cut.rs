@@ -1,8 +1,14 @@
-//! The last cut of the old network: one cut for all its shards together, which leaves nothing in
-//! flight.
+//! Executes the *last cut* of a stopped network, whose result becomes the state of a new genesis.
+//! It is one cut for all shards together, and leaves no money in flight.
 //!
-//! It starts from one *base state* per shard, chosen among the *exports* of the surviving stores. A
-//! *discrepancy* is money that the exports do not account for, and that the operators must settle.
+//! Its inputs are *exports*, the data extracted from the surviving stores. It has five steps:
+//!
+//! 1. Choose each shard's *base state* among the exports. Any later cuts of that shard are *lost*.
+//! 2. Deliver the credits that were in flight between the base states.
+//! 3. Run the fixed log entries that follow each base state.
+//! 4. Make the certified payments that are not in the base states.
+//! 5. Check that the balances add up to the old supply. Money that the exports do not account for
+//!    is a *discrepancy*, which the operators must settle by adjusting balances.
 
 use crate::base::{self, Base, Sources};
 use crate::books::{Books, Claim};
@@ -22,7 +28,7 @@ use smt_types::{
 };
 use std::collections::BTreeMap;
 
-/// The most discrepancies that an error lists.
+/// The maximum number of discrepancies that an error lists.
 const LISTED_MAX: usize = 20;
 
 /// What is left of the old network.
@@ -80,7 +86,7 @@ pub struct LastCut {
 impl LastCut {
     /// Verifies and merges the exports, and executes the last cut.
     ///
-    /// Cost: a few microseconds for each account and row of the network.
+    /// This takes a few microseconds for each account, and for each key-value pair of an object.
     ///
     /// # Errors
     /// [`RestartError`] for invalid inputs, and for anything that the operators have to decide
@@ -131,6 +137,7 @@ impl LastCut {
         }
         cut.make_payments(&shards, later)?;
         waiting.append(&mut cut.books.brought);
+        // Drop the messages that were already refused and refunded in a lost cut.
         waiting.retain(|credit| credit.is_reply() || !cut.books.reclaim_if_refused(credit));
         // An object may have sent a message in a lost cut, and the receiver's state may still have
         // it. The sender's state no longer knows that the message's number is used, so skip that
@@ -168,16 +175,18 @@ impl LastCut {
     }
 }
 
-/// The cut while it is executed.
+/// The working state of the last cut.
 struct Cut<'a> {
     inputs: Inputs<'a>,
+    /// The accounts of all shards, and the payments that are candidates for this cut.
     books: Books<'a>,
     report: Report,
     entries: Vec<(ShardAddress, Entry)>,
 }
 
 impl Cut<'_> {
-    /// Opens a shard's base state, and runs the entries of its log that follow.
+    /// Loads a shard's base state and runs the fixed log entries that follow it. Applies their gas
+    /// fees and outgoing credits to the accounts, and returns the shard's objects.
     fn run_entries(
         &mut self,
         sources: &Sources<'_>,
@@ -197,8 +206,9 @@ impl Cut<'_> {
         Ok(stopped)
     }
 
-    /// Makes the keys' payments for which there is evidence: a quorum of votes, a receipt, or a
-    /// credit in another shard. `later` has the credits that were sent in lost cuts.
+    /// Makes the users' payments for which there is evidence: a quorum of votes, a receipt, or a
+    /// credit in another shard. Records the result for each payment in the report. Payments by
+    /// objects are left out. `later` has the credits that were sent in lost cuts.
     fn make_payments(
         &mut self,
         shards: &[(Sources<'_>, Base<'_>)],
@@ -231,6 +241,8 @@ impl Cut<'_> {
             if self.books.propose(payment.clone(), claim) {
                 continue;
             }
+            // The base state has already used this seq. Without a fork, that settles the payment.
+            // After a fork, a conflicting payment could have used the seq instead.
             if !forked.contains(&payment.payer.shard(level)) {
                 self.report.settled.insert(payment.payment.0.to_hex());
             } else if claim > Claim::Certified {
@@ -254,7 +266,9 @@ impl Cut<'_> {
         Ok(())
     }
 
-    /// Reports the money that does not add up, and raises negative balances to 0.
+    /// Adds all discrepancies to the report, and raises negative balances to 0. `channels` lists
+    /// the channels whose parcels are missing, each as (source, destination, money sent minus money
+    /// received).
     fn note_discrepancies(&mut self, channels: &[(ShardAddress, ShardAddress, i128)]) {
         let hrp = self.inputs.genesis.hrp();
         let mut note = |missing: i128, text| {
@@ -287,8 +301,9 @@ impl Cut<'_> {
         }
     }
 
-    /// Applies the operators' adjustments, and returns the accounts if they add up to the old
-    /// supply.
+    /// Applies the operators' adjustments, and returns the final accounts. Fails if the balances do
+    /// not add up to the old supply, or if the operators have not reviewed the discrepancies. A
+    /// copy for development skips these two checks.
     fn settle(&mut self, choices: &Choices) -> Result<BTreeMap<Address, Account>, RestartError> {
         let hrp = self.inputs.genesis.hrp();
         let sum = self
@@ -325,7 +340,7 @@ impl Cut<'_> {
     }
 }
 
-/// The first discrepancies, each on a line of its own.
+/// Formats up to `LISTED_MAX` discrepancies for an error message, one per line.
 fn list(discrepancies: &[Discrepancy]) -> String {
     let line = |Discrepancy { missing, text }: &Discrepancy| format!("\n  {missing}: {text}");
     let lines: String = discrepancies.iter().take(LISTED_MAX).map(line).collect();

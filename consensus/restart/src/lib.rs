@@ -6,6 +6,11 @@
 //!            `export`    `base`                       `last_cut`       `start`
 //! ```
 //!
+//! An *export* is the data that is extracted from one stopped replica's store. For each shard, the
+//! state in one export is chosen as the *base state*. The *last cut* then completes the payments,
+//! operations and credits that were still in progress, in all shards at once. Its result is divided
+//! into the *start states* of the new network's shards.
+//!
 //! The result depends only on the content of the exports, so anyone can repeat the computation and
 //! compare the genesis hash. Money is never created or dropped silently: the [`Report`] lists what
 //! does not add up, and the operators have to settle it. `docs/internals/restart.md` has the rules.

@@ -1,5 +1,9 @@
-//! The report of a restart, `restart.json`. It lists what the old network's last cut has done, and
-//! what is lost. The new genesis contains the report's hash.
+//! The report of a restart, `restart.json`, from which operators and users learn what was carried
+//! over from the old network and what is lost. The new genesis contains the report's hash.
+//!
+//! A restart works from *exports*, the data extracted from the stopped replicas' stores. It chooses
+//! a *last header* for each shard. It then executes one *last cut* for all shards, which completes
+//! the payments and operations that were still in progress.
 //!
 //! Addresses have the old network's prefix. Amounts are decimal strings, as in JSON-RPC.
 
@@ -14,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Report {
     /// The genesis hash of the old network.
     pub continues: String,
-    /// Where each old shard has ended.
+    /// The last header of each old shard.
     pub shards: Vec<ShardEnd>,
     /// The number of credits that were on their way between shards, and have been delivered.
     pub delivered: usize,
@@ -28,9 +32,9 @@ pub struct Report {
     pub settled: BTreeSet<String>,
     /// The payments that were certified or final, and have not been made.
     pub left_out: Vec<LeftOut>,
-    /// The final payments of a forked shard whose seqs are already used on the side of the fork
-    /// that the operators chose. These very payments may have used the seqs there, or conflicting
-    /// ones may have. Only that side's archive can tell.
+    /// The final payments of a forked shard that may or may not have been made. Their seqs are used
+    /// on the side of the fork that the operators chose, either by these payments or by conflicting
+    /// payments. Only that side's archive can tell which.
     pub uncertain: Vec<Transfer>,
     /// The seqs whose payments are lost. They were skipped because a later payment of the same
     /// payer had already been credited.
@@ -43,7 +47,7 @@ pub struct Report {
     pub adjustments: BTreeMap<String, String>,
 }
 
-/// Where an old shard has ended.
+/// The header from which an old shard is continued, and how certain it is that nothing is lost.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardEnd {
     /// The shard.
@@ -97,7 +101,7 @@ pub enum Reason {
     SeqTaken,
 }
 
-/// Seqs of one payer that were passed without their payments.
+/// A range of one payer's seqs that were skipped because their payments are lost.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Skipped {
     /// The payer's address.
@@ -118,13 +122,13 @@ pub struct Discrepancy {
 }
 
 impl Report {
-    /// The content of the file.
+    /// Returns the content of `restart.json`.
     #[must_use]
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self).expect("texts and numbers have a JSON form") + "\n"
     }
 
-    /// The hash by which a genesis names a file with this content.
+    /// Hashes the content of `restart.json`, for the new genesis.
     #[must_use]
     pub fn digest(json: &[u8]) -> Digest {
         Digest(blake3::hash(json).into())
@@ -132,6 +136,7 @@ impl Report {
 }
 
 impl Transfer {
+    /// Describes a credit for the report. `hrp` is the old network's address prefix.
     pub(crate) fn of(credit: &Credit, hrp: Hrp) -> Transfer {
         Transfer {
             id: credit.payment.0.to_hex(),

@@ -1,4 +1,8 @@
-//! Derives the new network's genesis and start states from the last cut of the old network.
+//! The final step of a restart: derives the new network's genesis, and the accounts and objects
+//! with which each of its shards starts.
+//!
+//! The input is a `LastCut`, the old network's state after everything in flight has been settled.
+//! If the new network has more shards, each old shard is split by address.
 
 use crate::error::RestartError;
 use crate::last_cut::LastCut;
@@ -22,14 +26,14 @@ fn refused(why: impl Into<String>) -> RestartError {
 }
 
 impl LastCut {
-    /// The genesis of the old network.
+    /// Returns the genesis of the old network.
     #[must_use]
     pub fn old_genesis(&self) -> &Genesis {
         &self.genesis
     }
 
-    /// Turns `genesis` into a continuation of the old network, and returns it with the start state
-    /// of each shard. The caller chooses the network's number afterwards.
+    /// Turns `genesis` into a continuation of the old network, and returns it with the initial
+    /// accounts and objects of each shard. The caller sets the new network's id afterwards.
     ///
     /// Any balances that `genesis` lists are added to the old ones, which only a development copy
     /// may do.
@@ -45,20 +49,26 @@ impl LastCut {
         genesis.rules = genesis.rules.max(self.rules);
         let mut accounts = self.accounts.clone();
         for (address, amount) in std::mem::take(&mut genesis.accounts).iter() {
-            change(&mut accounts, *address, |balance| balance.checked_add(*amount))?;
+            update_balance(&mut accounts, *address, |balance| balance.checked_add(*amount))?;
         }
         let mut waiting: BTreeMap<_, Vec<_>> = BTreeMap::new();
         self.waiting.iter().for_each(|credit| {
             waiting.entry(credit.payee.shard(level)).or_default().push(credit.clone())
         });
 
+        // Divide each old shard's objects among its new shards. An `Inheritance` is one new shard's
+        // part. The money that the old registry holds for that part moves to the new registry.
         let mut inheritances = Vec::new();
         for (parent, stopped) in &self.objects {
             for inheritance @ Inheritance { shard, held, .. } in
                 stopped.divide(level, &genesis.limits, &waiting)?
             {
-                change(&mut accounts, registry_of(*parent), |balance| balance.checked_sub(held))?;
-                change(&mut accounts, registry_of(shard), |balance| balance.checked_add(held))?;
+                update_balance(&mut accounts, registry_of(*parent), |balance| {
+                    balance.checked_sub(held)
+                })?;
+                update_balance(&mut accounts, registry_of(shard), |balance| {
+                    balance.checked_add(held)
+                })?;
                 inheritances.push((inheritance, stopped.position().saturating_add(POSITION_GAP)));
             }
         }
@@ -92,8 +102,9 @@ impl LastCut {
         Ok((genesis, states))
     }
 
-    /// Refuses a new genesis that would create money, lock money, or drop a guarantee that users
-    /// rely on.
+    /// Checks that the genesis `new` may continue the old network. It must not create money, make
+    /// money unspendable, drop a guarantee that users rely on, or reuse a replica's key. A
+    /// development network is exempt from all but the first two checks below.
     fn check_successor(&self, new: &Genesis) -> Result<(), RestartError> {
         let old = &self.genesis;
         if new.level < old.level {
@@ -150,7 +161,9 @@ impl LastCut {
     }
 }
 
-fn change(
+/// Replaces the balance at `address` with the result of `how`, and creates the account if
+/// necessary. Fails if `how` returns `None`, which signals an overflow or underflow.
+fn update_balance(
     accounts: &mut BTreeMap<Address, Account>,
     address: Address,
     how: impl FnOnce(Amount) -> Option<Amount>,

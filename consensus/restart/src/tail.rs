@@ -1,6 +1,10 @@
-//! Recovers the payments and log entries that a shard had certified or ordered after its *base
-//! state*, the state from which a restart continues it. The exports of all the shard's stores are
-//! merged for this.
+//! Recovers the payments and log entries that were in progress when a network stopped, so that its
+//! restart can complete them.
+//!
+//! A restart continues each shard from a *base state*, the state after one of its cuts. The shard
+//! can have certified payments and ordered entries after that cut. They are found by merging the
+//! shard's *exports*, the data extracted from its replicas' stores, which `Sources` holds. Exports
+//! are not trusted, so votes and entries are verified here.
 
 use crate::base::{Base, Sources};
 use smt_types::log::{Entry, Item};
@@ -8,7 +12,8 @@ use smt_types::{Batch, Bitmap, Committee, Digest, Epoch, Payment, ReplicaIndex, 
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Sources<'_> {
-    /// The payments for which a quorum has voted. Many of them are in the base state already.
+    /// Returns the payments that have a quorum of valid votes in all exports together. Many of
+    /// these payments are in the base state already.
     pub(crate) fn certified(&self, base: &Base<'_>) -> Vec<&Payment> {
         // The certificates of a committee stop counting once it has been replaced. So consider only
         // the committee in office right after the base state, and later ones.
@@ -99,6 +104,8 @@ impl Sources<'_> {
                 .or_default()
                 .push(entry);
         }
+        // Follow the chain from the base state for as long as exactly one fixed entry comes next.
+        // Two such entries would be a fork.
         let (mut end, mut chain) = (base.export.opening.parts.log, Vec::new());
         while let Some([entry]) =
             successors.get(&(end.position.saturating_add(1), end.entry)).map(Vec::as_slice)

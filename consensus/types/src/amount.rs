@@ -1,4 +1,5 @@
-//! Money: unsigned base units with checked arithmetic only.
+//! `Amount`, the type of all balances, payments and fees. It counts *base units*, the smallest
+//! units of a network's money.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
@@ -24,26 +25,27 @@ impl Amount {
     /// The amount 0.
     pub const ZERO: Amount = Amount(0);
 
-    /// The sum, or `None` if it does not fit 64 bits.
+    /// Returns the sum, or `None` if it does not fit 64 bits.
     #[must_use]
     pub fn checked_add(self, other: Amount) -> Option<Amount> {
         self.0.checked_add(other.0).map(Amount)
     }
 
-    /// The difference, or `None` if it would be negative.
+    /// Returns the difference, or `None` if it would be negative.
     #[must_use]
     pub fn checked_sub(self, other: Amount) -> Option<Amount> {
         self.0.checked_sub(other.0).map(Amount)
     }
 
-    /// What is left of this balance after a payment of `amount` and its `fee`; `None` unless it
-    /// covers both.
+    /// Returns what is left of this balance after a payment of `amount` and its `fee`, or `None` if
+    /// the balance does not cover both.
     #[must_use]
     pub fn after_paying(self, amount: Amount, fee: Amount) -> Option<Amount> {
         self.checked_sub(amount)?.checked_sub(fee)
     }
 
-    /// Reads a decimal string without sign, space or leading zero (`"0"` itself is fine).
+    /// Parses a decimal number of base units. Returns `None` if the text has anything but digits,
+    /// has a leading zero (other than `"0"` itself), or does not fit 64 bits.
     #[must_use]
     pub fn parse(text: &str) -> Option<Amount> {
         let plain = !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());

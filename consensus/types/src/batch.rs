@@ -1,7 +1,8 @@
 //! Batches of payments, and the Merkle tree over a batch.
 //!
 //! A *gateway* is the replica that receives payments from clients. It groups them under one signed
-//! header, and the committee votes on the batch as a whole.
+//! header, so that each replica needs only one signature to vote on all of them. The header has the
+//! root of a Merkle tree over the payments, so a short path proves that a payment is in the batch.
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
@@ -9,10 +10,10 @@ use crate::payment::SignedPayment;
 use crate::{BatchNumber, DenseTime, Lamport, NetworkId, ReplicaIndex, ShardAddress, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// The greatest number of payments in a batch.
+/// The maximum number of payments in a batch.
 pub const MAX_BATCH_PAYMENTS: u16 = 1024;
 
-/// The greatest number of siblings in a path of a batch tree.
+/// The maximum number of siblings in a path of a batch tree.
 pub const MAX_BATCH_PATH: usize = 10;
 
 /// The part of a batch that its gateway signs. A gateway numbers its batches without gaps, and two
@@ -27,7 +28,7 @@ pub struct BatchHeader {
     pub committee: Digest,
     /// The replica that made the batch.
     pub gateway: ReplicaIndex,
-    /// The gateway's own number, from 0, without gaps.
+    /// The batch's sequence number among this gateway's batches, from 0 and without gaps.
     pub number: BatchNumber,
     /// Root of the batch tree over the signed payments.
     pub root: Digest,
@@ -41,7 +42,7 @@ pub struct BatchHeader {
 }
 
 impl BatchHeader {
-    /// The digest that is signed and voted on.
+    /// Returns the digest that is signed and voted on.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(Domain::BatchHeader, self)
@@ -60,7 +61,7 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// Whether the batch is not empty, and the header's count and root match its payments.
+    /// Returns whether the batch is not empty, and the header's count and root match its payments.
     #[must_use]
     pub fn is_consistent(&self) -> bool {
         !self.payments.is_empty()
@@ -82,6 +83,7 @@ pub fn root(leaves: &[Digest]) -> Digest {
     level.first().copied().unwrap_or(Digest::ZERO)
 }
 
+/// Returns the parent of two neighbouring nodes. An unpaired node is its own parent.
 fn parent(pair: &[Digest]) -> Digest {
     match pair {
         [left, right] => node(left, right),
@@ -90,6 +92,7 @@ fn parent(pair: &[Digest]) -> Digest {
     }
 }
 
+/// Hashes two children into an inner node of the tree.
 fn node(left: &Digest, right: &Digest) -> Digest {
     let mut hasher = hash::hasher(Domain::BatchNode);
     hasher.update(&left.0);

@@ -1,4 +1,5 @@
-//! [`Bitmap`] selects payments of a batch, with one bit per payment.
+//! [`Bitmap`] selects payments of a batch, with one bit per payment. Votes, applied records and
+//! reports use it to state which payments they cover.
 
 use crate::codec::invalid;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -33,13 +34,13 @@ impl Bitmap {
         map
     }
 
-    /// Number of bits, set or not.
+    /// Returns the number of bits, set or not.
     #[must_use]
     pub fn count(&self) -> u16 {
         self.count
     }
 
-    /// Whether bit `index` is set. An index beyond the end counts as not set.
+    /// Returns whether bit `index` is set. An index beyond the end counts as not set.
     #[must_use]
     #[inline]
     pub fn get(&self, index: u16) -> bool {
@@ -81,12 +82,13 @@ impl Bitmap {
         true
     }
 
-    /// Returns the bits that are set in at least `quorum` of `maps`. Maps whose length is not
-    /// `count` are ignored.
+    /// Returns the bits that are set in at least `quorum` of `maps`, such as the payments that a
+    /// quorum has voted for. Maps whose length is not `count` are ignored.
     ///
-    /// This takes one pass over the bytes of each map, however many bits are set. The eight
-    /// positions of a byte are counted together, in five bytes called *planes*: plane k holds bit k
-    /// of all eight counts. Five bits are enough to count 31 maps.
+    /// The counting is bit-sliced, so it takes one pass over the bytes of each map, however many
+    /// bits are set. The eight positions of a byte each have a five-bit counter. These counters are
+    /// stored in five bytes called *planes*: plane k holds bit k of all eight counters. Five bits
+    /// can count 31 maps, which is more than a committee has members. Further maps are ignored.
     #[must_use]
     pub fn at_least<'a>(
         count: u16,
@@ -96,6 +98,7 @@ impl Bitmap {
         let mut planes: Vec<[u8; 5]> = vec![[0; 5]; usize::from(count).div_ceil(8)];
         for map in maps.filter(|map| map.count == count).take(31) {
             for (plane, byte) in planes.iter_mut().zip(&map.bytes) {
+                // Add this byte's bits to their eight counters, as a ripple-carry adder does.
                 let mut carry = *byte;
                 for digit in plane.iter_mut() {
                     (*digit, carry) = (*digit ^ carry, *digit & carry);
@@ -103,8 +106,8 @@ impl Bitmap {
             }
         }
         let enough = |plane: &[u8; 5]| {
-            // Compare all eight tallies with the quorum at once, starting at the most significant
-            // bit.
+            // Compare all eight counters with the quorum at once, starting at the most significant
+            // bit. `above` marks the counters known to be greater, and `equal` those equal so far.
             let (mut above, mut equal) = (0u8, 0xffu8);
             for (position, digit) in plane.iter().enumerate().rev() {
                 if quorum >> position & 1 == 1 {
@@ -121,6 +124,7 @@ impl Bitmap {
             1..=31 => planes.iter().map(enough).collect(),
             _ => vec![0; planes.len()],
         };
+        // Clear the spare bits of the last byte.
         if let Some(last) = bytes.last_mut().filter(|_| !count.is_multiple_of(8)) {
             *last &= (1u8 << (count % 8)).wrapping_sub(1);
         }
@@ -148,25 +152,26 @@ impl Bitmap {
         Bitmap { count: self.count, bytes }
     }
 
-    /// Whether the lengths are equal and every bit that is set in `self` is also set in `other`.
+    /// Returns whether the lengths are equal and every bit that is set in `self` is also set in
+    /// `other`.
     #[must_use]
     pub fn is_subset(&self, other: &Bitmap) -> bool {
         self.count == other.count && self.bytes.iter().zip(&other.bytes).all(|(a, b)| a & !b == 0)
     }
 
-    /// Number of set bits.
+    /// Returns the number of set bits.
     #[must_use]
     pub fn ones(&self) -> u32 {
         self.bytes.iter().map(|byte| byte.count_ones()).sum()
     }
 
-    /// Whether no bit is set.
+    /// Returns whether no bit is set.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.bytes.iter().all(|byte| *byte == 0)
     }
 
-    /// Whether every bit is set.
+    /// Returns whether every bit is set.
     #[must_use]
     pub fn is_full(&self) -> bool {
         self.ones() == u32::from(self.count())

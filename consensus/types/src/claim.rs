@@ -11,8 +11,8 @@
 //! - Each current header is signed by a committee that descends from its shard's genesis committee.
 //! - The claim's sums, such as its money and flows, are those of the current headers.
 //!
-//! Every claim thus covers the whole history *since genesis*. So provers need not share any state,
-//! and a proof stays valid for as long as its triangle does not change.
+//! A claim always starts from genesis, rather than from an earlier claim. So provers need not share
+//! any state, and a proof stays valid for as long as its triangle's headers do not change.
 //!
 //! A proof has one public input, [`Claim::hash`]:
 //!
@@ -20,9 +20,11 @@
 //! Poseidon("smt claim", keys, origin, root, PoseidonMany(balanced, money, oldest time, sum of epochs, flows))
 //! ```
 //!
-//! The origin also determines the triangle's place, its height and its network.
-//! [`Claim::of_headers`] computes the same sums as the circuit `Step`, and [`Claim::join`] the same
-//! as `Join`.
+//! A claim needs no fields for the triangle's address, height or network, because the headers under
+//! `origin` determine them.
+//!
+//! This module computes claims outside the circuits: [`Claim::of_headers`] mirrors `Step`, and
+//! [`Claim::join`] mirrors `Join`.
 
 mod tiling;
 
@@ -39,7 +41,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 /// Bytes of a Groth16 proof: three compressed points.
 pub const PROOF_BYTES: usize = 128;
 
-/// "smt claim" as a number.
+/// The domain separator of a claim's hash: the text "smt claim" as a number.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0\0smt claim");
 
 /// The state of a triangle, as a proof attests it. The encoding is the fields in this order, 489
@@ -74,8 +76,8 @@ pub struct TriangleProof {
     pub triangle: ShardAddress,
     /// What is proven.
     pub claim: Claim,
-    /// The Groth16 points A, B and C. Anybody can turn a proof into other valid bytes, so the bytes
-    /// must not be used as an identifier.
+    /// The Groth16 points A, B and C. Groth16 proofs are malleable: anybody can derive a different
+    /// valid proof of the same claim. So these bytes must not be used as an identifier.
     pub proof: [u8; PROOF_BYTES],
 }
 
@@ -83,7 +85,7 @@ pub struct TriangleProof {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ClaimError {
-    /// The headers are not those of one `Step`.
+    /// The headers are not exactly those of the shards that one `Step` proves, in order.
     #[error("the headers are not those of one triangle's shards, in order")]
     Shards,
     /// A receiver has counted money that its sender has not sent. Either the cut pairs the
@@ -99,8 +101,9 @@ pub enum ClaimError {
 }
 
 impl Claim {
-    /// Computes the claim of a `Step` whose newest headers are `headers`, without verifying their
-    /// signatures.
+    /// Computes the claim that a `Step` proves from `headers`, the current header of each shard in
+    /// its triangle, in order. Signatures are not verified. `balanced` selects whether to check
+    /// that no part of the triangle has received more than its siblings have sent to it.
     ///
     /// # Errors
     /// Any [`ClaimError`], but [`ClaimError::Early`] only if `balanced` is set.
@@ -144,16 +147,16 @@ impl Claim {
         Ok(Sums::join(&children.map(Sums::of_claim), true)?.into_claim(origin, root, true))
     }
 
-    /// Whether the triangle's flows with the rest of the network equal those in the clock
-    /// `outside`.
+    /// Returns whether the claim's flows equal those in `outside`, a vector clock that counts the
+    /// money that the triangle has exchanged with the rest of the network.
     #[must_use]
     pub fn has_flows(&self, outside: &SierpinskiClock) -> bool {
         outside.levels.len() <= JOIN_LEVELS_MAX && self.flows == outside.flows()
     }
 
-    /// Whether the triangle's money is what it had at genesis, plus what it has received, less what
-    /// it has sent. No circuit checks this. If it fails, a committee in the triangle has made or
-    /// destroyed money.
+    /// Returns whether the claim is balanced and conserves money: the triangle's money must be what
+    /// it had at genesis, plus what it has received, minus what it has sent. No circuit checks this
+    /// equation. If it does not hold, a committee in the triangle has created or destroyed money.
     #[must_use]
     pub fn conserves(&self, genesis_supply: u128) -> bool {
         let flows = || self.flows.iter().flatten();
@@ -162,9 +165,9 @@ impl Claim {
         self.balanced && accounted.is_some() && accounted == acquired
     }
 
-    /// Whether a light client accepts this claim as covering the whole network that began with
-    /// `genesis_root` and `supply`. No money may have been created or lost, and none exchanged with
-    /// anything outside the triangle.
+    /// Returns whether a light client accepts this claim as covering the whole network that began
+    /// with `genesis_root` and `supply`. No money may have been created or lost, and none exchanged
+    /// with anything outside the triangle.
     #[must_use]
     pub fn is_global(&self, genesis_root: &Field, supply: Amount) -> bool {
         self.origin == *genesis_root
@@ -172,7 +175,7 @@ impl Claim {
             && self.has_flows(&SierpinskiClock::default())
     }
 
-    /// The hash of all fields but the two roots.
+    /// Returns the hash of all fields but the two roots.
     #[must_use]
     pub fn hash_of_sums(&self) -> Field {
         let sums = [self.balanced.into(), self.money, self.oldest_us.into(), self.epochs]
@@ -189,7 +192,8 @@ impl Claim {
     }
 }
 
-/// The sums of a triangle of any size, down to a single shard.
+/// The numeric fields of a `Claim`, for a triangle of any size down to a single shard. `flows` has
+/// room for all nine levels that a network can have.
 struct Sums {
     money: u128,
     oldest_us: u64,
@@ -198,6 +202,7 @@ struct Sums {
 }
 
 impl Sums {
+    /// Returns the sums of a single shard, as its header states them.
     fn of_header(header: &SnapshotHeader) -> Sums {
         Sums {
             money: header.supply.0.into(),
@@ -207,6 +212,7 @@ impl Sums {
         }
     }
 
+    /// Extracts the sums from a claim, so that they can be joined with those of its siblings.
     fn of_claim(claim: &Claim) -> Sums {
         Sums {
             money: claim.money,
@@ -257,6 +263,7 @@ fn add(sum: &mut u128, value: u128) -> Result<(), ClaimError> {
     Ok(())
 }
 
+/// Truncates `flows` to `LEVELS` levels, or pads it with zeros.
 fn resized<const LEVELS: usize>(flows: &[[Flow; 2]]) -> Flows<LEVELS> {
     std::array::from_fn(|level| flows.get(level).copied().unwrap_or_default())
 }

@@ -6,8 +6,9 @@
 //!   network. Shards form a ternary tree, whose subtrees are called *triangles*, and the clock has
 //!   one entry per sibling triangle at each level, instead of one per shard.
 //!
-//! None of them reads a wall clock: the caller passes microseconds since the Unix epoch. The bounds
-//! below keep a faulty replica from pushing other replicas' clocks to their maximum.
+//! None of these clocks reads the wall clock: the caller passes microseconds since the Unix epoch.
+//! `MAX_DRIFT_US` and `MAX_TIME_US` keep a faulty replica from pushing other replicas' clocks to
+//! their maximum.
 
 use crate::ShardAddress;
 use crate::codec::invalid;
@@ -33,12 +34,12 @@ pub enum ClockError {
     /// for the other shard.
     #[error("vector clocks of {own} and {other} levels do not fit")]
     Levels {
-        /// Levels of the clock to change.
+        /// The number of levels of the vector clock.
         own: usize,
-        /// Levels asked for.
+        /// The number of levels in the other shard's address.
         other: usize,
     },
-    /// A cumulative value that no longer fits 128 bits.
+    /// A total of money sent or received no longer fits 128 bits.
     #[error("a cumulative value of the vector clock is at its end")]
     ValueEnd,
 }
@@ -60,7 +61,7 @@ pub enum ClockError {
 pub struct Lamport(pub u64);
 
 impl Lamport {
-    /// The time of the next local event.
+    /// Returns the time of the next local event.
     ///
     /// # Errors
     /// [`ClockError::LamportEnd`] after 2⁶⁴ − 1 events.
@@ -113,11 +114,12 @@ impl BorshDeserialize for DenseTime {
 pub struct HybridClock {
     shard: u32,
     replica: u8,
+    /// The highest timestamp that the clock has produced or resumed from.
     floor: DenseTime,
 }
 
 impl HybridClock {
-    /// The clock of a replica that has stamped nothing.
+    /// Creates the clock of a replica that has not produced any timestamp yet.
     #[must_use]
     pub fn new(shard: u32, replica: u8) -> HybridClock {
         HybridClock { shard, replica, floor: DenseTime::ZERO }
@@ -128,7 +130,7 @@ impl HybridClock {
         self.floor = self.floor.max(DenseTime { time_us: last.time_us.min(MAX_TIME_US), ..*last });
     }
 
-    /// The highest timestamp so far.
+    /// Returns the highest timestamp so far.
     #[must_use]
     pub fn last(&self) -> DenseTime {
         self.floor
@@ -165,7 +167,7 @@ pub struct LevelEntry {
 }
 
 impl LevelEntry {
-    /// Whether no component is above `other`'s.
+    /// Returns whether no component is above `other`'s.
     #[must_use]
     pub fn le(&self, other: &LevelEntry) -> bool {
         self.sent <= other.sent && self.received <= other.received && self.epoch <= other.epoch
@@ -181,8 +183,9 @@ pub struct Flow {
     pub received: u128,
 }
 
-/// A triangle's flows with its two siblings at each level, starting with the nearest level. Levels
-/// that the network lacks are zero.
+/// A triangle's flows with the rest of the network. Index 0 has the flows with its own two
+/// siblings, index 1 those with its parent's siblings, and so on. Levels that the network lacks are
+/// zero.
 pub type Flows<const LEVELS: usize> = [[Flow; 2]; LEVELS];
 
 /// A shard's vector clock, which the specification calls V.
@@ -192,8 +195,11 @@ pub type Flows<const LEVELS: usize> = [[Flow; 2]; LEVELS];
 /// of h levels it has 2·h entries. Level 1 is the top level, which holds the root's children.
 ///
 /// An exchange with another shard is counted in the entry of the sibling that contains that shard.
-/// The entry's level is the one at which the two addresses first differ: the number of leading
-/// trits that they share, plus 1.
+/// The entry's level is the one at which the two addresses first differ.
+///
+/// For example, shard `0.1` has entries for the triangles `1` and `2` at level 1, and for the
+/// shards `0.0` and `0.2` at level 2. Money that it sends to shard `2.1` is counted in the entry
+/// for `2`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, BorshSerialize)]
 pub struct SierpinskiClock {
     /// The two entries of each level, starting with level 1. There are at most 9 levels.
@@ -201,7 +207,8 @@ pub struct SierpinskiClock {
 }
 
 impl SierpinskiClock {
-    /// The clock of a shard of `level` (at most 9) at genesis.
+    /// Creates the all-zero clock that a shard has at genesis, in a network of `level` levels (at
+    /// most 9).
     #[must_use]
     pub fn new(level: u8) -> SierpinskiClock {
         SierpinskiClock {
@@ -247,7 +254,8 @@ impl SierpinskiClock {
         self.levels.get_mut(level).and_then(|pair| pair.get_mut(sibling)).ok_or(error)
     }
 
-    /// Counts `value` base units sent by `own` to `to`.
+    /// Records that the shard `own`, to which this clock belongs, has sent `value` base units to
+    /// the shard `to`.
     ///
     /// # Errors
     /// [`ClockError::Levels`], [`ClockError::ValueEnd`]; the clock is then unchanged.
@@ -280,7 +288,8 @@ impl SierpinskiClock {
         Ok(())
     }
 
-    /// Returns the money flows of the nearest `LEVELS` levels, in the form that proofs use.
+    /// Returns the money sent and received at the lowest `LEVELS` levels of the tree, in the order
+    /// that proofs use: the shard's own siblings come first.
     #[must_use]
     pub fn flows<const LEVELS: usize>(&self) -> Flows<LEVELS> {
         let mut levels = self.levels.iter().rev().copied();
@@ -288,8 +297,9 @@ impl SierpinskiClock {
         std::array::from_fn(|_| levels.next().unwrap_or_default().map(flow))
     }
 
-    /// Whether no component of this clock is above the same component of `other`. This is the
-    /// partial order of vector clocks. Clocks with different numbers of levels are not comparable.
+    /// Returns whether no component of this clock is above the same component of `other`. This is
+    /// the partial order of vector clocks. Clocks with different numbers of levels are not
+    /// comparable.
     #[must_use]
     pub fn le(&self, other: &SierpinskiClock) -> bool {
         self.levels.len() == other.levels.len()

@@ -1,4 +1,5 @@
-//! Who may sign for a shard, and how many must.
+//! A shard's committee: the public keys of the replicas that may sign for the shard, and the number
+//! of signatures that form a quorum. Replicas and clients verify signed records against it.
 //!
 //! | replicas | mode | quorum | survives |
 //! | --- | --- | --- | --- |
@@ -14,7 +15,7 @@ use crate::{
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// The greatest number of replicas in a committee.
+/// The maximum number of replicas in a committee.
 pub const MAX_REPLICAS: usize = 27;
 
 /// A replica's two public keys with proof that one owner holds both secrets.
@@ -22,7 +23,8 @@ pub const MAX_REPLICAS: usize = 27;
 pub struct ReplicaKeys {
     /// The key with which the replica signs all its records.
     pub ed25519: PublicKey,
-    /// The key with which the replica signs snapshot headers a second time, for the circuit.
+    /// The BabyJubJub key, with which the replica signs snapshot headers a second time. Signatures
+    /// on that curve are cheap to verify in a circuit.
     pub jub: JubPublicKey,
     /// ed25519 signature over [`ReplicaKeys::possession_digest`].
     pub ed25519_possession: Signature,
@@ -53,8 +55,8 @@ impl ReplicaKeys {
         }
     }
 
-    /// Whether both proofs of possession verify, and the BabyJubJub key is in the prime-order
-    /// subgroup.
+    /// Returns whether both proofs of possession verify, and the BabyJubJub key is in the
+    /// prime-order subgroup.
     #[must_use]
     pub fn are_possessed(&self) -> bool {
         let digest = Self::possession_digest(&self.ed25519, &self.jub);
@@ -157,44 +159,44 @@ impl Committee {
         Ok(Committee { network, shard, since, replicas, digest, element })
     }
 
-    /// The network.
+    /// Returns the network.
     #[must_use]
     pub fn network(&self) -> NetworkId {
         self.network
     }
 
-    /// The shard.
+    /// Returns the shard.
     #[must_use]
     pub fn shard(&self) -> ShardAddress {
         self.shard
     }
 
-    /// The first epoch that this committee signs for, which is 0 for a genesis committee.
+    /// Returns the first epoch that this committee signs for, which is 0 for a genesis committee.
     #[must_use]
     pub fn since(&self) -> Epoch {
         self.since
     }
 
-    /// The keys of all seats, in order.
+    /// Returns the keys of all seats, in order.
     #[must_use]
     pub fn members(&self) -> &[ReplicaKeys] {
         &self.replicas
     }
 
-    /// Whether `key` is the ed25519 key of the replica in `seat`.
+    /// Returns whether `key` is the ed25519 key of the replica in `seat`.
     #[must_use]
     pub fn seats(&self, seat: ReplicaIndex, key: &PublicKey) -> bool {
         self.keys(seat).is_some_and(|keys| keys.ed25519 == *key)
     }
 
-    /// The digest by which votes identify this committee. It covers the network, the shard, the
-    /// first epoch and all keys.
+    /// Returns the digest by which votes identify this committee. It covers the network, the shard,
+    /// the first epoch and all keys.
     #[must_use]
     pub fn digest(&self) -> Digest {
         self.digest
     }
 
-    /// The field element by which snapshot headers identify this committee.
+    /// Returns the field element by which snapshot headers identify this committee.
     ///
     /// It is the Poseidon hash of the two halves of the digest, followed by x and y of each
     /// replica's BabyJubJub key in committee order. A circuit recomputes it to learn that it checks
@@ -204,37 +206,37 @@ impl Committee {
         self.element
     }
 
-    /// Number of replicas.
+    /// Returns the number of replicas.
     #[must_use]
     pub fn size(&self) -> usize {
         self.replicas.len()
     }
 
-    /// Signatures needed: 2 of 3, ⌊2n/3⌋ + 1 of n ≥ 4.
+    /// Returns the number of signatures that form a quorum: 2 of 3, or ⌊2n/3⌋ + 1 of n ≥ 4.
     #[must_use]
     pub fn quorum(&self) -> usize {
         quorum(self.size())
     }
 
-    /// The number of Byzantine replicas that the committee tolerates. For a committee of three it
-    /// is 0, because its replicas are assumed to fail only by crashing.
+    /// Returns the number of Byzantine replicas that the committee tolerates. For a committee of
+    /// three it is 0, because its replicas are assumed to fail only by crashing.
     #[must_use]
     pub fn liars(&self) -> usize {
         if self.size() <= 3 { 0 } else { self.size().saturating_sub(self.quorum()) }
     }
 
-    /// All replica indices.
+    /// Returns all replica indices.
     pub fn indices(&self) -> impl Iterator<Item = ReplicaIndex> + use<> {
         (0..u8::try_from(self.size()).unwrap_or(u8::MAX)).map(ReplicaIndex)
     }
 
-    /// Whether `replica` is an index of this committee.
+    /// Returns whether `replica` is an index of this committee.
     #[must_use]
     pub fn has(&self, replica: ReplicaIndex) -> bool {
         usize::from(replica.0) < self.size()
     }
 
-    /// The keys of a replica.
+    /// Returns the keys of a replica.
     #[must_use]
     pub fn keys(&self, replica: ReplicaIndex) -> Option<&ReplicaKeys> {
         self.replicas.get(usize::from(replica.0))
@@ -260,7 +262,7 @@ fn element(digest: &Digest, replicas: &[ReplicaKeys]) -> Field {
     )
 }
 
-/// The quorum of a committee of `size`: 2 for 3, ⌊2n/3⌋ + 1 from 4 on.
+/// Returns the quorum of a committee of `size`: 2 for 3, ⌊2n/3⌋ + 1 from 4 on.
 #[must_use]
 pub fn quorum(size: usize) -> usize {
     if size <= 3 { 2 } else { (size.saturating_mul(2) / 3).saturating_add(1) }

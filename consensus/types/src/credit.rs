@@ -1,8 +1,12 @@
-//! Credits: money and messages on their way to another shard, or to or from a shared object.
+//! Credits: money and messages on their way to another shard, or to or from a shared object. The
+//! ledger creates credits, and the protocol carries them between shards.
 //!
-//! A credit that is addressed to an object and has a memo is a *message*. Each message gets exactly
-//! one *reply*, which carries either the answer, or a refusal and the message's money. *Postage* is
-//! the gas that a sender pays in advance for running a message.
+//! A *memo* is the data that a payer attaches to a payment. It can be empty, and it can encode a
+//! method call. A credit that is addressed to an object, and is not itself a reply, is a *message*.
+//! Each message gets exactly one *reply*, which carries either the answer, or a refusal and the
+//! message's money.
+//!
+//! *Postage* is the gas that a sender pays in advance for running a message.
 
 mod bundle;
 mod parcel;
@@ -16,11 +20,11 @@ use crate::payment::{MAX_CALL_BYTES, MAX_SENT_BYTES, Memo, is_memo_for, read_cal
 use crate::{Address, Amount, Epoch, Payment, PaymentId, Seq};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// The greatest size of an encoded credit, in bytes.
+/// The maximum size of an encoded credit, in bytes.
 pub const MAX_CREDIT_BYTES: usize = 32 + 8 + 32 + 32 + 8 + 1 + 8 + 4 + MAX_CALL_BYTES;
 
-/// The greatest length of a failure's text, in bytes. The failure's kind may have a quarter of
-/// that.
+/// The maximum length of the text that describes a failed call, in bytes. The failure's *kind*,
+/// which is its machine-readable name, is limited to a quarter of this length.
 pub const MAX_FAILURE_BYTES: usize = 512;
 
 /// What a credit carries besides money.
@@ -65,7 +69,7 @@ pub struct Credit {
     pub payer: Address,
     /// The payer's payment number. A reply has the number of the message that it answers.
     pub seq: Seq,
-    /// The payment.
+    /// The id of the payment, message or reply.
     pub payment: PaymentId,
     /// The account that is paid.
     pub payee: Address,
@@ -91,9 +95,11 @@ impl Credit {
         }
     }
 
-    /// Creates the credit that records a cut's fees, from the fee account to itself. Its id is
-    /// derived like that of an object's message, but cannot collide with one, because a fee account
-    /// is never an object.
+    /// Creates the credit that records the fees of a cut in the shard's history. Its payer and its
+    /// payee are both `account`, which collects the shard's fees.
+    ///
+    /// The credit's id is derived in the same way as the id of an object's message. The ids cannot
+    /// collide, because a fee account is never an object.
     #[must_use]
     pub fn of_fees(account: Address, epoch: Epoch, amount: Amount) -> Credit {
         let (seq, content) = (Seq(epoch.0), Content::default());
@@ -107,9 +113,9 @@ impl Credit {
         }
     }
 
-    /// Whether this credit, taken from the history of `shard`, records the fees of a cut. Every
-    /// other credit in that history comes from an object or from another shard, so the payer is
-    /// enough to tell.
+    /// Returns whether this credit, taken from the history of `shard`, records the fees of a cut.
+    /// Every other credit in that history comes from an object or from another shard, so the payer
+    /// is enough to tell.
     #[must_use]
     pub fn is_fees_of(&self, shard: crate::ShardAddress) -> bool {
         shard.contains(&self.payer) && !self.payer.is_object()
@@ -132,8 +138,8 @@ impl Credit {
         self.memo().filter(|_| self.payee.is_object()).and_then(read_call)
     }
 
-    /// What a reply reports: the answer, or the kind and the text of the refusal. `None` if this is
-    /// no reply.
+    /// Returns the outcome that a reply reports: `Ok` with the answer, or `Err` with the kind and
+    /// the text of the refusal. Returns `None` if this credit is not a reply.
     #[must_use]
     pub fn outcome(&self) -> Option<Result<&[u8], (String, String)>> {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
@@ -144,30 +150,30 @@ impl Credit {
         }
     }
 
-    /// Whether this credit is a reply. A reply is never answered, so credits cannot bounce back and
-    /// forth.
+    /// Returns whether this credit is a reply. A reply is never answered, so credits cannot bounce
+    /// back and forth.
     #[must_use]
     pub fn is_reply(&self) -> bool {
         self.memo().is_none()
     }
 
-    /// Whether this credit carries money.
+    /// Returns whether this credit carries money.
     #[must_use]
     pub fn has_money(&self) -> bool {
         self.amount != Amount::ZERO
     }
 
-    /// Whether this credit must be delivered to its payee's shard. All credits must, except a reply
-    /// that has no money and is addressed to a key instead of an object. The key's owner looks such
-    /// a reply up in the history of the replying object's shard.
+    /// Returns whether this credit must be delivered to its payee's shard. All credits must, except
+    /// a reply that has no money and is addressed to a user's account instead of an object. The
+    /// user looks such a reply up in the history of the replying object's shard.
     #[must_use]
     pub fn travels(&self) -> bool {
         self.has_money() || self.payee.is_object()
     }
 
-    /// Whether the shard's history records this credit. Anybody may request a receipt for a
-    /// recorded credit, and so read its content. To keep them private, messages and replies between
-    /// objects are not recorded unless they carry money.
+    /// Returns whether the shard's history records this credit. Anybody may request a receipt for a
+    /// recorded credit, and so read its content. Messages and replies between objects are meant to
+    /// be private, so they are recorded only if they carry money.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
         self.has_money() || !self.payee.is_object()
@@ -191,7 +197,7 @@ impl Credit {
         }
     }
 
-    /// Whether an honest shard could have sent this credit to another shard.
+    /// Returns whether an honest shard could have sent this credit to another shard.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         match self.memo() {

@@ -7,17 +7,19 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::str::FromStr;
 use std::{fmt, io};
 
-/// The greatest length of a name, in characters.
+/// The maximum length of a name, in characters.
 const NAME_MAX: usize = 12;
 
-/// The greatest number of decimals. With more, not even two whole coins would fit into an amount.
+/// The maximum number of decimals. With 19 decimals, two whole coins would already overflow a
+/// 64-bit amount.
 const DECIMALS_MAX: u8 = 18;
 
+/// The error message for an invalid currency.
 const RULE: &str =
     "a currency is NAME:DECIMALS, such as GOLD:6, with 1 to 12 ASCII letters and 0 to 18 decimals";
 
-/// The name and decimals of a network's money. Its text is `NAME:DECIMALS`, and its bytes are the
-/// name and the decimals.
+/// The name and decimals of a network's money. As text it is written `NAME:DECIMALS`. Its binary
+/// encoding is the name as a string, followed by one byte for the decimals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Currency {
     /// The name in ASCII, padded with zeros.
@@ -37,13 +39,13 @@ impl Currency {
         is_valid.then_some(Currency { name, decimals })
     }
 
-    /// The name of one coin.
+    /// Returns the name of one coin.
     #[must_use]
     pub fn name(&self) -> &str {
         str::from_utf8(&self.name).unwrap_or_default().trim_end_matches('\0')
     }
 
-    /// The number of decimals: one coin is 10^decimals base units.
+    /// Returns the number of decimals: one coin is 10^decimals base units.
     #[must_use]
     pub fn decimals(&self) -> u8 {
         self.decimals

@@ -30,33 +30,35 @@ pub struct CutValue {
     pub epoch: Epoch,
     /// Digest of the previous epoch's value; zeros before epoch 1.
     pub base: Digest,
-    /// The payments of the cut, as one bitmap per batch, in ascending order of [`BatchBits::key`].
+    /// The payments of the cut, as one bitmap for each batch, in ascending order of
+    /// [`BatchBits::key`].
     pub bits: Bounded<BatchBits, MAX_CUT_BATCHES>,
     /// The slots (payer and seq) that the cut skips without applying a payment, in ascending order.
     pub voids: Bounded<Slot, MAX_CONTESTED>,
-    /// How far the cut consumes the credits from each source shard, in ascending order of source.
-    /// Only sources that advance are listed.
+    /// For each shard that sends credits to this shard, the total number consumed after this cut,
+    /// in ascending order of sender. A sender is listed only if the cut consumes new credits from
+    /// it.
     pub consumed: Bounded<SourceCount, MAX_SOURCES>,
     /// The cut's Lamport stamp, which is above that of every report.
     pub lamport: Lamport,
     /// The dense timestamp from the replica that first proposed this value. It is above the
     /// previous cut's.
     pub dense: DenseTime,
-    /// The head of the shard's log after this cut.
+    /// The last log entry that this cut includes, and the sequencer and term after the cut.
     pub log: LogHead,
-    /// The change of seats or rules that q of the cut's reports approve, if any. It takes effect
-    /// after the next cut.
+    /// The change of a seat, the rules or the budgets that q of the cut's reports approve, if any.
+    /// It takes effect after the next cut.
     pub announced: Option<Reconfiguration>,
 }
 
 impl CutValue {
-    /// The digest that is voted on.
+    /// Returns the digest that is voted on.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(Domain::CutValue, self)
     }
 
-    /// Whether all lists are in strictly ascending order and no bitmap is empty.
+    /// Returns whether all lists are in strictly ascending order and no bitmap is empty.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         ascends(&self.bits, BatchBits::key)
@@ -82,12 +84,12 @@ pub struct CutVote {
     pub value: Digest,
     /// The voter.
     pub replica: ReplicaIndex,
-    /// ed25519 over [`CutVote::digest`].
+    /// The ed25519 signature over [`CutVote::digest`].
     pub signature: Signature,
 }
 
 impl CutVote {
-    /// What the voter signs.
+    /// Returns the digest that the voter signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(
@@ -115,7 +117,7 @@ pub struct PhaseCertificate {
 }
 
 impl PhaseCertificate {
-    /// The votes as single records, for signature checks.
+    /// Expands the certificate into its individual votes, whose signatures can then be verified.
     pub fn votes(&self) -> impl Iterator<Item = CutVote> + '_ {
         self.votes.iter().map(|(replica, signature)| CutVote {
             committee: self.committee,
@@ -128,8 +130,8 @@ impl PhaseCertificate {
         })
     }
 
-    /// Whether the certificate names `committee`, and every vote has a valid signature of its
-    /// voter. All signatures are verified in one batch.
+    /// Returns whether the certificate names `committee`, and every vote has a valid signature of
+    /// its voter. All signatures are verified in one batch.
     #[must_use]
     pub fn is_signed(&self, committee: &Committee, checker: &dyn Checker) -> bool {
         let item = |vote: CutVote| {
@@ -139,7 +141,7 @@ impl PhaseCertificate {
         self.committee == committee.digest() && items.is_some_and(|items| checker.check_all(&items))
     }
 
-    /// Whether there are at least `quorum` votes, in strictly ascending order of voter.
+    /// Returns whether there are at least `quorum` votes, in strictly ascending order of voter.
     #[must_use]
     pub fn is_well_formed(&self, quorum: usize) -> bool {
         self.votes.len() >= quorum && ascends(&self.votes, |(replica, _)| *replica)
@@ -154,19 +156,19 @@ pub struct ViewChange {
     pub committee: Digest,
     /// The epoch.
     pub epoch: Epoch,
-    /// The view that the replica enters. It must never sign more than one view change per (epoch,
-    /// view).
+    /// The view that the replica enters. A replica must never sign more than one view change per
+    /// (epoch, view).
     pub view: View,
     /// The prepare certificate of the highest earlier view that the replica knows, if any.
     pub prepared: Option<PhaseCertificate>,
     /// The replica.
     pub replica: ReplicaIndex,
-    /// ed25519 over [`ViewChange::digest`].
+    /// The ed25519 signature over [`ViewChange::digest`].
     pub signature: Signature,
 }
 
 impl ViewChange {
-    /// What the replica signs.
+    /// Returns the digest that the replica signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(
@@ -194,12 +196,12 @@ pub struct Proposal {
     pub view_changes: Bounded<ViewChange, MAX_REPLICAS>,
     /// The proposer.
     pub replica: ReplicaIndex,
-    /// ed25519 over [`Proposal::digest`].
+    /// The ed25519 signature over [`Proposal::digest`].
     pub signature: Signature,
 }
 
 impl Proposal {
-    /// What the proposer signs.
+    /// Returns the digest that the proposer signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(
@@ -219,8 +221,8 @@ pub struct Decision {
 }
 
 impl Decision {
-    /// Whether the value is well formed, and the certificate has at least `quorum` commit votes for
-    /// it. This does not verify signatures.
+    /// Returns whether the value is well formed, and the certificate has at least `quorum` commit
+    /// votes for it. This does not verify signatures.
     #[must_use]
     pub fn is_well_formed(&self, quorum: usize) -> bool {
         self.commits.phase == Phase::Commit

@@ -2,7 +2,8 @@
 //! would have signed them.
 //!
 //! Most evidence is an *equivocation*: two conflicting records that one replica has signed for the
-//! same position.
+//! same position, such as two votes for one batch. Replicas send evidence to each other, and
+//! anybody who knows the committee can verify it with `Evidence::convicts`.
 
 use crate::batch::{BatchHeader, BatchPath};
 use crate::committee::Committee;
@@ -42,7 +43,7 @@ pub struct Acceptance {
     pub path: BatchPath,
 }
 
-/// A header with one replica's signature.
+/// A snapshot header with one replica's signature.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SignedHeader {
     /// The header.
@@ -60,15 +61,16 @@ pub enum Evidence {
     Votes(Box<[Vote; 2]>),
     /// Two votes of one replica that accept different payments for the same slot (payer and seq).
     Acceptances(Box<[Acceptance; 2]>),
-    /// Two different headers of a replica for one (shard, epoch).
+    /// Two different snapshot headers that one replica has signed for the same shard and epoch.
     Headers(Box<[SignedHeader; 2]>),
     /// Two cut votes for different values in one (epoch, view, phase).
     CutVotes(Box<[CutVote; 2]>),
-    /// A report that omits a payment which its signer had promised to report. The promise is an
-    /// applied record for the payment, whose `open_epoch` is no later than the report's epoch.
+    /// A report that omits a payment which its signer had promised to report. By signing an applied
+    /// record, a replica promises to list the record's payments in its reports from the record's
+    /// `open_epoch` on, until a cut includes them.
     ///
-    /// A report rightly omits payments that an earlier cut has settled. So this is proof only
-    /// together with the cut that the report extends: see [`Evidence::needs_cut`].
+    /// It is correct to omit a payment that an earlier cut has settled. So these records prove
+    /// misbehaviour only together with the cut before the report: see [`Evidence::needs_cut`].
     Omission(Box<Omission>),
     /// A signed batch with an invalid payer signature.
     BadPayment(Box<BadPayment>),
@@ -127,10 +129,11 @@ impl Evidence {
         }
     }
 
-    /// Whether the first record of this evidence names `committee`.
+    /// Returns whether the first record of this evidence names `committee`. This tells a caller
+    /// which committee to verify the evidence against. It does not verify anything.
     #[must_use]
     pub fn is_of(&self, committee: &Committee) -> bool {
-        let named = match self {
+        let named_committee = match self {
             Evidence::Headers(pair) => return first(pair).header.committee == committee.element(),
             Evidence::Batches(pair) => first(pair).header.committee,
             Evidence::Votes(pair) => first(pair).committee,
@@ -141,12 +144,13 @@ impl Evidence {
             Evidence::Entries(pair) => first(pair).header.committee,
             Evidence::LogVotes(pair) => first(pair).committee,
         };
-        named == committee.digest()
+        named_committee == committee.digest()
     }
 
-    /// Whether the records alone are not enough to convict. For an omission, the caller must also
-    /// know that the payment's slot had not yet been settled, either by the cut that the report
-    /// extends or by a void.
+    /// Returns whether the caller must also consult the shard's cuts before it trusts this
+    /// evidence. That is so only for an omission, which is misbehaviour only if the payment's slot
+    /// was still open: no cut before the report may have applied a payment at the slot or made it
+    /// void.
     #[must_use]
     pub fn needs_cut(&self) -> bool {
         matches!(self, Evidence::Omission(_))
@@ -269,6 +273,9 @@ fn first<T>([first, _]: &[T; 2]) -> &T {
 }
 
 impl Omission {
+    /// Returns the replica that has signed both the applied record and the report, if the record
+    /// obliged it to report the payment and the report omits the payment. Otherwise returns `None`.
+    /// This does not check whether an earlier cut had settled the payment.
     fn convicts(
         &self,
         committee: &Committee,

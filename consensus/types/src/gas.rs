@@ -7,15 +7,16 @@
 //! - [`BYTE_GAS`] for each byte that it takes from the shard's budget;
 //! - the *postage* of the messages that it sends, which pays in advance for running them.
 //!
-//! Either the caller pays, or the object *sponsors* the call. An object limits the gas per second,
-//! or *rate*, that it sponsors. Each *member*, whom its program has named, has a rate of its own.
-//! All other callers are *guests*, and share one rate.
+//! Either the caller pays, or the object *sponsors* the call. A sponsoring object limits how much
+//! gas per second it spends, and such a limit is a *rate*. A *member* is a caller that the object's
+//! program has named, and has a rate of its own. All other callers are *guests*, and share one
+//! rate.
 
 use crate::{Amount, Prices};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// The gas that one byte costs. At this price, a public shard's default budgets of fuel and of
-/// bytes are worth about the same.
+/// The gas that one byte costs. It is chosen so that a public shard's default budget of bytes (4
+/// MiB a second) costs about as much gas as its default budget of fuel (100 million a second).
 pub const BYTE_GAS: u64 = 24;
 
 /// The amount of gas that costs as much as a payment's fee. A payment to an object may use this
@@ -66,11 +67,12 @@ pub enum Payer {
     Caller,
 }
 
-/// How a caller relates to the holder of the gas that pays for its call.
+/// How a caller relates to the account or object whose gas pays for the call. The role determines
+/// which rate applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// The caller is the holder itself, or owns the object that holds the gas. The owner of a
-    /// sealed object, whose program can never change, does not count. No rate limits this role.
+    /// The caller pays with its own gas, or owns the object that pays. No rate limits this role.
+    /// The owner of a sealed object, whose program can never change, does not get this role.
     Owner,
     /// An address that the object's program has named. It has a rate of its own.
     Member,
@@ -88,8 +90,8 @@ pub struct Rates {
 }
 
 impl Default for Rates {
-    /// The default rates pay for about five chat messages per second for each member, and twenty
-    /// for all guests together.
+    /// Returns the default rates pay for about five chat messages per second for each member, and
+    /// twenty for all guests together.
     fn default() -> Rates {
         Rates { member: 1_000_000, guests: 4_000_000 }
     }
@@ -138,7 +140,7 @@ pub enum Shortage {
 }
 
 impl Shortage {
-    /// Whether a rate is used up, in which case the shortage ends by itself after a while.
+    /// Returns whether a rate is used up, in which case the shortage ends by itself after a while.
     #[must_use]
     pub fn is_rate(self) -> bool {
         matches!(self, Shortage::MemberRate | Shortage::GuestRate)

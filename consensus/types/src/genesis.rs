@@ -1,5 +1,12 @@
 //! The genesis file, which defines a network: its shards, committees, first balances, rules and
 //! limits.
+//!
+//! Every node starts from this file, and clients use it as their root of trust. This module has the
+//! file's encoding, the checks of its consistency, and the *genesis hash*, which identifies the
+//! network.
+//!
+//! A stopped network can be restarted under a new genesis that takes over its state. The old
+//! network is then the new network's *predecessor*.
 
 mod predecessor;
 
@@ -18,22 +25,23 @@ use crate::{
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 
-/// The greatest depth of the shard hierarchy, which gives 3^9 = 19,683 shards.
+/// The maximum depth of the shard hierarchy, which gives 3^9 = 19,683 shards.
 pub const MAX_LEVEL: u8 = 9;
 
-/// The greatest number of seats in all committees of a network.
+/// The maximum number of seats in all committees of a network.
 pub const MAX_SEATS: usize = 19_683 * MAX_REPLICAS;
 
-/// The greatest number of accounts in a genesis file.
+/// The maximum number of accounts in a genesis file.
 pub const MAX_GENESIS_ACCOUNTS: usize = 1 << 22;
 
-/// The greatest size of a genesis file, in bytes.
+/// The maximum size of a genesis file, in bytes.
 pub const MAX_GENESIS_BYTES: usize = 512 << 20;
 
-/// The greatest number of bytes of a genesis file that an endpoint sends in one reply.
+/// The maximum number of bytes of a genesis file that an endpoint sends in one reply.
 pub const GENESIS_PART_BYTES: usize = 1 << 20;
 
-/// Bytes of a verifying key in a genesis: ark-groth16's compressed form, for one public input.
+/// The size of a verifying key in a genesis, in bytes. The key is in ark-groth16's compressed form,
+/// for a circuit with one public input.
 pub const VERIFYING_KEY_BYTES: usize = 296;
 
 /// A network's own keys for the proofs of its state.
@@ -53,7 +61,8 @@ impl VerifyingKeys {
         self.step.iter().chain(self.join.iter().flatten()).copied().collect()
     }
 
-    /// The inverse of [`VerifyingKeys::concat`]; `None` for any other length.
+    /// Splits the output of [`VerifyingKeys::concat`] into its keys. Returns `None` unless `bytes`
+    /// has the length of exactly one or two keys.
     #[must_use]
     pub fn split(bytes: &[u8]) -> Option<VerifyingKeys> {
         let (step, join) = bytes.split_first_chunk()?;
@@ -61,14 +70,15 @@ impl VerifyingKeys {
         Some(VerifyingKeys { step: *step, join })
     }
 
-    /// The key that verifies the proof of the whole network.
+    /// Returns the key that verifies the proof of the whole network.
     #[must_use]
     pub fn top(&self) -> &[u8; VERIFYING_KEY_BYTES] {
         self.join.as_ref().unwrap_or(&self.step)
     }
 }
 
-/// Bytes of the shielded pool's verifying key, as the host function `groth16_verify` takes it.
+/// The size of the shielded pool's verifying key, in bytes, in the encoding that the host function
+/// `groth16_verify` accepts.
 pub const POOL_KEY_BYTES: usize = 576;
 
 /// The parameters of the network's only shielded pool. The pool's address is derived from them
@@ -89,14 +99,14 @@ pub struct NamedPool {
 pub enum Purpose {
     /// A network with real money, whose state is not proven.
     Value,
-    /// A development network, which has its own address prefix, a faucet and printed keys. Anybody
-    /// can derive its keys, including those for proofs.
+    /// A development network, which has its own address prefix and a faucet. None of its keys is
+    /// secret: they are printed, and anybody can derive them, including the keys for proofs.
     Development,
     /// A network with real money, whose state is proven under these keys. They must come from setup
     /// ceremonies.
     Proven(Box<VerifyingKeys>),
     /// A test network, with secret keys and worthless money. Its state is proven if it has
-    /// verifying keys, which a single person may have generated.
+    /// verifying keys, which need not come from a setup ceremony.
     Test(Option<Box<VerifyingKeys>>),
 }
 
@@ -137,20 +147,21 @@ pub struct Genesis {
     pub purpose: Purpose,
     /// The depth of the shard hierarchy: there are 3^level shards.
     pub level: u8,
-    /// Length of an epoch, milliseconds.
+    /// Length of an epoch, in milliseconds.
     pub epoch_ms: u32,
     /// One committee per shard, in shard order.
     pub committees: Bounded<Bounded<ReplicaKeys, MAX_REPLICAS>, 19_683>,
     /// Accounts and their balances, ascending by address.
     pub accounts: Bounded<(Address, Amount), MAX_GENESIS_ACCOUNTS>,
-    /// The funded accounts that faucets pay from. A development network has one for each replica.
+    /// The funded accounts that faucets pay from. A development network has one such account for
+    /// each replica.
     pub faucets: Bounded<Address, MAX_SEATS>,
     /// The rules that the network starts with.
     pub rules: Rules,
     /// The resource limits of each shard, and the prices.
     pub limits: Limits,
-    /// The account that collects the fees in each shard, in shard order. Each belongs to a key and
-    /// lies in its shard. Empty on a network without prices.
+    /// The account that collects the fees in each shard, in shard order. Each must lie in its shard
+    /// and must not be an object. Empty on a network without prices.
     pub fee_accounts: Bounded<Address, 19_683>,
     /// Whether the network is open or closed.
     pub access: Access,
@@ -168,14 +179,17 @@ pub struct Genesis {
     pub predecessor: Option<Box<Predecessor>>,
 }
 
+/// Writes the tag byte 2 and the currency, or nothing if there is no currency.
 fn write_currency<W: io::Write>(currency: &Option<Currency>, writer: &mut W) -> io::Result<()> {
     currency.map_or(Ok(()), |currency| (2u8, currency).serialize(writer))
 }
 
+/// Writes the tag byte 3 and the pool's parameters, or nothing if there are none.
 fn write_pool<W: io::Write>(pool: &Option<Box<NamedPool>>, writer: &mut W) -> io::Result<()> {
     pool.as_ref().map_or(Ok(()), |pool| (3u8, pool).serialize(writer))
 }
 
+/// Writes the tag byte 4 and the predecessor, or nothing if there is no predecessor.
 fn write_predecessor<W: io::Write>(
     predecessor: &Option<Box<Predecessor>>,
     writer: &mut W,
@@ -191,6 +205,8 @@ fn next_tag(reader: &mut impl io::Read) -> io::Result<Option<u8>> {
 }
 
 impl BorshDeserialize for Genesis {
+    /// Decodes the mandatory fields, and then the optional parts. Each optional part can appear at
+    /// most once, in the order of the tags, so a genesis has exactly one encoding.
     fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Genesis> {
         let (
             network,
@@ -262,12 +278,12 @@ pub enum GenesisError {
     /// A hierarchy deeper than [`MAX_LEVEL`].
     #[error("hierarchy of {0} levels, at most {MAX_LEVEL} are allowed")]
     Level(u8),
-    /// The number of committees is not 3^h.
+    /// The number of committees is not 3^level.
     #[error("{got} committees for {want} shards")]
     Committees {
-        /// Committees given.
+        /// The number of committees in the genesis.
         got: usize,
-        /// Shards.
+        /// The number of shards.
         want: usize,
     },
     /// A committee is refused.
@@ -303,7 +319,8 @@ pub enum GenesisError {
 }
 
 impl Genesis {
-    /// The simplest development network: the first rules, epochs of one second, no faucet.
+    /// Creates the genesis of the simplest development network, which has the first rules, epochs
+    /// of one second, and no faucet.
     #[must_use]
     pub fn development(
         network: NetworkId,
@@ -342,17 +359,17 @@ impl Genesis {
         Genesis { limits, fee_accounts: Bounded::truncated(accounts.unwrap_or_default()), ..self }
     }
 
-    /// The account that collects the fees of a shard; `None` without prices.
+    /// Returns the account that collects the fees of a shard, or `None` without prices.
     #[must_use]
     pub fn fee_account(&self, shard: ShardAddress) -> Option<Address> {
         self.fee_accounts.get(usize::try_from(shard.index()).ok()?).copied()
     }
 
-    /// Reads a genesis file.
+    /// Decodes and checks a genesis file, and returns it with its committees in shard order. This
+    /// verifies each replica's proof that it possesses its keys, which takes about 1 ms each.
     ///
     /// # Errors
-    /// [`GenesisError`] for anything but a whole, consistent genesis. Possession of all keys is
-    /// checked, about 1 ms each.
+    /// [`GenesisError`] unless `bytes` are a complete and consistent genesis.
     pub fn read(bytes: &[u8]) -> Result<(Genesis, Vec<Committee>), GenesisError> {
         let genesis = Genesis::from_bytes(bytes, MAX_GENESIS_BYTES)?;
         let committees = genesis.check()?;
@@ -362,7 +379,7 @@ impl Genesis {
     /// Checks consistency and builds the committees, in shard order.
     ///
     /// # Errors
-    /// [`GenesisError`] naming the first fault.
+    /// [`GenesisError`] for the first check that fails.
     pub fn check(&self) -> Result<Vec<Committee>, GenesisError> {
         self.check_shape()?;
         ShardAddress::all(self.level)
@@ -374,7 +391,7 @@ impl Genesis {
             .collect()
     }
 
-    /// The kind of network.
+    /// Returns the kind of network.
     #[must_use]
     pub fn kind(&self) -> NetworkKind {
         match self.purpose {
@@ -384,8 +401,8 @@ impl Genesis {
         }
     }
 
-    /// The network's own keys for proofs of its state. Development networks use built-in keys
-    /// instead.
+    /// Returns the network's own keys for proofs of its state. Development networks use built-in
+    /// keys instead.
     #[must_use]
     pub fn verifying_keys(&self) -> Option<&VerifyingKeys> {
         match &self.purpose {
@@ -394,19 +411,19 @@ impl Genesis {
         }
     }
 
-    /// Whether this is a development network.
+    /// Returns whether this is a development network.
     #[must_use]
     pub fn is_development(&self) -> bool {
         self.purpose == Purpose::Development
     }
 
-    /// Whether this is a closed network.
+    /// Returns whether this is a closed network.
     #[must_use]
     pub fn is_closed(&self) -> bool {
         self.access == Access::Closed
     }
 
-    /// The prefix of this network's text addresses.
+    /// Returns the human-readable prefix of this network's text addresses.
     #[must_use]
     pub fn hrp(&self) -> Hrp {
         self.kind().hrp()
@@ -417,7 +434,7 @@ impl Genesis {
     /// accounts.
     ///
     /// # Errors
-    /// [`GenesisError`] naming the first fault.
+    /// [`GenesisError`] for the first check that fails.
     pub fn check_shape(&self) -> Result<(), GenesisError> {
         // Keep test networks in their own range of numbers. Users sign carelessly on test networks,
         // and a signature identifies its network only by number. If a network with real money had
@@ -461,7 +478,8 @@ impl Genesis {
         Ok(())
     }
 
-    /// Sum of all balances.
+    /// Returns the money supply: the sum of all initial balances, including those taken over from a
+    /// predecessor.
     ///
     /// # Errors
     /// [`GenesisError::Supply`] if it does not fit 64 bits.
@@ -472,13 +490,14 @@ impl Genesis {
         amounts.try_fold(Amount::ZERO, Amount::checked_add).ok_or(GenesisError::Supply)
     }
 
-    /// The networks that this one continues, the most recent first.
+    /// Returns the networks that this one continues, the most recent first.
     #[must_use]
     pub fn ancestors(&self) -> &[Ancestor] {
         self.predecessor.as_ref().map_or(&[], |old| &old.ancestors)
     }
 
-    /// The state that a shard takes over from the predecessor; `None` if the network has none.
+    /// Returns the state that a shard takes over from the predecessor, or `None` if the network has
+    /// none.
     #[must_use]
     pub fn start_of(&self, shard: ShardAddress) -> Option<StartState> {
         self.predecessor.as_ref()?.starts.get(usize::try_from(shard.index()).ok()?).copied()
@@ -495,7 +514,7 @@ impl Genesis {
         })
     }
 
-    /// BLAKE3 of the file's bytes.
+    /// Returns the BLAKE3 digest of the file's bytes.
     #[must_use]
     pub fn file_digest(&self) -> Digest {
         hash::hash_of(Domain::GenesisFile, self)
@@ -506,8 +525,8 @@ impl Genesis {
     /// none.
     ///
     /// The genesis hash also covers the file's digest. So a client that knows the genesis hash can
-    /// verify a file with the three arguments from an untrusted source: if the file or any argument
-    /// is false, the hash does not match.
+    /// fetch both the file and the three arguments from an untrusted source. If any of them is
+    /// forged, the hash does not match.
     #[must_use]
     pub fn hash(&self, root: &Field, supply: Amount, vk_hash: &Field) -> Field {
         let (high, low) = Field::from_digest_halves(&self.file_digest());
@@ -521,7 +540,7 @@ impl Genesis {
         ])
     }
 
-    /// The accounts of one shard.
+    /// Iterates over the initial accounts that belong to `shard`, with their balances.
     pub fn accounts_of(&self, shard: ShardAddress) -> impl Iterator<Item = (Address, Amount)> + '_ {
         self.accounts
             .iter()
@@ -530,8 +549,8 @@ impl Genesis {
     }
 }
 
-/// Whether `address` may be the fee account of `shard`. It must lie in that shard. It must not be
-/// an object, because the object's program would never be told of the fees that it receives.
+/// Returns whether `address` may be the fee account of `shard`. It must lie in that shard. It must
+/// not be an object, because the object's program would never be told of the fees that it receives.
 fn can_collect(shard: ShardAddress, address: &Address) -> bool {
     shard.contains(address) && !address.is_object()
 }

@@ -1,4 +1,8 @@
 //! The snapshot header: what a shard's committee signs at every epoch cut.
+//!
+//! A header commits to the shard's whole state, so clients and other shards verify proofs and
+//! credits against it. It has two digests: a BLAKE3 digest for ordinary use, and a Poseidon digest,
+//! which circuits can recompute.
 
 mod certified;
 mod leaf;
@@ -44,7 +48,8 @@ pub struct SnapshotHeader {
     pub lamport: Lamport,
     /// The dense timestamp D.
     pub dense: DenseTime,
-    /// The committee that signs this header, as its [`Committee::element`].
+    /// The committee that signs this header, identified by a Poseidon hash of its keys
+    /// ([`Committee::element`]).
     pub committee: Field,
     /// The committee that signs the next header. If it differs from `committee`, this header is its
     /// committee's last, and is called *closing*.
@@ -53,9 +58,10 @@ pub struct SnapshotHeader {
     pub rules: Rules,
     /// Reserved for future use, and always 0.
     pub more: Field,
-    /// The money that the shard has exchanged with the rest of the network. For each level and each
-    /// sibling triangle, it has the value sent, the value received, and the newest epoch whose
-    /// credits were consumed.
+    /// The money that the shard has exchanged with the rest of the network. At each level of the
+    /// hierarchy, the shard or the triangle that contains it has two siblings. For each sibling,
+    /// this field holds the total sent, the total received, and the newest epoch whose credits were
+    /// consumed.
     pub levels: SierpinskiClock,
     /// Digest of the [`LinkChange`]s of this epoch.
     pub links: Digest,
@@ -84,8 +90,8 @@ impl SnapshotHeader {
         }
     }
 
-    /// Whether this header names `committee` as its signer, and is well formed for that committee's
-    /// network and shard. This does not verify signatures.
+    /// Returns whether this header names `committee` as its signer, and is well formed for that
+    /// committee's network and shard. This does not verify signatures.
     #[must_use]
     pub fn is_of(&self, committee: &Committee) -> bool {
         self.network == committee.network()
@@ -96,7 +102,7 @@ impl SnapshotHeader {
             && self.levels.levels.len() == usize::from(self.shard.level())
     }
 
-    /// Whether this is the last header that its committee signs.
+    /// Returns whether this is the last header that its committee signs.
     #[must_use]
     pub fn is_closing(&self) -> bool {
         self.next != self.committee
@@ -110,7 +116,7 @@ impl SnapshotHeader {
     }
 
     /// Returns the Poseidon digest, which is the hash of the header's [`Leaf`]. The replicas sign
-    /// it with BabyJubJub, and the global root is built from it.
+    /// it with BabyJubJub, and the Merkle tree of the global cut has it as a leaf.
     ///
     /// This takes a few hundred microseconds, or one BLAKE3 hash if the result is cached.
     #[must_use]
@@ -135,8 +141,8 @@ impl SnapshotHeader {
     }
 }
 
-/// The state of the two channels between this shard and another one, after an epoch in which at
-/// least one of them changed.
+/// The state of the two channels between this shard and another shard, one for each direction,
+/// after an epoch in which at least one of the channels changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct LinkChange {
     /// The other shard.
@@ -159,13 +165,13 @@ impl LinkChanges {
         hash::hash_of(Domain::Links, self)
     }
 
-    /// The channels with `peer`, if they are listed.
+    /// Returns the channels with `peer`, if they are listed.
     #[must_use]
     pub fn with(&self, peer: ShardAddress) -> Option<&LinkChange> {
         self.0.iter().find(|change| change.peer == peer)
     }
 
-    /// Whether the peers are in strictly ascending order.
+    /// Returns whether the peers are in strictly ascending order.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         ascends(&self.0, |change| change.peer)

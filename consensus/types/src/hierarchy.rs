@@ -1,5 +1,6 @@
-//! The ternary Poseidon tree above the shards, whose root is the network's *global root*, and paths
-//! in that tree.
+//! The Merkle tree that combines the headers of all shards into one *global root*, and the paths
+//! which prove that a header is under that root. Each global cut has such a tree. This file also
+//! defines how often global cuts are made.
 //!
 //! There is one leaf per shard, the Poseidon digest of its header, in the order of the shards'
 //! indices. An inner node is Poseidon(child 0, child 1, child 2), and the subtree below it is a
@@ -17,22 +18,22 @@ use std::sync::LazyLock;
 static NODES: LazyLock<Cache<Field>> = LazyLock::new(|| Cache::new(1024));
 
 /// Returns the length of a *round*, the interval between two global cuts, in microseconds. A round
-/// is one epoch or, if epochs are short, as many as fit into a second, up to eight.
+/// is one epoch or, if epochs are short, as many epochs as fit into a second, up to eight.
 #[must_use]
 pub fn round_us(epoch_us: u64) -> u64 {
     let epochs = 1_000_000_u64.checked_div(epoch_us).unwrap_or(1).clamp(1, 8);
     epoch_us.max(1).saturating_mul(epochs)
 }
 
-/// Whether a shard's timestamp is so far ahead of the wall clock that it cannot be used to assign a
-/// header to a round.
+/// Returns whether a shard's timestamp is so far ahead of the wall clock that it cannot be used to
+/// assign a header to a round.
 #[must_use]
 pub fn is_ahead(stamp_us: u64, now_us: u64) -> bool {
     stamp_us > now_us.saturating_add(MAX_DRIFT_US)
 }
 
 /// Computes the root over `leaves`. Returns `None` unless `level` is at most 9 and there are
-/// exactly 3^`level` leaves. This costs (3^level − 1) / 2 Poseidon hashes, less those that are
+/// exactly 3^`level` leaves. This costs (3^level − 1) / 2 Poseidon hashes, minus those that are
 /// cached.
 #[must_use]
 pub fn global_root(level: u8, leaves: &[Field]) -> Option<Field> {
@@ -56,7 +57,7 @@ impl Tree {
         Some(Tree(rows))
     }
 
-    /// The root of a triangle, or the leaf of a shard.
+    /// Returns the root of a triangle, or the leaf of a shard.
     #[must_use]
     pub fn root(&self, triangle: ShardAddress) -> Option<Field> {
         self.0
@@ -66,8 +67,8 @@ impl Tree {
     }
 }
 
-/// The root over the headers of a triangle, in shard order; `None` unless their number is a power
-/// of three.
+/// Returns the root over the headers of a triangle, in shard order, or `None` unless their number
+/// is a power of three.
 #[must_use]
 pub fn root_over(headers: &[SnapshotHeader]) -> Option<Field> {
     let height = u8::try_from(headers.len().checked_ilog(3)?).ok()?;
@@ -84,42 +85,45 @@ pub struct GlobalPath {
 }
 
 impl GlobalPath {
-    /// The path of `shard` among `leaves`; `None` if there is not one leaf per shard of its level.
+    /// Builds the path of `shard` in the tree over `leaves`. Returns `None` unless there is exactly
+    /// one leaf for each shard of the network.
     #[must_use]
     pub fn of(leaves: &[Field], shard: ShardAddress) -> Option<GlobalPath> {
         let mut row = row(shard.level(), leaves)?;
-        let (mut word, mut siblings) = (shard, Vec::new());
-        while let Some(pair) = word.siblings() {
+        let (mut address, mut siblings) = (shard, Vec::new());
+        while let Some(pair) = address.siblings() {
             let at =
                 |sibling: &ShardAddress| row.get(usize::try_from(sibling.index()).ok()?).copied();
             let [first, second] = &pair;
             siblings.push([at(first)?, at(second)?]);
             row = parents(&row);
-            word = word.parent()?;
+            address = address.parent()?;
         }
         Some(GlobalPath { shard, siblings: Bounded::truncated(siblings) })
     }
 
-    /// The root that `leaf` has under this path; `None` if the path's length is not the shard's
-    /// level.
+    /// Computes the root by hashing `leaf` up along this path. The caller compares the result with
+    /// a trusted root. Returns `None` if the path's length differs from the shard's level.
     #[must_use]
     pub fn root(&self, leaf: Field) -> Option<Field> {
         if self.siblings.len() != usize::from(self.shard.level()) {
             return None;
         }
-        let (mut word, mut node) = (self.shard, leaf);
+        let (mut address, mut node) = (self.shard, leaf);
         for [first, second] in self.siblings.iter().copied() {
-            node = match word.index() % 3 {
+            node = match address.index() % 3 {
                 0 => poseidon(&[node, first, second]),
                 1 => poseidon(&[first, node, second]),
                 _ => poseidon(&[first, second, node]),
             };
-            word = word.parent()?;
+            address = address.parent()?;
         }
         Some(node)
     }
 }
 
+/// Copies `leaves` as the tree's bottom row. Returns `None` unless `level` is at most `MAX_LEVEL`
+/// and there are exactly 3^`level` leaves.
 fn row(level: u8, leaves: &[Field]) -> Option<Vec<Field>> {
     let fits =
         level <= MAX_LEVEL && u32::try_from(leaves.len()).ok()? == ShardAddress::count(level);
@@ -129,13 +133,14 @@ fn row(level: u8, leaves: &[Field]) -> Option<Vec<Field>> {
 /// Computes the parent of three nodes. This costs one Poseidon hash, unless the result is cached.
 #[must_use]
 pub fn node_above(children: &[Field; 3]) -> Field {
-    let mut name = blake3::Hasher::new();
+    let mut cache_key = blake3::Hasher::new();
     for child in children {
-        name.update(child.as_bytes());
+        cache_key.update(child.as_bytes());
     }
-    NODES.get(name.finalize().as_bytes(), || poseidon(children))
+    NODES.get(cache_key.finalize().as_bytes(), || poseidon(children))
 }
 
+/// Computes the row above `row`, with one parent for every three nodes.
 fn parents(row: &[Field]) -> Vec<Field> {
     row.as_chunks::<3>().0.iter().map(node_above).collect()
 }

@@ -3,6 +3,7 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 
+/// Defines a newtype around an integer, with a checked `next` and `Display`.
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident($inner:ty)) => {
         $(#[$doc])*
@@ -12,7 +13,7 @@ macro_rules! number {
         pub struct $name(pub $inner);
 
         impl $name {
-            /// The number after this one; `None` at the end of the range.
+            /// Returns the number after this one, or `None` at the end of the range.
             #[must_use]
             pub fn next(self) -> Option<$name> {
                 self.0.checked_add(1).map($name)
@@ -50,7 +51,7 @@ number! {
     Seq(u64)
 }
 number! {
-    /// The version of the rules by which a network's snapshots are made.
+    /// The version of the ledger's rules, which selects the features that a shard supports.
     Rules(u16)
 }
 
@@ -69,7 +70,7 @@ number! {
     BatchNumber(u64)
 }
 
-/// The two phases of agreement.
+/// The two phases of voting on a cut or a log entry.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
 )]

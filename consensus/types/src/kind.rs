@@ -1,4 +1,5 @@
-//! The three kinds of network.
+//! The three kinds of network: for real money (a *network of value*), for tests, and for
+//! development.
 //!
 //! | kind | replicas' keys | money | addresses | numbers |
 //! | --- | --- | --- | --- | --- |
@@ -6,8 +7,9 @@
 //! | test | secret | worthless | `smttest1…` | 2³⁰ to 2³¹ − 1 |
 //! | development | known to everybody | worthless | `smtdev1…` | from 2³¹ |
 //!
-//! A signature names the network's number and nothing else about it. Each kind has its own numbers,
-//! so nothing that a user signs on a test network is valid on a network of value.
+//! A signed payment or operation identifies its network only by the network's number. Each kind has
+//! its own range of numbers, so nothing that a user signs on a test network is valid on a network
+//! of value.
 
 use crate::NetworkId;
 use crate::address::Hrp;
@@ -15,7 +17,7 @@ use std::fmt;
 use std::ops::RangeInclusive;
 use std::str::FromStr;
 
-/// What a network's keys and money are worth.
+/// The kind of a network, which tells whether its keys are secret and whether its money is real.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum NetworkKind {
     /// Anybody can derive the network's keys.
@@ -26,7 +28,7 @@ pub enum NetworkKind {
     Value,
 }
 
-/// A word that names no [`NetworkKind`].
+/// The error for a string that is not the name of a [`NetworkKind`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the kind of a network is \"development\", \"test\" or \"value\"")]
 pub struct UnknownKind;
@@ -36,7 +38,7 @@ impl NetworkKind {
     pub const ALL: [NetworkKind; 3] =
         [NetworkKind::Development, NetworkKind::Test, NetworkKind::Value];
 
-    /// The kind's name in files, flags and JSON.
+    /// Returns the kind's name in files, flags and JSON.
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
@@ -46,7 +48,7 @@ impl NetworkKind {
         }
     }
 
-    /// The prefix of text addresses on this kind of network.
+    /// Returns the prefix of text addresses on this kind of network.
     #[must_use]
     pub const fn hrp(self) -> Hrp {
         match self {
@@ -56,7 +58,7 @@ impl NetworkKind {
         }
     }
 
-    /// The range of network numbers that is reserved for this kind.
+    /// Returns the range of network numbers that is reserved for this kind.
     #[must_use]
     pub const fn numbers(self) -> RangeInclusive<u32> {
         match self {
@@ -79,7 +81,9 @@ impl NetworkKind {
     /// Maps `bits`, which are random or from a hash, to a network number in this kind's range.
     #[must_use]
     pub fn number_from(self, bits: u32) -> NetworkId {
-        // The last number of each range has the form 2ⁿ − 1, so it serves as a mask.
+        // The last number of each range has the form 2ⁿ − 1, so it serves as a mask. The first
+        // number is a power of two, so setting its bit lifts a result that is too small into the
+        // range.
         let (first, last) = self.numbers().into_inner();
         let bits = bits & last;
         NetworkId(if bits < first { bits | first } else { bits })

@@ -1,7 +1,8 @@
-//! Ids, amounts, clocks, committees, and every record that is hashed or signed.
+//! The data types that replicas, clients and tools share: ids, amounts, clocks, committees, and
+//! every record that is hashed or signed.
 //!
-//! Depends on `smt-crypto`, which it re-exports, and on `smt-trie-proof`. Pure: no wall clock, no
-//! I/O, no unseeded randomness.
+//! This crate depends on `smt-crypto`, which it re-exports, and on `smt-trie-proof`. It is
+//! deterministic: it reads no wall clock, does no I/O, and uses no unseeded randomness.
 //!
 //! | module | holds |
 //! | --- | --- |
@@ -12,11 +13,11 @@
 //! | [`kind`] | development networks, test networks and networks of value |
 //! | [`payment`], [`batch`], [`vote`], [`receipt`] | certification |
 //! | [`report`], [`cut`], [`header`], [`credit`] | epoch cut, snapshot header, payments between shards |
-//! | [`hierarchy`], [`claim`] | the tree above the shards, and what proofs say about its triangles |
+//! | [`hierarchy`], [`claim`] | the tree above the shards, and what proofs state about its triangles |
 //! | [`operation`], [`log`] | operations on shared objects, and their order |
 //! | [`patch`] | the difference between two answers of a watched getter |
 //! | [`login`] | how a client proves its key to an endpoint |
-//! | [`proof`] | proofs of an account, of an object's value, and of what took a seq |
+//! | [`proof`] | proofs of an account, of an object's value, and of which payment used a seq |
 //! | [`registry`] | the addresses of built-in objects, and how programs are published |
 //! | [`seat`] | changes of a committee's keys and of the rules |
 //! | [`evidence`] | signed records that prove a replica's misbehaviour |

@@ -9,24 +9,24 @@ use crate::Amount;
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::ops::RangeInclusive;
 
-/// The greatest size of a message between replicas, in bytes.
+/// The maximum size of a message between replicas, in bytes.
 pub const MAX_MESSAGE_BYTES: usize = 4 << 20;
 
-/// The greatest number of shards in a network.
+/// The maximum number of shards in a network.
 pub const MAX_SHARDS: usize = 19_683;
 
-/// The greatest number of shards with which one shard exchanges credits directly. They are the 26
-/// other shards in its district (a triangle of 27 shards), and two more for each of the six levels
-/// above the district.
+/// The maximum number of shards with which one shard exchanges credits directly. In the largest
+/// network, they are the 26 other shards in its district (a triangle of 27 shards), and two more
+/// for each of the six levels above the district.
 pub const MAX_SOURCES: usize = 38;
 
-/// The highest [`Limits::arrivals_max`].
+/// The highest value that a genesis can set for [`Limits::arrivals_max`].
 pub const MAX_ARRIVALS: u32 = 1 << 16;
 
 /// The size of one unit of storage, in bytes.
 pub const UNIT_BYTES: u64 = 64 << 10;
 
-/// The bounds of each shard of a network.
+/// The resource limits that apply to each shard of a network, and the network's prices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Limits {
     /// The fuel that all objects of a shard may use together per second, as measured by the
@@ -35,8 +35,8 @@ pub struct Limits {
     pub fuel_per_second: u64,
     /// The bytes that a shard's log entries may store per second, as measured by their timestamps.
     pub bytes_per_second: u64,
-    /// The greatest number of payments and messages that may wait for delivery to a shard's
-    /// objects. Further ones are returned to their senders. The limit is at most [`MAX_ARRIVALS`].
+    /// The maximum number of payments and messages that may wait for delivery to a shard's objects.
+    /// Further ones are returned to their senders. The limit is at most [`MAX_ARRIVALS`].
     pub arrivals_max: u32,
     /// What payments and storage cost. Without prices both are free.
     pub prices: Option<Prices>,
@@ -50,7 +50,7 @@ pub struct Prices {
     /// The deposit for a unit of storage in an empty shard. It doubles with each sixteenth of
     /// `units_max` that is in use.
     pub unit_price: Amount,
-    /// Units of storage that a shard has, [`UNIT_BYTES`] each.
+    /// The number of storage units that a shard has, of [`UNIT_BYTES`] each.
     pub units_max: u32,
 }
 
@@ -58,7 +58,7 @@ pub struct Prices {
 /// operators can change them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Budgets {
-    /// How often the budgets have been changed since genesis. Each change must carry the next
+    /// How many times the budgets have been changed since genesis. Each change must carry the next
     /// number, so that it cannot be applied twice.
     pub number: u32,
     /// See [`Limits::fuel_per_second`].
@@ -79,7 +79,12 @@ pub struct OutOfRange {
     pub allowed: RangeInclusive<u64>,
 }
 
-fn within(name: &'static str, got: u64, allowed: RangeInclusive<u64>) -> Result<(), OutOfRange> {
+/// Checks that `got` lies in `allowed`. `name` describes the value in the error.
+fn check_range(
+    name: &'static str,
+    got: u64,
+    allowed: RangeInclusive<u64>,
+) -> Result<(), OutOfRange> {
     if allowed.contains(&got) { Ok(()) } else { Err(OutOfRange { name, got, allowed }) }
 }
 
@@ -89,13 +94,14 @@ impl Budgets {
     /// # Errors
     /// The first rate that is out of its range.
     pub fn check(&self) -> Result<(), OutOfRange> {
-        // Even the lowest rates are enough for any call, because a call may take more than the
-        // buckets hold. The shard then pauses its objects until the buckets have refilled.
-        within("the fuel per second", self.fuel_per_second, 1_000_000..=100_000_000_000)?;
-        within("the number of bytes per second", self.bytes_per_second, 64 << 10..=1 << 30)
+        // Even the lowest rates are enough for any call, because a call is allowed to overdraw the
+        // buckets. The shard then pauses its objects until the buckets have refilled.
+        check_range("the fuel per second", self.fuel_per_second, 1_000_000..=100_000_000_000)?;
+        check_range("the number of bytes per second", self.bytes_per_second, 64 << 10..=1 << 30)
     }
 
-    /// Whether these budgets may replace `old`: they must have the next number, and valid rates.
+    /// Returns whether these budgets may replace `old`: they must have the next number, and valid
+    /// rates.
     #[must_use]
     pub fn follow(&self, old: &Budgets) -> bool {
         old.number.checked_add(1) == Some(self.number) && self.check().is_ok()
@@ -103,7 +109,9 @@ impl Budgets {
 }
 
 impl Prices {
-    /// Returns the total deposit that it takes to occupy all storage units of a shard.
+    /// Returns the total deposit that it takes to occupy all storage units of a shard. The units
+    /// are priced in sixteen equal groups. A unit of the first group costs `unit_price`, and the
+    /// price doubles from each group to the next.
     #[must_use]
     pub fn cost_of_all(&self) -> u128 {
         let units_below = |sixteenths: u32| {
@@ -125,7 +133,8 @@ impl Limits {
         prices: Some(Prices { fee: Amount(10), unit_price: Amount(1_000), units_max: 1 << 15 }),
     };
 
-    /// For development: five times the rates of [`Limits::PUBLIC`], and nothing costs money.
+    /// The limits of a development network, which has five times the rates of [`Limits::PUBLIC`]
+    /// and no prices.
     pub const DEVELOPMENT: Limits = Limits {
         fuel_per_second: 500_000_000,
         bytes_per_second: 20 << 20,
@@ -133,7 +142,7 @@ impl Limits {
         ..Limits::PUBLIC
     };
 
-    /// The budgets with which each shard begins.
+    /// Returns the budgets with which each shard begins.
     #[must_use]
     pub fn budgets(&self) -> Budgets {
         Budgets {
@@ -143,7 +152,7 @@ impl Limits {
         }
     }
 
-    /// The fee of each payment; 0 without prices.
+    /// Returns the fee of each payment, or 0 without prices.
     #[must_use]
     pub fn fee(&self) -> Amount {
         self.prices.map_or(Amount::ZERO, |prices| prices.fee)
@@ -155,7 +164,7 @@ impl Limits {
     /// The first value that is out of its range.
     pub fn check(&self, supply: Amount) -> Result<(), OutOfRange> {
         self.budgets().check()?;
-        within(
+        check_range(
             "the number of waiting arrivals",
             self.arrivals_max.into(),
             1..=MAX_ARRIVALS.into(),
@@ -163,9 +172,9 @@ impl Limits {
         let Some(Prices { fee, unit_price, units_max }) = self.prices else { return Ok(()) };
         // Without a fee, anybody could create accounts without bound. With the whole supply as the
         // fee, nobody could pay.
-        within("the fee", fee.0, 1..=supply.0.saturating_sub(1))?;
+        check_range("the fee", fee.0, 1..=supply.0.saturating_sub(1))?;
         // Leave room for the price to double sixteen times.
-        within("the price of a unit", unit_price.0, 1..=u64::MAX >> 16)?;
-        within("the number of units", units_max.into(), 1..=1 << 20)
+        check_range("the price of a unit", unit_price.0, 1..=u64::MAX >> 16)?;
+        check_range("the number of units", units_max.into(), 1..=1 << 20)
     }
 }

@@ -5,10 +5,9 @@
 //! on each entry. A cut appoints the sequencer, whose *term* lasts until a later cut appoints
 //! another.
 //!
-//! Programs get random seeds, which clients must not be able to compute and on which all replicas
-//! must agree. The entry's digest cannot be the source, because proofs reveal it. The ordinary
-//! fields of the entry's header can be guessed. The sequencer's signature is secret, but a faulty
-//! sequencer could give each replica a different one. So the header has a *salt* for this purpose.
+//! Each object has a *queue* of calls that run without a signed operation: the calls that it has
+//! scheduled itself, and those for incoming payments and messages. The sequencer adds the items
+//! that fill these queues and run their calls.
 
 use crate::codec::{Bounded, ascends};
 use crate::committee::{Committee, MAX_REPLICAS};
@@ -21,11 +20,11 @@ use crate::{
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// The greatest number of items in an entry.
+/// The maximum number of items in an entry.
 pub const MAX_ENTRY_ITEMS: u16 = 1_024;
 
-/// The special `call` of an [`Item::Due`] that runs the next step of its object's upgrade. Ordinary
-/// calls are numbered from 1.
+/// The special `call` of an [`Item::Due`] that runs the next step of upgrading its object to a new
+/// program. Ordinary calls are numbered from 1.
 pub const UPGRADE_STEP: u64 = 0;
 
 /// A reference to an entry of a shard's log. Each entry includes the digest of the one before, so
@@ -96,9 +95,9 @@ pub fn position_of(ordinal: u64) -> (u64, u16) {
 pub enum Item {
     /// An operation. Tag 0.
     Operation(SignedOperation),
-    /// Delivers the payments and messages for objects that cuts have accepted. Each is moved into
-    /// its object's queue, or is returned to its sender. The item also returns any that have waited
-    /// too long in a queue. Tag 1.
+    /// Delivers the payments and messages that cuts have accepted for this shard's objects. Each is
+    /// either moved into its object's queue or sent back to its sender. Payments and messages that
+    /// have waited too long in a queue are sent back too. Tag 1.
     Deliver {
         /// The last cut whose payments and messages are delivered. A replica must have executed
         /// this cut before it votes for the entry or runs it.
@@ -135,6 +134,9 @@ impl Item {
 
     /// Returns the id under which this item's outcome is recorded if it runs at `ordinal`. A
     /// `Deliver` item has an outcome only if it returns a payment or message to its sender.
+    ///
+    /// An operation has an id of its own. For the other items, the id is derived from the ordinal.
+    /// The result is never `None`.
     #[must_use]
     pub fn id(&self, ordinal: u64) -> Option<OperationId> {
         match self {
@@ -174,20 +176,25 @@ pub struct EntryHeader {
     pub lamport: Lamport,
     /// Dense stamp: the time that programs see.
     pub dense: DenseTime,
-    /// Bytes that the sequencer chooses. Unlike the other fields, clients cannot guess them, so
-    /// they keep the entry's seed unpredictable.
+    /// Bytes that the sequencer chooses to make the entry's random seed unpredictable. The seed is
+    /// a hash of this header, and clients could guess all its other fields.
     pub salt: Digest,
 }
 
 impl EntryHeader {
-    /// Returns the value from which the random seeds of the entry's calls are derived. It cannot be
-    /// computed from the entry's digest, which every account proof reveals.
+    /// Returns the value from which the random seeds of the entry's calls are derived.
+    ///
+    /// All replicas must agree on this value, and clients must not be able to compute it. The
+    /// entry's digest would not do, because every account proof reveals it. The sequencer's
+    /// signature is secret, but a faulty sequencer could give each replica a different signature.
+    /// So the value is a second hash of the header, in another domain, and `salt` makes it
+    /// impossible to guess.
     #[must_use]
     pub fn seed(&self) -> Digest {
         hash::hash_of(Domain::OperationSeed, self)
     }
 
-    /// The digest that is signed, voted on and named by the next entry.
+    /// Returns the digest that is signed, voted on and named by the next entry.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(Domain::EntryHeader, self)
@@ -213,7 +220,7 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Root of the tree over items.
+    /// Computes the Merkle root over `items`, which an entry's header commits to.
     #[must_use]
     pub fn root(items: &[Item]) -> Digest {
         batch::root(
@@ -221,19 +228,19 @@ impl Entry {
         )
     }
 
-    /// The items with their ordinals.
+    /// Iterates over the items, each with its ordinal.
     pub fn numbered(&self) -> impl Iterator<Item = (u64, &Item)> {
         (ordinal(self.signed.header.position, 0)..=u64::MAX).zip(self.items.iter())
     }
 
-    /// Whether this entry has a delivery from a cut later than `executed`. If so, a replica that
-    /// has executed only up to that cut must wait.
+    /// Returns whether this entry has a `Deliver` item for a cut later than epoch `executed`. If
+    /// so, a replica whose last executed cut is `executed` cannot vote for the entry or run it yet.
     #[must_use]
     pub fn needs_cut_after(&self, executed: Epoch) -> bool {
         self.items.iter().any(|item| matches!(item, Item::Deliver { epoch } if *epoch > executed))
     }
 
-    /// Whether the entry is not empty, and the header's count and root match its items.
+    /// Returns whether the entry is not empty, and the header's count and root match its items.
     #[must_use]
     pub fn is_consistent(&self) -> bool {
         let header = &self.signed.header;
@@ -257,12 +264,12 @@ pub struct LogVote {
     pub phase: Phase,
     /// The voter.
     pub replica: ReplicaIndex,
-    /// ed25519 over [`LogVote::digest`].
+    /// The ed25519 signature over [`LogVote::digest`].
     pub signature: Signature,
 }
 
 impl LogVote {
-    /// What the voter signs.
+    /// Returns the digest that the voter signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(
@@ -288,7 +295,7 @@ pub struct LogCertificate {
 }
 
 impl LogCertificate {
-    /// The votes as single records.
+    /// Expands the certificate into its individual votes, whose signatures can then be verified.
     pub fn votes(&self) -> impl Iterator<Item = LogVote> + '_ {
         let LogCertificate { committee, term, point, phase, .. } = *self;
         self.votes.iter().map(move |(replica, signature)| LogVote {
@@ -301,7 +308,7 @@ impl LogCertificate {
         })
     }
 
-    /// Whether a quorum of distinct members of `committee` has signed this certificate. All
+    /// Returns whether a quorum of distinct members of `committee` has signed this certificate. All
     /// signatures are verified in one batch.
     #[must_use]
     pub fn is_signed(&self, committee: &Committee, checker: &dyn Checker) -> bool {

@@ -1,9 +1,11 @@
 //! Logins, with which a client proves to an endpoint that it owns a key.
 //!
 //! The node issues a *challenge*. The client signs it together with its own key and the host name
-//! in the URL that it has dialled. The host name protects against a malicious endpoint that passes
-//! on another node's challenge: the client signs the malicious endpoint's host name, so the other
-//! node refuses the login.
+//! in the URL that it has dialled.
+//!
+//! The host name prevents a relay attack. A malicious endpoint could give the client an honest
+//! node's challenge, and then present the signed login to that node. But the login contains the
+//! malicious endpoint's host name, so the honest node refuses it.
 //!
 //! The byte layouts, with integers in little endian:
 //!
@@ -21,10 +23,10 @@ use borsh::{BorshDeserialize, BorshSerialize};
 /// Length of a challenge, in bytes.
 pub const CHALLENGE_BYTES: usize = 32 + 32 + 8;
 
-/// The greatest length of a host name, in bytes.
+/// The maximum length of a host name, in bytes.
 pub const MAX_HOST_BYTES: usize = 255;
 
-/// The greatest size of a signed login, in bytes.
+/// The maximum size of a signed login, in bytes.
 pub const MAX_LOGIN_BYTES: usize = CHALLENGE_BYTES + 32 + 4 + MAX_HOST_BYTES + 64;
 
 /// What a node asks its clients to sign.
@@ -62,7 +64,7 @@ impl Login {
         })
     }
 
-    /// What the client signs.
+    /// Returns the digest that the client signs.
     #[must_use]
     pub fn id(&self) -> Digest {
         hash::hash_of(Domain::Login, self)

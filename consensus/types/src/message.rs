@@ -2,8 +2,10 @@
 //!
 //! A message is authenticated by the signatures inside it, and its sender matters only as the
 //! address for an answer. Any message may be lost, duplicated or reordered, so replicas request
-//! what they lack with an [`Ask`]. In the comments on requests, "Answer:" lists the kinds of
-//! [`Message`] that are sent back.
+//! what they lack with an [`Ask`].
+//!
+//! The *asker* is the replica that sends such a request. In the comments on requests, "Answer:"
+//! lists the kinds of [`Message`] that are sent back.
 
 use crate::batch::Batch;
 use crate::codec::Bounded;
@@ -23,7 +25,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 pub use crate::limits::MAX_MESSAGE_BYTES;
 
-/// The greatest number of operations in one message.
+/// The maximum number of operations in one message.
 pub const MAX_OPERATIONS: usize = 1_024;
 
 /// A replica's position in the network.
@@ -45,7 +47,7 @@ impl NodeId {
         NodeId { shard, replica: ReplicaIndex(u8::MAX) }
     }
 
-    /// Whether this node has no seat in the committee, and so no vote.
+    /// Returns whether this node has no seat in the committee, and so no vote.
     #[must_use]
     pub const fn is_follower(&self) -> bool {
         self.replica.0 == u8::MAX
@@ -65,10 +67,11 @@ impl std::fmt::Display for NodeId {
 /// Why a voter did not accept a payment of a batch. This is unsigned advice for the gateway.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum VoteRefusal {
-    /// The payer's next seq at the voter is lower, because an earlier payment has not been applied
-    /// there yet.
+    /// The payment's seq is too high, because the voter has not yet applied an earlier payment of
+    /// this payer. The field is the seq that the voter expects next.
     SeqTooHigh(Seq),
-    /// The voter has already moved past the payment's seq.
+    /// The voter has already moved past the payment's seq. The field is the seq that the voter
+    /// expects next.
     SeqPassed(Seq),
     /// The payer's balance at the voter does not cover the payment yet.
     Unfunded,
@@ -84,8 +87,8 @@ pub enum VoteRefusal {
     Clock,
 }
 
-/// A request for something that a replica lacks. A replica of any shard may answer, since answers
-/// carry their own proof.
+/// A request for something that a replica lacks. The asker need not trust the replica that answers,
+/// because all answers except `Time` carry their own proof.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub enum Ask {
     /// Requests the batch with this header digest, and every vote known for it. Answer: `Batch`,
@@ -120,10 +123,10 @@ pub enum Ask {
         /// The first number wanted.
         first: u64,
     },
-    /// Asks the shard `by` whether it has consumed the credits from the asker's shard `of`, which
-    /// it has not acknowledged yet. Answer: the newest `Header` of `by` that changed a channel
-    /// between the two shards. If `by` has not consumed the credits, it also requests them with an
-    /// `Ask::Credits`.
+    /// Asks the shard `by` whether it has consumed the credits that the asker's shard `of` has sent
+    /// to it. The asker sends this request while credits remain unacknowledged. Answer: the newest
+    /// `Header` of `by` that changed a channel between the two shards. If `by` has not consumed the
+    /// credits, it also requests them with an `Ask::Credits`.
     Consumed {
         /// The shard that was paid.
         by: ShardAddress,
@@ -136,8 +139,9 @@ pub enum Ask {
     /// committee. They show the asker whether its store has lost anything that it signed. Answer:
     /// `Records`, from a member of that committee.
     Records,
-    /// Requests the log of a term from a position on. Answer: a bounded number of `Entry` messages,
-    /// and the newest quorums of votes as `LogCertificate`s.
+    /// Requests log entries. The fields are the sequencer's term and the first position wanted.
+    /// Answer: a bounded number of `Entry` messages, and the newest quorums of votes as
+    /// `LogCertificate`s.
     Log(Epoch, u64),
     /// Requests the hand-overs (proofs of committee changes) that the asker lacks. The list tells
     /// what the asker already knows: for each shard, the epoch in which its newest known committee
@@ -162,7 +166,8 @@ pub struct Time {
     pub now_us: u64,
 }
 
-/// The newest records signed by the asker that a peer holds, with their signatures.
+/// The answer to a replica that requests its own records: the newest record of each kind that the
+/// asker has signed and the answering peer holds. Each includes the asker's signature.
 #[derive(Clone, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub struct Records {
     /// The newest vote per gateway.
@@ -184,8 +189,8 @@ pub struct Records {
 }
 
 impl Records {
-    /// Returns the digest of the committee that the first record present names, or `None` if there
-    /// are no records.
+    /// Returns the digest of the committee in which these records were signed, judging by the first
+    /// record. Returns `None` if there are no records.
     fn committee(&self) -> Option<Digest> {
         let named = [
             self.votes.first().map(|vote| vote.committee),
@@ -231,7 +236,7 @@ pub enum Message {
     Header(Box<CertifiedHeader>),
     /// Credits between shards.
     Credits(Box<CreditBundle>),
-    /// Two different payments of one slot.
+    /// Two different payments that one payer has signed for the same slot.
     Contested(Box<[SignedPayment; 2]>),
     /// Evidence of misbehaviour.
     Evidence(Box<Evidence>),
@@ -257,7 +262,7 @@ pub enum Message {
 }
 
 impl Message {
-    /// Stable name of the kind, for logs and counters.
+    /// Returns the stable name of this kind of message, for logs and counters.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         match self {
@@ -287,8 +292,8 @@ impl Message {
         }
     }
 
-    /// Whether this message names `committee`, or names no committee at all. Headers and hand-overs
-    /// count as naming none, because their epoch determines which committee signs them.
+    /// Returns whether this message names `committee`, or names no committee at all. Headers and
+    /// hand-overs count as naming none, because their epoch determines which committee signs them.
     #[must_use]
     pub fn is_of(&self, committee: &Committee) -> bool {
         let named = match self {

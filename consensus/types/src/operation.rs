@@ -14,20 +14,21 @@ use crate::{Address, NetworkId, Payer, PublicKey, Seq, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 
-/// The greatest size of an operation's arguments, in bytes.
+/// The maximum size of an operation's arguments, in bytes.
 pub const MAX_ARGUMENT_BYTES: usize = 64 << 10;
 
-/// The greatest size of a signed operation, in bytes.
+/// The maximum size of a signed operation, in bytes.
 pub const MAX_OPERATION_BYTES: usize = 4 + 32 + 32 + 4 * 8 + 1 + 4 + 4 + MAX_ARGUMENT_BYTES + 64;
 
-/// How far in the future an operation's expiry may be when the operation runs, in microseconds.
-/// This bounds how long a shard has to remember the operation's lane.
+/// How far in the future an operation's expiry may be when the operation runs, in microseconds. A
+/// shard remembers each lane's next seq so that no operation runs twice, and this limit bounds how
+/// long it has to do so.
 pub const LIFETIME_US: u64 = 600_000_000;
 
-/// The time from signing an operation to its expiry that clients use, in microseconds.
+/// The lifetime that clients give their operations, from signing to expiry, in microseconds.
 pub const CALL_US: u64 = 120_000_000;
 
-/// The greatest size of a method's answer, in bytes.
+/// The maximum size of a method's answer, in bytes.
 pub const MAX_ANSWER_BYTES: usize = 256 << 10;
 
 /// Hash of an operation without its signature.
@@ -65,7 +66,7 @@ pub struct LaneId {
 }
 
 impl LaneId {
-    /// The address of the caller.
+    /// Returns the address of the caller.
     #[must_use]
     pub fn caller_address(&self) -> Address {
         Address(hash::hash(Domain::Address, &self.caller).0)
@@ -90,7 +91,7 @@ pub struct Operation {
     /// The operation's expiry, in microseconds since 1970. The operation cannot run in a log entry
     /// that is stamped at this time or later.
     pub expires_us: u64,
-    /// The most fuel that the operation may use.
+    /// The maximum amount of fuel that the operation may use.
     pub fuel: u64,
     /// Whose gas pays for the operation. A network without prices charges nobody. Operations with
     /// different payers are in different lanes.
@@ -102,7 +103,7 @@ pub struct Operation {
 }
 
 impl Operation {
-    /// The id: what the caller signs.
+    /// Returns the operation's id, which is the digest that the caller signs.
     #[must_use]
     pub fn id(&self) -> OperationId {
         OperationId(hash::hash_of(Domain::Operation, self))
@@ -119,8 +120,8 @@ impl Operation {
         }
     }
 
-    /// Whether the operation may run at the log time `time_us`: it must not have expired, and must
-    /// expire within [`LIFETIME_US`].
+    /// Returns whether the operation may run in a log entry with the timestamp `time_us`. The
+    /// operation must not have expired, and must expire within [`LIFETIME_US`].
     #[must_use]
     pub fn is_timely(&self, time_us: u64) -> bool {
         (1..=LIFETIME_US).contains(&self.expires_us.saturating_sub(time_us))
@@ -139,7 +140,7 @@ impl Operation {
 pub struct SignedOperation {
     /// The operation.
     pub operation: Operation,
-    /// ed25519 over the 32 bytes of the id, ZIP-215 rules.
+    /// The ed25519 signature over the 32 bytes of the id, verified under the ZIP-215 rules.
     pub signature: Signature,
 }
 
@@ -205,7 +206,8 @@ pub struct Notes {
     /// Events for clients that follow the objects.
     pub events: Vec<Event>,
     /// The calls that the operation's programs made to other objects, with only the first call to
-    /// each. Nodes use them to list the operation in the activity of those objects too.
+    /// each object. They let a node include the operation when it lists the recent operations of a
+    /// called object.
     pub calls: Vec<NestedCall>,
     /// The program's log output, for people.
     pub log: String,
@@ -213,8 +215,9 @@ pub struct Notes {
     pub sent: Vec<Credit>,
     /// The call that ran, if it came from the object's queue instead of a signed operation.
     pub due: Option<DueCall>,
-    /// The gas that the operation has cost, including the postage of its messages and any prepaid
-    /// gas. It is 0 on a network without prices.
+    /// The gas that the operation has cost. This includes the gas that it has paid in advance for
+    /// the messages that it sent, and any gas that was paid in advance for the call itself. It is 0
+    /// on a network without prices.
     pub gas: u64,
 }
 
@@ -229,7 +232,8 @@ pub struct NestedCall {
     pub method: u32,
 }
 
-/// A call that runs from an object's queue, without a signed operation.
+/// A call that runs from an object's queue, without a signed operation. The queue holds the calls
+/// that the object has scheduled, and those for incoming payments, messages and replies.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct DueCall {
     /// The message or reply that caused the call, or `None` if the object scheduled the call

@@ -15,10 +15,12 @@
 
 use crate::operation::MAX_ANSWER_BYTES;
 
+/// The first byte of a step that copies from the previous answer.
 const COPY: u8 = 0;
+/// The first byte of a step that inserts new bytes.
 const INSERT: u8 = 1;
 
-/// The greatest size of a patch, which is that of a single insertion of the longest answer.
+/// The maximum size of a patch, which is that of a single insertion of the longest answer.
 const MAX_PATCH_BYTES: usize = MAX_ANSWER_BYTES + 5;
 
 /// The size in bytes of the blocks in which the previous answer is indexed.
@@ -32,12 +34,13 @@ const COPY_MIN: usize = 16;
 /// The bit of a frame's first number that holds [`Frame::has_more`].
 const MORE: u64 = 1 << 63;
 
-/// A binary WebSocket message of the topic `answer`. Its bytes are the subscription id, the ordinal
-/// and the patch.
+/// The binary WebSocket message in which a node sends a patch to a client that has subscribed to
+/// the topic `answer`. Its bytes are the subscription id (`u64`), the ordinal (`u64`) and the
+/// patch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Frame<'a> {
-    /// Whether the next notification belongs to the same change. On the wire, this is the highest
-    /// bit of the subscription id.
+    /// Whether another notification follows that was caused by the same change of state. On the
+    /// wire, this is the highest bit of the subscription id.
     pub has_more: bool,
     /// Id of the subscription.
     pub subscription: u64,
@@ -98,8 +101,11 @@ pub fn whole(new: &[u8]) -> Vec<u8> {
 }
 
 /// Computes a patch that turns `old` into `new`, by indexing the blocks of `old` in a hash table
-/// and looking up each position of `new` in it. The patch is never longer than [`whole`], and takes
-/// linear time for any input.
+/// and looking up each position of `new` in it. A match is extended in both directions and becomes
+/// a copy if it is long enough. The bytes between copies become insertions.
+///
+/// The patch is never longer than the result of [`whole`], and computing it takes linear time for
+/// any input.
 #[must_use]
 #[expect(
     clippy::indexing_slicing,
@@ -114,13 +120,18 @@ pub fn between(old: &[u8], new: &[u8]) -> Vec<u8> {
     for (index, block) in old.as_chunks().0.iter().enumerate().rev() {
         offsets[hash(*block) & mask] = index * BLOCK;
     }
+    // The patch so far produces `new[..done]`, and `at` is the next position to look up.
     let (mut patch, mut done, mut at) = (Vec::new(), 0, 0);
     while let Some(block) = new[at..].first_chunk() {
         let from = offsets[hash(*block) & mask];
-        let end = at + common(old[from..].iter(), new[at..].iter());
+        let end = at + common_prefix_len(old[from..].iter(), new[at..].iter());
         if end >= at + BLOCK {
-            let start =
-                done.max(at - common(old[..from].iter().rev(), new[done.min(at)..at].iter().rev()));
+            let start = done.max(
+                at - common_prefix_len(
+                    old[..from].iter().rev(),
+                    new[done.min(at)..at].iter().rev(),
+                ),
+            );
             if end >= start + COPY_MIN {
                 insert(&mut patch, &new[done..start]);
                 patch.push(COPY);
@@ -138,6 +149,8 @@ pub fn between(old: &[u8], new: &[u8]) -> Vec<u8> {
     patch
 }
 
+/// Hashes a block to 24 bits for the table in `between`. Collisions are harmless, because `between`
+/// compares the bytes of each match.
 fn hash(block: [u8; BLOCK]) -> usize {
     usize::try_from(
         u64::from_le_bytes(block).wrapping_mul(0x9e37_79b9_7f4a_7c15).swap_bytes() & 0xff_ffff,
@@ -146,10 +159,14 @@ fn hash(block: [u8; BLOCK]) -> usize {
 }
 
 /// Returns the length of the common prefix of two byte sequences.
-fn common<'a>(left: impl Iterator<Item = &'a u8>, right: impl Iterator<Item = &'a u8>) -> usize {
+fn common_prefix_len<'a>(
+    left: impl Iterator<Item = &'a u8>,
+    right: impl Iterator<Item = &'a u8>,
+) -> usize {
     left.zip(right).take_while(|(left, right)| left == right).count()
 }
 
+/// Appends a step that inserts `bytes` to `patch`, unless `bytes` is empty.
 fn insert(patch: &mut Vec<u8>, bytes: &[u8]) {
     if !bytes.is_empty() {
         patch.push(INSERT);
@@ -158,10 +175,12 @@ fn insert(patch: &mut Vec<u8>, bytes: &[u8]) {
     }
 }
 
+/// Appends an offset or a length to `patch`, as a big-endian `u32`.
 fn put_number(patch: &mut Vec<u8>, number: usize) {
     patch.extend(u32::try_from(number).unwrap_or(u32::MAX).to_be_bytes());
 }
 
+/// Removes a big-endian `u32` from the front of `patch`. Returns `None` if `patch` is too short.
 fn take_number(patch: &mut &[u8]) -> Option<usize> {
     u32::from_be_bytes(patch.split_off(..4)?.try_into().ok()?).try_into().ok()
 }

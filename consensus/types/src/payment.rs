@@ -1,5 +1,8 @@
-//! Payments, their ids and their memos. A payment occupies a *slot*: its payer's account, together
-//! with a sequence number (seq).
+//! Payments, which clients sign to move money, with their ids and memos.
+//!
+//! A payment occupies a *slot*: its payer's account, together with a sequence number (seq). A
+//! *memo* is data that the payer attaches for the payee. If the payee is an object, the payment is
+//! also called a *message*, its memo can call a method, and the object sends back a *reply*.
 //!
 //! Byte layout of a payment (all integers little endian): network u32 · payer key 32 B · seq u64 ·
 //! payee address 32 B · amount u64 · memo length u32 and that many bytes (≤ 64, or a
@@ -13,16 +16,16 @@ use crate::{Address, Amount, Canonical, NetworkId, PublicKey, Seq, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 
-/// The greatest size of a plain memo, in bytes.
+/// The maximum size of a plain memo, in bytes.
 pub const MAX_MEMO_BYTES: usize = 64;
 
-/// The greatest size of the arguments of a message to an object, and of the answer to it, in bytes.
+/// The maximum size of the arguments of a message to an object, and of the answer to it, in bytes.
 pub const MAX_SENT_BYTES: usize = 1024;
 
-/// The greatest size of a memo that calls a method, in bytes.
+/// The maximum size of a memo that calls a method, in bytes.
 pub const MAX_CALL_BYTES: usize = 1 + 4 + MAX_SENT_BYTES;
 
-/// The greatest size of a signed payment, in bytes.
+/// The maximum size of a signed payment, in bytes.
 pub const MAX_PAYMENT_BYTES: usize = 4 + 32 + 8 + 32 + 8 + 4 + MAX_CALL_BYTES + 8 + 64;
 
 /// The first byte of a memo that is a call. UTF-8 never contains this byte, so a text cannot be
@@ -40,14 +43,16 @@ pub fn call_memo(method: u32, arguments: &[u8]) -> Option<Memo> {
     Bounded::new([&[CALL_MARK], &method.to_le_bytes()[..], arguments].concat()).ok()
 }
 
-/// The method and the arguments in the memo of a payment to an object; `None` for a plain memo.
+/// Parses a memo that `call_memo` has built, and returns the method's id and the arguments. Returns
+/// `None` if the memo is not a call.
 #[must_use]
 pub fn read_call(memo: &[u8]) -> Option<(u32, &[u8])> {
     let (method, arguments) = memo.strip_prefix(&[CALL_MARK])?.split_first_chunk()?;
     Some((u32::from_le_bytes(*method), arguments))
 }
 
-/// Whether a payment to `payee` may have this memo.
+/// Returns whether a payment to `payee` may have this memo. Any short memo is allowed, but a memo
+/// above `MAX_MEMO_BYTES` must be a call of an object.
 pub(crate) fn is_memo_for(payee: &Address, memo: &[u8]) -> bool {
     memo.len() <= MAX_MEMO_BYTES
         || (memo.len() <= MAX_CALL_BYTES && payee.is_object() && read_call(memo).is_some())
@@ -58,7 +63,8 @@ pub(crate) fn is_memo_for(payee: &Address, memo: &[u8]) -> bool {
 pub struct PaymentId(pub Digest);
 
 impl PaymentId {
-    /// The id of an object's message with this number.
+    /// Returns the id of a message that `object` sends. An object signs nothing, so the id is
+    /// derived from its address and from the `number` that it has given the message.
     #[must_use]
     pub fn of_message(object: &Address, number: Seq) -> PaymentId {
         PaymentId(hash::hash_of(Domain::ObjectPayment, &(object, number)))
@@ -108,12 +114,12 @@ pub struct Payment {
     pub payee: Address,
     /// The amount, in base units.
     pub amount: Amount,
-    /// Free bytes for the payee, or a call.
+    /// Arbitrary data for the payee, or a method call.
     pub memo: Memo,
     /// An arbitrary number, which wallets choose at random so that each payment has its own id.
     ///
-    /// Without it, a dishonest endpoint could give the wallet a seq that is already used. If the
-    /// new payment then equalled the old one at that seq, the endpoint could present the old
+    /// Without the nonce, a dishonest endpoint could give the wallet a seq that is already used. If
+    /// the new payment then equalled the old one at that seq, the endpoint could present the old
     /// receipt as proof of the new payment.
     pub nonce: u64,
 }
@@ -155,7 +161,7 @@ pub fn check_form(
 }
 
 impl Payment {
-    /// A payment with an empty memo and the nonce 0.
+    /// Creates a payment with an empty memo and the nonce 0.
     #[must_use]
     pub fn new(
         network: NetworkId,
@@ -183,7 +189,7 @@ impl Payment {
         PaymentId(hash::hash_of(Domain::Payment, self))
     }
 
-    /// The slot this payment takes.
+    /// Returns the slot that this payment occupies.
     #[must_use]
     pub fn slot(&self) -> Slot {
         Slot { payer: self.payer.address(), seq: self.seq }
@@ -202,7 +208,7 @@ impl Payment {
 pub struct SignedPayment {
     /// The payment.
     pub payment: Payment,
-    /// ed25519 over the 32 bytes of the payment id, ZIP-215 rules.
+    /// The ed25519 signature over the 32 bytes of the payment id, verified under the ZIP-215 rules.
     pub signature: Signature,
 }
 
@@ -213,8 +219,8 @@ impl SignedPayment {
         self.payment.payer.verify(self.payment.id().0.as_bytes(), &self.signature)
     }
 
-    /// Returns this payment's leaf in a batch tree. The hash includes the signature, so that a
-    /// batch with an invalid signature is evidence against its gateway.
+    /// Returns this payment's leaf in the Merkle tree of its batch. The hash includes the
+    /// signature, so that a batch with an invalid signature is evidence against its gateway.
     #[must_use]
     pub fn leaf(&self) -> Digest {
         hash::hash(Domain::BatchLeaf, &self.to_bytes())

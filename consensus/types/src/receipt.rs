@@ -20,7 +20,7 @@ use crate::{Bitmap, Epoch, PaymentId, ReplicaIndex, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::sync::Arc;
 
-/// The greatest size of a receipt, in bytes.
+/// The maximum size of a receipt, in bytes.
 pub const MAX_RECEIPT_BYTES: usize = 8 * 1024 + MAX_HAND_OVERS * MAX_HAND_OVER_BYTES;
 
 /// One replica's applied record, without the fields that follow from the batch header.
@@ -48,7 +48,8 @@ pub struct Receipt {
     /// The applied records of exactly one quorum.
     pub applied: Bounded<AppliedPart, MAX_REPLICAS>,
     /// The hand-overs from genesis to the committee that signed the receipt. If that committee is
-    /// known to have closed since, its closing hand-over follows.
+    /// known to have closed since, the list also has the hand-over that closed it. So the signers
+    /// are always one of the last two committees.
     pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
 }
 
@@ -59,37 +60,39 @@ pub struct Receipt {
 pub struct FinalPayment {
     payment: SignedPayment,
     epoch: Epoch,
+    /// The first epoch of the committee that signed the receipt, and its last epoch if known.
     served: (Epoch, Option<Epoch>),
 }
 
 impl FinalPayment {
-    /// A payment that a verified history receipt proves. `since` is the first epoch of the
-    /// committee that has signed the receipt's header.
+    /// Wraps a payment that a verified history receipt has proven to be in the cut of `epoch`.
+    /// `since` is the first epoch of the committee that has signed the receipt's header.
     pub(crate) fn archived(payment: SignedPayment, epoch: Epoch, since: Epoch) -> FinalPayment {
         FinalPayment { payment, epoch, served: (since, None) }
     }
 
-    /// The payment.
+    /// Returns the payment.
     #[must_use]
     pub fn payment(&self) -> &SignedPayment {
         &self.payment
     }
 
-    /// The payment's id.
+    /// Returns the payment's id.
     #[must_use]
     pub fn id(&self) -> PaymentId {
         self.payment.payment.id()
     }
 
-    /// The first epoch of the committee that signed the receipt, and that committee's last epoch if
-    /// the receipt proves it.
+    /// Returns the first epoch of the committee that signed the receipt, and that committee's last
+    /// epoch if the receipt proves it.
     #[must_use]
     pub fn served(&self) -> (Epoch, Option<Epoch>) {
         self.served
     }
 
-    /// The epoch whose cut includes the payment, which is the largest open epoch among the
-    /// signatures.
+    /// Returns the epoch by which a cut includes the payment. For an ordinary receipt this is the
+    /// largest open epoch among the signatures, which a Byzantine signer can overstate. For an
+    /// archived payment it is the epoch of the cut itself.
     #[must_use]
     pub fn epoch(&self) -> Epoch {
         self.epoch
@@ -118,9 +121,9 @@ pub enum ReceiptError {
         "receipt carries {got} applied signatures, exactly {want} in ascending order are needed"
     )]
     Signers {
-        /// Signatures given.
+        /// The number of signatures that the receipt has.
         got: usize,
-        /// Signatures needed.
+        /// The number of signatures in a quorum.
         want: usize,
     },
     /// A signer's part does not verify or does not cover the payment.
@@ -147,7 +150,7 @@ impl Receipt {
     /// for each hand-over.
     ///
     /// # Errors
-    /// [`ReceiptError`] naming the first fault.
+    /// [`ReceiptError`] for the first check that fails.
     pub fn verify(
         &self,
         genesis: &Committee,
@@ -163,8 +166,8 @@ impl Receipt {
         let closed =
             succession.hand_over_after(committee.since()).map(|hand_over| hand_over.header.epoch);
         // Refuse signatures that a committee has made after it closed, but allow one extra epoch. A
-        // replica may apply a payment of the closing cut only after that cut, and its applied
-        // record then names the next epoch as open.
+        // slow replica might not apply a payment of the committee's last cut until that cut is
+        // decided. Its applied record then names the following epoch as open.
         if let Some(closed) = closed.filter(|closed| epoch.0 > closed.0.saturating_add(1)) {
             return Err(ReceiptError::Closed { epoch, closed });
         }

@@ -2,15 +2,17 @@
 //! creates objects, and manages storage and gas. This file has the registry's address, its methods
 //! and its limits.
 //!
-//! A *holder* is a key or an object. Its *quota* is the storage that it may use, counted in
-//! *units*. A *family* is the addresses that share their first nine trits, and so are always in the
-//! same shard.
+//! A *holder* is a user's key or an object that has storage or gas. Its *quota* is the storage that
+//! it may use, counted in *units*.
+//!
+//! A *family* is a set of addresses that share their first nine trits. A network has at most nine
+//! levels, so a family is always within one shard.
 
 use crate::crypto::Cache;
 use crate::{Address, Digest, Domain, ShardAddress, hash};
 use std::sync::LazyLock;
 
-/// The greatest size of a program's module, in bytes.
+/// The maximum size of a program's module, in bytes.
 pub const MAX_MODULE_BYTES: usize = 512 << 10;
 
 /// The size of the parts in which a module is uploaded, in bytes. One part fits into one operation.
@@ -26,20 +28,22 @@ pub const RETRY: u32 = 0xFFFF_FF20;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u32)]
 pub enum RegistryMethod {
-    /// `upload(program, number, part)`.
+    /// `upload(program, number, part)`: stores one numbered part of the module whose hash is
+    /// `program`.
     Upload = 1,
-    /// `publish(program, parts)`.
+    /// `publish(program, parts)`: joins the uploaded parts into a program that objects can run.
     Publish = 2,
     /// Creates an object and returns its address. There are three forms: `create(program)`,
     /// `create(program, arguments)` and `create(program, arguments, near)`. `arguments` are the
-    /// bytes of the CBOR array for `init`, and `near` is an address whose family the object joins.
+    /// bytes of the CBOR array for the program's `init` method, and `near` is an address whose
+    /// family the object joins.
     ///
     /// On a network with prices, the units that the object needs are moved from the caller's quota.
-    /// A program may `call` this method.
+    /// A program can also call this method synchronously, without a message.
     Create = 3,
-    /// `upgrade(object, program)`.
+    /// `upgrade(object, program)`: begins to switch an object to another program.
     Upgrade = 4,
-    /// `cancel(object)`: ends an upgrade.
+    /// `cancel(object)`: abandons an upgrade that is in progress.
     Cancel = 5,
     /// `seal(object)`: makes the object keep its program forever.
     Seal = 6,
@@ -52,7 +56,7 @@ pub enum RegistryMethod {
     Remove = 9,
     /// `remove_program(program)`: deletes the parts of a program that the caller has uploaded, and
     /// the program itself if the caller has published it. If other owners' objects still run the
-    /// program, it stays at their cost.
+    /// program, the program stays, and those owners pay for its storage.
     RemoveProgram = 10,
     /// `hand_over(object, owner)`: gives an object to another key, or to an object of its family.
     /// From then on the object's own quota pays for its program.
@@ -70,20 +74,21 @@ pub enum RegistryMethod {
     /// the shard, so its users need not trust the caller. The object can never be destroyed.
     Found = 16,
     /// `storage(holder)`: a getter that returns how many bytes the holder may store, and the
-    /// deposit for the shard's next unit, which is 0 if no unit is for sale. A program may `call`
-    /// this method.
+    /// deposit for the shard's next unit, which is 0 if no unit is for sale. A program can also
+    /// call this method synchronously, without a message.
     Storage = 17,
 }
 
-/// The hash that names a program.
+/// Returns the hash of a WebAssembly module, which identifies the program.
 #[must_use]
 pub fn program_hash(module: &[u8]) -> Digest {
     hash::hash(Domain::Program, module)
 }
 
-/// Returns the addresses of the two built-in objects of `shard`: its table and its registry. They
-/// are found by hashing the numbers 0, 1, 2, … and taking the first two addresses that fall into
-/// the shard. That takes about two hashes per shard of the network, so the result is cached.
+/// Returns the addresses of the two built-in objects of `shard`: its key-value table and its
+/// registry. They are found by hashing the numbers 0, 1, 2, … and taking the first two addresses
+/// that fall into the shard. That takes about two hashes per shard of the network, so the result is
+/// cached.
 fn built_in_objects(shard: ShardAddress) -> (Address, Address) {
     static FOUND: LazyLock<Cache<(Address, Address)>> = LazyLock::new(|| Cache::new(64));
     let address = move |number: u32| {
@@ -95,13 +100,13 @@ fn built_in_objects(shard: ShardAddress) -> (Address, Address) {
     })
 }
 
-/// The address of the built-in table of a shard.
+/// Returns the address of a shard's built-in table, a key-value object that anybody may change.
 #[must_use]
 pub fn built_in(shard: ShardAddress) -> Address {
     built_in_objects(shard).0
 }
 
-/// The address of the registry of a shard.
+/// Returns the address of the registry of a shard.
 #[must_use]
 pub fn registry_of(shard: ShardAddress) -> Address {
     built_in_objects(shard).1

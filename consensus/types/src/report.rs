@@ -18,16 +18,17 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 pub use crate::limits::MAX_SOURCES;
 
-/// The greatest number of batches in a report. This always suffices, because a replica applies
-/// payments only from the batches in its window, which is no larger.
+/// The maximum number of batches in a report. This always suffices, because a replica applies
+/// payments only from the batches in its window, and the window never holds more batches than this.
 pub const MAX_REPORT_BATCHES: usize = 2048;
 
-/// The greatest number of batches in a cut. It allows for reports that have no batch in common,
+/// The maximum number of batches in a cut. It allows for reports that have no batch in common,
 /// which is possible because a Byzantine gateway can send different batches to each replica.
 pub const MAX_CUT_BATCHES: usize = MAX_REPLICAS * MAX_REPORT_BATCHES;
 
-/// The greatest number of contested slots in a report. Further ones wait for the next epoch. In a
-/// large committee, a report may have room for fewer.
+/// The maximum number of contested slots in a report. Further slots wait for the next epoch. A
+/// report must also fit into `Report::bytes_max`, which can be the tighter limit in a large
+/// committee.
 pub const MAX_CONTESTED: usize = 1024;
 
 /// Bytes that a contested slot takes in a report.
@@ -55,7 +56,7 @@ impl BatchBits {
     }
 }
 
-/// A point in the chain of a source shard's credits for this shard. The digest identifies all
+/// A point in the chain of a source shard's credits for this shard. The hash `chain` identifies all
 /// credits up to that point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct SourceCount {
@@ -112,14 +113,14 @@ pub struct Report {
     pub log: LogPoint,
     /// Whether the reporter suspects that the log's sequencer has failed.
     pub doubt: bool,
-    /// The reconfigurations that the reporter's operator has approved, in ascending order of their
-    /// canonical bytes.
+    /// The changes of seats, rules or budgets that the reporter's operator has approved, in
+    /// ascending order of their canonical bytes.
     pub approvals: Bounded<Reconfiguration, MAX_APPROVALS>,
-    /// ed25519 over [`Report::digest`].
+    /// The ed25519 signature over [`Report::digest`].
     pub signature: Signature,
 }
 
-/// The greatest size of a proposal's value and reports together, in bytes. The rest of a message is
+/// The maximum size of a proposal's value and reports together, in bytes. The rest of a message is
 /// reserved for the proposal's view changes.
 pub const MAX_PROPOSED_BYTES: usize = MAX_MESSAGE_BYTES - (64 << 10);
 
@@ -127,30 +128,32 @@ pub const MAX_PROPOSED_BYTES: usize = MAX_MESSAGE_BYTES - (64 << 10);
 /// of them are for void slots.
 const VALUE_BYTES: usize = 64 << 10;
 
-/// The bytes of a report's size limit that are allotted to each batch. This is twice the size of a
-/// batch's entry without its bitmap, which leaves room for everything else in the report.
+/// The number of bytes that `Report::batches_max` allows for each batch of a report. This is about
+/// twice the size of a `BatchBits` without its bitmap, which leaves room for everything else in the
+/// report.
 const BATCH_BYTES: usize = 96;
 
 impl Report {
-    /// Returns the greatest size of a report in a committee with this `quorum`, in bytes.
+    /// Returns the maximum size of a report in a committee with this `quorum`, in bytes.
     ///
-    /// A proposal must fit into one message. It holds `quorum` reports, their union, which can be
-    /// as large again, and the proposer's list of sources. So the room is divided by
-    /// 2·`quorum` + 1.
+    /// A proposal must fit into one message. It holds `quorum` reports, and their union, which can
+    /// be as large as all these reports together. It also holds the proposer's list of sources,
+    /// which is given the room of one more report. So the available bytes are divided by 2·`quorum`
+    /// + 1.
     #[must_use]
     pub fn bytes_max(quorum: usize) -> usize {
         let parts = quorum.saturating_mul(2).saturating_add(1);
         (MAX_PROPOSED_BYTES - VALUE_BYTES).checked_div(parts).unwrap_or(0)
     }
 
-    /// Returns the greatest number of batches in a report of a committee with this `quorum`. That
-    /// is [`MAX_REPORT_BATCHES`] for up to 13 members, and 1,085 for 27.
+    /// Returns the maximum number of batches in a report of a committee with this `quorum`. That is
+    /// [`MAX_REPORT_BATCHES`] for up to 13 members, and 1,085 for 27.
     #[must_use]
     pub fn batches_max(quorum: usize) -> usize {
         (Report::bytes_max(quorum) / BATCH_BYTES).min(MAX_REPORT_BATCHES)
     }
 
-    /// What the reporter signs.
+    /// Returns the digest that the reporter signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(
@@ -171,7 +174,7 @@ impl Report {
         )
     }
 
-    /// Whether this report lists `slot` as contested.
+    /// Returns whether this report lists `slot` as contested.
     #[must_use]
     pub fn lists(&self, slot: &Slot) -> bool {
         self.contested.binary_search(slot).is_ok()
@@ -184,8 +187,8 @@ impl Report {
         self.sources.get(self.sources.binary_search_by_key(&source, |point| point.source).ok()?)
     }
 
-    /// Whether all lists are in strictly ascending order, no bitmap is empty, and the reporter's
-    /// index is in range.
+    /// Returns whether all lists are in strictly ascending order, no bitmap is empty, and the
+    /// reporter's index is in range.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         ascends(&self.bits, BatchBits::key)

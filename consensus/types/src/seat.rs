@@ -13,13 +13,13 @@ use crate::{Budgets, Epoch, PublicKey, ReplicaIndex, ReplicaKeys, Rules, Snapsho
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::sync::Arc;
 
-/// The greatest number of reconfigurations that one report may approve.
+/// The maximum number of reconfigurations that one report may approve.
 pub const MAX_APPROVALS: usize = 4;
 
-/// The greatest number of hand-overs in the life of a shard. A receipt has room for all of them.
+/// The maximum number of hand-overs in the life of a shard. A receipt has room for all of them.
 pub const MAX_HAND_OVERS: usize = 256;
 
-/// The greatest size of a hand-over, in bytes.
+/// The maximum size of a hand-over, in bytes.
 pub const MAX_HAND_OVER_BYTES: usize = 10 << 10;
 
 /// New keys for a seat.
@@ -46,7 +46,7 @@ pub enum Reconfiguration {
 }
 
 impl Reconfiguration {
-    /// The seat that gets new keys.
+    /// Returns the seat that gets new keys, or `None` if this is not a change of a seat.
     #[must_use]
     pub fn seat(&self) -> Option<ReplicaIndex> {
         match self {
@@ -67,8 +67,8 @@ impl Reconfiguration {
     }
 }
 
-/// Proof that a committee has closed, and who follows it. About 1.2 KB for three members, 3 KB for
-/// nine.
+/// Proof that a committee has closed, with the keys of its successor. It takes about 1.2 KB for
+/// three members, and 3 KB for nine.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct HandOver {
     /// The last header of the old committee. Its field `next` names the new committee.
@@ -129,7 +129,7 @@ impl HandOver {
     /// each member of the quorum.
     ///
     /// # Errors
-    /// [`SeatError`] naming the first fault.
+    /// [`SeatError`] for the first check that fails.
     pub fn verify(&self, old: &Committee, checker: &dyn Checker) -> Result<Committee, SeatError> {
         self.header.check_quorum(&self.signatures, old, checker)?;
         let next = self.successor()?;
@@ -169,7 +169,7 @@ impl Succession {
     /// resulting succession.
     ///
     /// # Errors
-    /// [`SeatError`] for the first one that does not close the committee before it.
+    /// [`SeatError`] for the first hand-over that does not close the committee before it.
     pub fn verify<'a>(
         genesis: Arc<Committee>,
         hand_overs: impl IntoIterator<Item = &'a HandOver>,
@@ -181,8 +181,8 @@ impl Succession {
     }
 
     /// Rebuilds a succession from stored hand-overs, without verifying their signatures again.
-    /// Stops at the first hand-over that does not continue the one before, as happens if one is
-    /// missing.
+    /// Stops at the first hand-over that does not close the newest committee so far, as happens if
+    /// an earlier hand-over is missing.
     #[must_use]
     pub fn restore(
         genesis: Arc<Committee>,
@@ -213,22 +213,23 @@ impl Succession {
         Ok(())
     }
 
+    /// Records that `hand_over` has closed the newest committee, and makes `next` the newest.
     fn close(&mut self, hand_over: HandOver, next: Committee) {
         self.closed.push((std::mem::replace(&mut self.newest, Arc::new(next)), hand_over));
     }
 
-    /// The newest committee known.
+    /// Returns the newest committee known.
     #[must_use]
     pub fn newest(&self) -> &Arc<Committee> {
         &self.newest
     }
 
-    /// All committees, oldest first.
+    /// Iterates over all committees, oldest first.
     pub fn committees(&self) -> impl DoubleEndedIterator<Item = &Arc<Committee>> {
         self.closed.iter().map(|(committee, _)| committee).chain([&self.newest])
     }
 
-    /// All hand-overs, oldest first.
+    /// Iterates over all hand-overs, oldest first.
     pub fn hand_overs(&self) -> impl DoubleEndedIterator<Item = &HandOver> {
         self.closed.iter().map(|(_, hand_over)| hand_over)
     }
@@ -240,7 +241,8 @@ impl Succession {
         self.closing(epoch).map_or(&self.newest, |(committee, _)| committee)
     }
 
-    /// The hand-over that has closed the committee of `epoch`.
+    /// Returns the hand-over that has closed the committee of `epoch`, or `None` if that committee
+    /// is the newest known.
     #[must_use]
     pub fn hand_over_after(&self, epoch: Epoch) -> Option<&HandOver> {
         self.closing(epoch).map(|(_, hand_over)| hand_over)

@@ -9,7 +9,8 @@ use crate::{
     Digest, JubPublicKey, JubSignature, PublicKey, ReplicaKeys, Signature, SnapshotHeader,
 };
 
-/// Signs as one replica.
+/// Signs with the two keys of one replica: an ed25519 key for all records, and a BabyJubJub key for
+/// a second signature on snapshot headers, which circuits can verify.
 pub trait Signer: Send {
     /// Returns the replica's ed25519 public key.
     fn key(&self) -> PublicKey;
@@ -35,7 +36,7 @@ impl Keys {
         Keys(SecretKey::from_seed(seed), JubSecretKey::from_seed(seed))
     }
 
-    /// The public keys, with proofs of possession.
+    /// Returns the public keys, with proofs of possession.
     #[must_use]
     pub fn prove(&self) -> ReplicaKeys {
         ReplicaKeys::prove(&self.0, &self.1)
@@ -58,9 +59,10 @@ impl Signer for Keys {
 
 /// Checks signatures.
 pub trait Checker: Send + Sync {
-    /// Whether `signature` is a valid ed25519 signature of `digest`, under the ZIP-215 rules.
+    /// Returns whether `signature` is a valid ed25519 signature of `digest`, under the ZIP-215
+    /// rules.
     fn check(&self, key: &PublicKey, digest: &Digest, signature: &Signature) -> bool;
-    /// Whether `signature` is a valid EdDSA-Poseidon signature of `message` on BabyJubJub.
+    /// Returns whether `signature` is a valid EdDSA-Poseidon signature of `message` on BabyJubJub.
     fn check_jub(&self, key: &JubPublicKey, message: &Field, signature: &JubSignature) -> bool;
     /// Returns the message that is signed with BabyJubJub for `header`. By default this is the
     /// header's Poseidon digest, which circuits can recompute. The simulator may use a cheaper
@@ -73,8 +75,8 @@ pub trait Checker: Send + Sync {
     fn check_member(&self, key: &PublicKey, digest: &Digest, signature: &Signature) -> bool {
         self.check(key, digest, signature)
     }
-    /// Whether all signatures are valid. An implementation may verify them as a batch, but must
-    /// agree with single checks.
+    /// Returns whether all signatures are valid. An implementation may verify them as a batch, but
+    /// must agree with single checks.
     fn check_all(&self, items: &[(PublicKey, Digest, Signature)]) -> bool {
         items.iter().all(|(key, digest, signature)| self.check(key, digest, signature))
     }
@@ -112,17 +114,19 @@ impl Checker for RealChecker {
 /// Its results are the same as those of [`RealChecker`].
 #[derive(Debug)]
 pub struct CachedChecker {
+    /// The ed25519 keys of payers and replicas.
     keys: KeyCache,
+    /// The BabyJubJub keys of committee members.
     committees: JubKeyCache,
 }
 
-/// The number of slots in the cache of committees' BabyJubJub keys. That holds most keys of 27
-/// shards with 9 replicas each, which take 1 MiB.
+/// The capacity of the cache of committee members' BabyJubJub keys. It is enough to keep most of
+/// the 243 keys of 27 shards with 9 replicas each. Those keys take 1 MiB in the cache.
 const COMMITTEE_KEYS: usize = 1024;
 
 impl CachedChecker {
-    /// Creates a checker that caches up to `keys` ed25519 keys of payers and replicas. They take
-    /// about 220 bytes each, which are allocated at once. Each committee member whose header
+    /// Creates a checker that caches up to `keys` ed25519 keys of payers and replicas. The cache is
+    /// allocated up front, with about 220 bytes for each key. Each committee member whose header
     /// signature is verified adds 4 KiB.
     #[must_use]
     pub fn new(keys: usize) -> CachedChecker {

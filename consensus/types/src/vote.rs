@@ -2,9 +2,9 @@
 //! have applied payments.
 //!
 //! A vote has one bit for each payment of the batch, and **each bit is counted separately**
-//! ([`Certificate::certified`]): a payment is certified iff a quorum of distinct replicas has set
-//! its bit. Different sets of votes for one batch may certify different payments, so a certificate
-//! says nothing about the payments that it does not certify.
+//! ([`Certificate::certified`]): a payment is certified exactly when a quorum of distinct replicas
+//! has set its bit. Different sets of votes for one batch may certify different payments, so a
+//! payment that one certificate does not certify can still be certified by another.
 
 use crate::codec::Bounded;
 use crate::committee::{Committee, MAX_REPLICAS};
@@ -28,12 +28,12 @@ pub struct Vote {
     pub replica: ReplicaIndex,
     /// Accepted payments.
     pub bits: Bitmap,
-    /// ed25519 over [`Vote::digest`].
+    /// The ed25519 signature over [`Vote::digest`].
     pub signature: Signature,
 }
 
 impl Vote {
-    /// What the voter signs.
+    /// Returns the digest that the voter signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(
@@ -70,7 +70,7 @@ impl VotePart {
     }
 }
 
-/// Votes for one batch, voters ascending.
+/// A set of votes for one batch, in ascending order of voter.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Certificate {
     /// Digest of the committee.
@@ -86,15 +86,15 @@ pub struct Certificate {
 }
 
 impl Certificate {
-    /// The votes as single records, for signature checks.
+    /// Expands the certificate into its individual votes, whose signatures can then be verified.
     pub fn votes(&self) -> impl Iterator<Item = Vote> + '_ {
         self.votes
             .iter()
             .map(|part| part.on(self.committee, self.gateway, self.number, self.header))
     }
 
-    /// Whether the certificate names `committee`, its voters are members in strictly ascending
-    /// order, and every bitmap has `count` bits.
+    /// Returns whether the certificate names `committee`, its voters are members in strictly
+    /// ascending order, and every bitmap has `count` bits.
     #[must_use]
     pub fn is_well_formed(&self, committee: &Committee, count: u16) -> bool {
         self.committee == committee.digest()
@@ -131,12 +131,12 @@ pub struct Applied {
     /// promises to list these payments in its report for this epoch, and in every later report
     /// until a cut includes them.
     pub open_epoch: Epoch,
-    /// ed25519 over [`Applied::digest`].
+    /// The ed25519 signature over [`Applied::digest`].
     pub signature: Signature,
 }
 
 impl Applied {
-    /// What the signer signs.
+    /// Returns the digest that the signer signs.
     #[must_use]
     pub fn digest(&self) -> Digest {
         hash::hash_of(

@@ -1,7 +1,10 @@
-//! Handles libp2p's events.
+//! Handles libp2p's events in the *driver*, the task that owns the swarm. The handlers track
+//! connections, and pass requests and gossip to the *application*, the code that uses this crate.
 //!
-//! A *member* is a peer that has proven in the handshake that it belongs to a committee. *Other
-//! peers* may only send requests.
+//! A *member* is a peer that has proven in the handshake that it belongs to a committee.
+//! Non-members, or *other peers*, may only send requests. The *address book* lists the peers that
+//! the driver dials and stays connected to. A *link* is the driver's state for one peer, and the
+//! *inbox* holds events until the application's queue has room for them.
 
 use std::net::IpAddr;
 use std::{
@@ -12,11 +15,11 @@ use std::{
 use libp2p::{
     PeerId, Swarm, gossipsub, ping,
     request_response::{self, Message, OutboundFailure, ResponseChannel},
-    swarm::SwarmEvent as Happened,
+    swarm::SwarmEvent as Libp2pEvent,
 };
 
 use super::{Bytes, Driver, PendingId, PendingRequest};
-use crate::behaviour::{Behaviour, BehaviourEvent, TalkEvent};
+use crate::behaviour::{Behaviour, BehaviourEvent, MemberProtocolsEvent};
 use crate::codec::Request;
 use crate::event::{GossipId, ReplySlot, RequestError, SwarmEvent, Verdict};
 use crate::handle::{Peer, count};
@@ -24,7 +27,7 @@ use crate::handshake::HandshakeError;
 
 /// The shortest interval between two reports of failed handshakes with peers outside the address
 /// book.
-const REFUSALS_APART: Duration = Duration::from_secs(1);
+const REFUSAL_REPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// A failed handshake counts as this many failures in the backoff, because the next attempt is
 /// unlikely to succeed.
 const REFUSED_FAILURES: u32 = 8;
@@ -40,34 +43,42 @@ impl From<Verdict> for gossipsub::MessageAcceptance {
 }
 
 impl Driver {
+    /// Dispatches one libp2p event to its handler. If a dial has failed or a member's last
+    /// connection has closed, this schedules a redial or forgets the peer.
     pub(super) fn on_swarm(
         &mut self,
         swarm: &mut Swarm<Behaviour>,
-        happened: Happened<BehaviourEvent>,
+        event: Libp2pEvent<BehaviourEvent>,
     ) {
-        match happened {
-            Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Exchange(event))) => {
-                self.on_exchange(swarm, event, false)
-            }
-            Happened::Behaviour(BehaviourEvent::OtherExchange(event)) => {
+        match event {
+            Libp2pEvent::Behaviour(BehaviourEvent::MemberProtocols(
+                MemberProtocolsEvent::Exchange(event),
+            )) => self.on_exchange(swarm, event, false),
+            Libp2pEvent::Behaviour(BehaviourEvent::OtherExchange(event)) => {
                 self.on_exchange(swarm, event, true)
             }
-            Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Gossip(event))) => {
-                self.on_gossip(swarm, event)
-            }
-            Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Messages(event))) => match event {},
-            Happened::Behaviour(BehaviourEvent::Ping(event)) => self.on_ping(swarm, event),
+            Libp2pEvent::Behaviour(BehaviourEvent::MemberProtocols(
+                MemberProtocolsEvent::Gossip(event),
+            )) => self.on_gossip(swarm, event),
+            Libp2pEvent::Behaviour(BehaviourEvent::MemberProtocols(
+                MemberProtocolsEvent::Messages(event),
+            )) => match event {},
+            Libp2pEvent::Behaviour(BehaviourEvent::Ping(event)) => self.on_ping(swarm, event),
             // Only members' connections are tracked and reported to the application. There may be
-            // thousands of other peers, and one of them may use a copy of a member's identity.
-            Happened::ConnectionEstablished { peer_id, connection_id, .. }
-                if swarm.behaviour().talk.is_member(connection_id) =>
+            // thousands of other peers, and one of them could have the same peer id as a member.
+            Libp2pEvent::ConnectionEstablished { peer_id, connection_id, .. }
+                if swarm.behaviour().member_protocols.is_member(connection_id) =>
             {
-                let talk = &swarm.behaviour().talk;
-                self.on_connection(peer_id, talk.connections(peer_id), talk.version(peer_id));
+                let member_protocols = &swarm.behaviour().member_protocols;
+                self.on_connection(
+                    peer_id,
+                    member_protocols.connections(peer_id),
+                    member_protocols.version(peer_id),
+                );
             }
-            Happened::ConnectionClosed { peer_id, cause, .. } => {
+            Libp2pEvent::ConnectionClosed { peer_id, cause, .. } => {
                 tracing::debug!(peer = %peer_id, ?cause, "connection closed");
-                let connections = swarm.behaviour().talk.connections(peer_id);
+                let connections = swarm.behaviour().member_protocols.connections(peer_id);
                 let Some(link) =
                     self.links.get_mut(&peer_id).filter(|link| link.connections != connections)
                 else {
@@ -79,16 +90,16 @@ impl Driver {
                     self.retry_or_forget(peer_id);
                 }
             }
-            Happened::OutgoingConnectionError { peer_id: Some(peer), error, .. } => {
+            Libp2pEvent::OutgoingConnectionError { peer_id: Some(peer), error, .. } => {
                 tracing::debug!(%peer, %error, "dialling failed");
                 if self.links.get(&peer).is_some_and(|link| link.connections == 0) {
                     self.retry_or_forget(peer);
                 }
             }
-            Happened::NewListenAddr { address, .. } if address != self.config.listen => {
+            Libp2pEvent::NewListenAddr { address, .. } if address != self.config.listen => {
                 self.inbox.push(SwarmEvent::Listening(address), None);
             }
-            Happened::ListenerClosed { reason, .. } => {
+            Libp2pEvent::ListenerClosed { reason, .. } => {
                 // A listener closes only after a system error. Open connections are unaffected.
                 tracing::error!(?reason, "no longer listening");
             }
@@ -96,6 +107,9 @@ impl Driver {
         }
     }
 
+    /// Records a member's new connection and its wire `version`. `connections` is the number that
+    /// the member has now. For the first connection, this notifies the application and cancels any
+    /// scheduled dial.
     fn on_connection(&mut self, peer: PeerId, connections: usize, version: Option<u16>) {
         let mut book = self.shared.book();
         let entry = book.peers.entry(peer);
@@ -142,11 +156,12 @@ impl Driver {
     pub(super) fn on_refusal(&mut self, peer: PeerId, refusal: HandshakeError) {
         if let Some(link) = self.links.get_mut(&peer) {
             link.failures = link.failures.max(REFUSED_FAILURES);
-        } else if self.reported.is_some_and(|at| at.elapsed() < REFUSALS_APART) {
+        } else if self.refusal_reported_at.is_some_and(|at| at.elapsed() < REFUSAL_REPORT_INTERVAL)
+        {
             // Limit the rate of reports, because unknown peers can cause any number of failures.
             return;
         } else {
-            self.reported = Some(Instant::now());
+            self.refusal_reported_at = Some(Instant::now());
         }
         self.notify(SwarmEvent::Refused { peer, refusal });
     }
@@ -161,6 +176,9 @@ impl Driver {
         }
     }
 
+    /// Dispatches an event of a request-response protocol: an incoming request, or the response to
+    /// or failure of a request of ours. `is_other` is set if the event comes from the protocol for
+    /// non-members.
     fn on_exchange(
         &mut self,
         swarm: &Swarm<Behaviour>,
@@ -177,7 +195,7 @@ impl Driver {
                 if is_other {
                     self.on_other_request(
                         peer,
-                        swarm.behaviour().talk.origin(connection_id),
+                        swarm.behaviour().member_protocols.origin(connection_id),
                         request,
                         channel,
                     );
@@ -199,11 +217,11 @@ impl Driver {
         }
     }
 
-    /// Passes a member's request to the application. Dropping `channel` tells the peer that the
-    /// request was refused.
+    /// Passes a member's request to the application, or refuses it if the inbox is full. Returning
+    /// early drops `channel`, which tells the peer that the request was refused.
     fn on_request(&mut self, from: PeerId, request: Request, channel: ResponseChannel<Bytes>) {
-        // The codec never decodes a `Request::Out`. If all handles are gone, nobody is left to
-        // reply.
+        // The codec never decodes a `Request::Out`. If the application has dropped all its handles
+        // to the swarm, nobody is left to reply.
         let (Request::In(body, budget), Some(answers)) = (request, self.reply_to.upgrade()) else {
             return;
         };
@@ -215,8 +233,11 @@ impl Driver {
         self.inbox.push(SwarmEvent::Request { from, body, reply }, budget);
     }
 
-    /// Passes a non-member's request to the application. The request is refused if members' events
-    /// are waiting for the application, or if too many such requests are in progress.
+    /// Passes a non-member's request to the application. `origin` is the sender's IP address.
+    ///
+    /// Members have priority, so the request is refused if any event is already waiting for room in
+    /// the application's queue. It is also refused if too many requests of non-members are in
+    /// progress.
     fn on_other_request(
         &mut self,
         from: PeerId,
@@ -239,6 +260,7 @@ impl Driver {
         self.inbox.push(SwarmEvent::OtherRequest { from, origin, body, reply }, budget);
     }
 
+    /// Completes our request `id` by passing `response` to the caller that waits for it.
     fn on_response(&mut self, id: PendingId, response: Bytes) {
         if let Some(PendingRequest { peer, answer }) = self.pending.remove(&id) {
             self.request_done(peer);
@@ -247,6 +269,8 @@ impl Driver {
         }
     }
 
+    /// Fails our request `id`, and passes the matching `RequestError` to the caller that waits for
+    /// it.
     fn on_failure(&mut self, id: PendingId, error: &OutboundFailure) {
         let Some(PendingRequest { peer, answer }) = self.pending.remove(&id) else {
             return;
@@ -262,12 +286,15 @@ impl Driver {
         drop(answer.send(Err(error)));
     }
 
+    /// Removes a finished request from the count that limits our concurrent requests to `peer`.
     fn request_done(&mut self, peer: PeerId) {
         if let Some(link) = self.links.get_mut(&peer) {
             link.requests_in_flight = link.requests_in_flight.saturating_sub(1);
         }
     }
 
+    /// Passes a gossip message to the application for validation, or records that a peer has
+    /// subscribed to or unsubscribed from a topic.
     fn on_gossip(&mut self, swarm: &mut Swarm<Behaviour>, event: gossipsub::Event) {
         match event {
             gossipsub::Event::Message { propagation_source: from, message_id, message } => {
@@ -277,11 +304,12 @@ impl Driver {
                 if !self.inbox.is_clear() {
                     count(&self.shared.counters.gossip_ignored, 1);
                     let ignore = gossipsub::MessageAcceptance::Ignore;
-                    swarm.behaviour_mut().talk.inner.gossip.report_message_validation_result(
-                        &message_id,
-                        &from,
-                        ignore,
-                    );
+                    swarm
+                        .behaviour_mut()
+                        .member_protocols
+                        .inner
+                        .gossip
+                        .report_message_validation_result(&message_id, &from, ignore);
                     return;
                 }
                 let topic = message.topic.into_string();
@@ -309,11 +337,13 @@ impl Driver {
         }
     }
 
+    /// Records a member's round-trip time after a successful ping, or closes the connection after a
+    /// failed ping.
     fn on_ping(&mut self, swarm: &mut Swarm<Behaviour>, event: ping::Event) {
         match event.result {
-            // A non-member may use a member's id, so its round-trip time must not be recorded as
-            // the member's.
-            Ok(_) if !swarm.behaviour().talk.is_member(event.connection) => {}
+            // A non-member could have the same peer id as a member, so its round-trip time must not
+            // be recorded as the member's.
+            Ok(_) if !swarm.behaviour().member_protocols.is_member(event.connection) => {}
             Ok(round_trip) => {
                 // An answered ping resets the backoff.
                 if let Some(link) = self.links.get_mut(&event.peer) {

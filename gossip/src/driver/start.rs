@@ -1,4 +1,8 @@
 //! Starts a swarm, and rebuilds it after a panic.
+//!
+//! A *swarm* is one node's end of the peer-to-peer network. The `Driver` is the event loop that
+//! runs it. The driver and its queues survive a panic, so the caller's handles keep working with
+//! the rebuilt swarm.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -9,7 +13,7 @@ use std::{
 };
 
 use futures::{FutureExt, StreamExt};
-use libp2p::{Multiaddr, Swarm, core::transport::TransportError, swarm::SwarmEvent as Happened};
+use libp2p::{Multiaddr, Swarm, core::transport::TransportError, swarm::SwarmEvent as Libp2pEvent};
 use tokio::sync::{Notify, Semaphore, mpsc, watch};
 
 use super::{Driver, Exit};
@@ -19,7 +23,7 @@ use crate::event::SwarmEvent;
 use crate::handle::{Shared, SwarmHandle, count};
 use crate::inbox::{Delivery, EventReceiver, Inbox};
 
-/// The most commands queued for the swarm's task.
+/// The maximum number of commands queued for the swarm's task.
 const COMMANDS_MAX: usize = 1_024;
 /// The time limit for the transport to report its listening address.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -27,7 +31,8 @@ const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
 /// core busy.
 const RESTART_DELAY: Duration = Duration::from_secs(1);
 
-/// Starts a swarm on the ambient tokio runtime. It listens when this returns.
+/// Starts a swarm on the current tokio runtime, and waits until it is listening. Returns the handle
+/// for sending and the receiver of incoming events.
 ///
 /// # Errors
 /// [`SpawnError`]; a port that is in use is [`SpawnError::PortInUse`].
@@ -37,7 +42,7 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
     let shared =
         Arc::new(Shared::new(local, config.topics.clone(), config.ask_only, config.limits.clone()));
     let (delivery, events) = Delivery::new(&config.limits);
-    let (swarm, listen) = listening(&config, &panicked, &shared, &delivery).await?;
+    let (swarm, listen) = build_and_listen(&config, &panicked, &shared, &delivery).await?;
     // A swarm that is built again must use the same port.
     config.listen = listen.clone();
     shared.listen.get_or_init(|| listen.clone());
@@ -60,7 +65,7 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
         timers: BTreeSet::new(),
         draws: 0,
         random: RandomState::new(),
-        reported: None,
+        refusal_reported_at: None,
         panicked,
     };
     tokio::spawn(async move {
@@ -71,8 +76,8 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
     Ok((handle, events))
 }
 
-/// Runs the swarm. After a panic it builds a new one on the same port and dials the address book
-/// again.
+/// Runs the swarm until it is stopped. After a panic, builds a new swarm on the same port, retrying
+/// until it can listen, and redials all known peers.
 async fn supervise(mut driver: Driver, mut swarm: Swarm<Behaviour>) {
     loop {
         let run = AssertUnwindSafe(driver.run(&mut swarm)).catch_unwind().await;
@@ -89,9 +94,10 @@ async fn supervise(mut driver: Driver, mut swarm: Swarm<Behaviour>) {
                 () = driver.shared.stop.notified() => return,
                 () = driver.inbox.delivery().closed() => return,
             }
-            // Tasks of the old swarm may still panic. They must not stop the new one.
+            // Tasks of the old swarm may still panic. They must not stop the new swarm, so it gets
+            // a fresh panic signal.
             driver.panicked = Arc::new(Notify::new());
-            match listening(
+            match build_and_listen(
                 &driver.config,
                 &driver.panicked,
                 &driver.shared,
@@ -110,7 +116,7 @@ async fn supervise(mut driver: Driver, mut swarm: Swarm<Behaviour>) {
 }
 
 /// Builds a swarm, waits until it listens, and returns it with its listening address.
-async fn listening(
+async fn build_and_listen(
     config: &SwarmConfig,
     panicked: &Arc<Notify>,
     shared: &Arc<Shared>,
@@ -128,8 +134,10 @@ async fn listening(
     let wait = async {
         loop {
             match swarm.select_next_some().await {
-                Happened::NewListenAddr { address, .. } => return Ok(address),
-                Happened::ListenerClosed { reason: Err(source), .. } => return Err(failed(source)),
+                Libp2pEvent::NewListenAddr { address, .. } => return Ok(address),
+                Libp2pEvent::ListenerClosed { reason: Err(source), .. } => {
+                    return Err(failed(source));
+                }
                 _ => {}
             }
         }

@@ -1,10 +1,13 @@
-//! A layer between Noise and Yamux that disconnects a peer that floods the multiplexer.
+//! Disconnects a peer that floods a connection with frames. This layer sits between Noise, which
+//! encrypts the connection, and Yamux, which multiplexes streams over it.
 //!
-//! Yamux answers a protocol violation with a GoAway but keeps reading. It also does not limit
-//! frames without data (pings, window updates, streams that are opened and reset, data for unknown
-//! streams), each of which costs its sender only twelve bytes. So this layer counts frames with a
-//! token bucket. It disconnects a peer that sends more than any honest peer would, and it stops
-//! reading once we have sent a GoAway.
+//! Yamux does not limit frames that deliver nothing, such as pings, window updates, streams that
+//! are opened and reset, and data for unknown streams. Each costs its sender only twelve bytes. So
+//! this layer charges incoming frames to a token bucket, and fails the connection if the peer sends
+//! more than any honest peer would.
+//!
+//! Yamux also keeps reading after it has answered a protocol violation with a GoAway frame. So this
+//! layer watches outgoing frames too, and stops reading once we have sent a GoAway.
 
 use std::{
     io,
@@ -15,25 +18,28 @@ use std::{
 
 use futures::{AsyncRead, AsyncWrite};
 
+/// The size of a Yamux frame header: version u8, kind u8, flags u16, stream id u32 and length u32.
 const HEADER_BYTES: usize = 12;
+/// The kind of a data frame, which is the only kind with a body.
 const DATA: u8 = 0;
+/// The kind of the frame that terminates a Yamux session.
 const GO_AWAY: u8 = 3;
 /// The Yamux flags that open a stream (SYN) or reset it (RST).
 const SYN_OR_RST: u16 = 1 | 8;
 /// The number of tokens charged for a frame that opens or resets a stream. It is higher than for
 /// other frames, because a stream costs tasks and buffers.
-const STREAM: u32 = 10;
+const STREAM_TOKENS: u32 = 10;
 
 /// The rate limit on a peer's frames.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Allowance {
-    /// The sustained rate, in frames per second.
+    /// The sustained rate, in tokens per second. An ordinary frame costs one token.
     pub(crate) per_second: u32,
-    /// The largest burst of frames after a pause.
-    pub(crate) at_once: u32,
+    /// The capacity of the bucket, in tokens.
+    pub(crate) burst: u32,
     /// Whether frames that carry data count towards the limit. They do not count for committee
     /// members, because the application already limits them by the rate at which it reads.
-    pub(crate) of_data: bool,
+    pub(crate) counts_data: bool,
 }
 
 /// The fields of a Yamux frame header that the guard needs.
@@ -47,15 +53,18 @@ struct Header {
 /// An incremental parser that finds the Yamux frame headers in a stream of bytes.
 #[derive(Debug, Default)]
 struct Frames {
+    /// The header that is being assembled, which can arrive in several reads.
     header: [u8; HEADER_BYTES],
-    have: usize,
+    /// The number of bytes of `header` that have arrived.
+    filled: usize,
     /// The number of body bytes to skip before the next header.
     body: usize,
 }
 
 impl Frames {
-    /// Calls `each` with every header that ends within `bytes`.
-    fn pass(&mut self, mut bytes: &[u8], mut each: impl FnMut(Header)) {
+    /// Consumes the next `bytes` of the stream, and calls `each` with every header that they
+    /// complete. Bodies are skipped.
+    fn feed(&mut self, mut bytes: &[u8], mut each: impl FnMut(Header)) {
         while !bytes.is_empty() {
             if self.body > 0 {
                 let skipped = self.body.min(bytes.len());
@@ -63,16 +72,16 @@ impl Frames {
                 bytes = bytes.get(skipped..).unwrap_or_default();
                 continue;
             }
-            let room = self.header.get_mut(self.have..).unwrap_or_default();
+            let room = self.header.get_mut(self.filled..).unwrap_or_default();
             let taken = room.len().min(bytes.len());
             let (part, rest) = bytes.split_at(taken);
             room.iter_mut().zip(part).for_each(|(to, from)| *to = *from);
             bytes = rest;
-            self.have = self.have.saturating_add(taken);
-            if self.have < HEADER_BYTES {
+            self.filled = self.filled.saturating_add(taken);
+            if self.filled < HEADER_BYTES {
                 return;
             }
-            self.have = 0;
+            self.filled = 0;
             let [_, kind, f0, f1, _, _, _, _, l0, l1, l2, l3] = self.header;
             let header = Header {
                 kind,
@@ -88,11 +97,11 @@ impl Frames {
 }
 
 /// Feeds `bytes` to the parser in chunks of `size`, and returns the kind, flags and length of every
-/// frame.
+/// frame. Tests and fuzz targets use this.
 pub(crate) fn headers(bytes: &[u8], size: usize) -> Vec<(u8, u16, u32)> {
     let (mut frames, mut found) = (Frames::default(), Vec::new());
     let mut note = |Header { kind, flags, length }: Header| found.push((kind, flags, length));
-    bytes.chunks(size.max(1)).for_each(|part| frames.pass(part, &mut note));
+    bytes.chunks(size.max(1)).for_each(|part| frames.feed(part, &mut note));
     found
 }
 
@@ -108,10 +117,11 @@ pub(crate) struct Guarded<C> {
     /// When `left` was last refilled.
     since: Instant,
     /// Whether we have sent a GoAway.
-    is_over: bool,
+    has_sent_go_away: bool,
 }
 
 impl<C> Guarded<C> {
+    /// Wraps the connection `io`, starting with a full bucket.
     pub(crate) fn new(io: C, allowance: Allowance) -> Self {
         let (inbound, outbound) = Default::default();
         Self {
@@ -119,22 +129,22 @@ impl<C> Guarded<C> {
             inbound,
             outbound,
             allowance,
-            left: allowance.at_once,
+            left: allowance.burst,
             since: Instant::now(),
-            is_over: false,
+            has_sent_go_away: false,
         }
     }
 
     /// Takes `frames` tokens from the bucket, refilling it first if needed. Returns `false` if the
     /// peer has exceeded its allowance.
-    fn allows(&mut self, frames: u32, now: Instant) -> bool {
+    fn try_spend(&mut self, frames: u32, now: Instant) -> bool {
         if frames > self.left {
             let passed = now.saturating_duration_since(self.since).as_millis().min(60_000);
             let more =
                 u64::try_from(passed).unwrap_or(0).saturating_mul(self.allowance.per_second.into())
                     / 1_000;
             let more = u32::try_from(more).unwrap_or(u32::MAX);
-            self.left = self.left.saturating_add(more).min(self.allowance.at_once);
+            self.left = self.left.saturating_add(more).min(self.allowance.burst);
             self.since = now;
         }
         let rest = self.left.checked_sub(frames);
@@ -145,29 +155,32 @@ impl<C> Guarded<C> {
 
 /// Returns the number of tokens that a frame costs. Pings (kind 2) also carry the SYN flag, but
 /// open no stream.
-fn weight(header: Header, of_data: bool) -> u32 {
+fn weight(header: Header, counts_data: bool) -> u32 {
     match header {
-        Header { flags, .. } if flags & SYN_OR_RST != 0 && header.kind != 2 => STREAM,
-        Header { kind: DATA, length: 1.., .. } => u32::from(of_data),
+        Header { flags, .. } if flags & SYN_OR_RST != 0 && header.kind != 2 => STREAM_TOKENS,
+        Header { kind: DATA, length: 1.., .. } => u32::from(counts_data),
         _ => 1,
     }
 }
 
 impl<C: AsyncRead + Unpin> AsyncRead for Guarded<C> {
+    /// Reads from the connection and charges the frames that have arrived. Fails if the peer has
+    /// exceeded its allowance, and reports the end of the stream once we have sent a GoAway.
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
         buffer: &mut [u8],
     ) -> Poll<io::Result<usize>> {
         let this = &mut *self;
-        if this.is_over {
+        if this.has_sent_go_away {
             return Poll::Ready(Ok(0));
         }
         let read = ready!(Pin::new(&mut this.io).poll_read(cx, buffer))?;
-        let (mut frames, of_data) = (0u32, this.allowance.of_data);
+        let (mut frames, counts_data) = (0u32, this.allowance.counts_data);
         let bytes = buffer.get(..read).unwrap_or_default();
-        this.inbound.pass(bytes, |header| frames = frames.saturating_add(weight(header, of_data)));
-        if frames > 0 && !this.allows(frames, Instant::now()) {
+        this.inbound
+            .feed(bytes, |header| frames = frames.saturating_add(weight(header, counts_data)));
+        if frames > 0 && !this.try_spend(frames, Instant::now()) {
             return Poll::Ready(Err(io::Error::other(
                 "the peer sends more frames than any honest one",
             )));
@@ -177,6 +190,7 @@ impl<C: AsyncRead + Unpin> AsyncRead for Guarded<C> {
 }
 
 impl<C: AsyncWrite + Unpin> AsyncWrite for Guarded<C> {
+    /// Writes to the connection, and records whether the written bytes contain a GoAway.
     fn poll_write(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -184,8 +198,9 @@ impl<C: AsyncWrite + Unpin> AsyncWrite for Guarded<C> {
     ) -> Poll<io::Result<usize>> {
         let this = &mut *self;
         let written = ready!(Pin::new(&mut this.io).poll_write(cx, bytes))?;
-        let (bytes, is_over) = (bytes.get(..written).unwrap_or_default(), &mut this.is_over);
-        this.outbound.pass(bytes, |header| *is_over |= header.kind == GO_AWAY);
+        let (bytes, has_sent_go_away) =
+            (bytes.get(..written).unwrap_or_default(), &mut this.has_sent_go_away);
+        this.outbound.feed(bytes, |header| *has_sent_go_away |= header.kind == GO_AWAY);
         Poll::Ready(Ok(written))
     }
 
@@ -208,7 +223,7 @@ mod tests {
         [&[0, kind, 0, flags, 0, 0, 0, 1, 0, 0, 0, body.len() as u8], body].concat()
     }
 
-    const ALLOWANCE: Allowance = Allowance { per_second: 10, at_once: 20, of_data: false };
+    const ALLOWANCE: Allowance = Allowance { per_second: 10, burst: 20, counts_data: false };
 
     #[test]
     fn frames_are_found_however_the_bytes_are_cut() {
@@ -233,21 +248,24 @@ mod tests {
         assert!(!end(frame(1, 0, b"").repeat(22), ALLOWANCE));
         assert!(!end(frame(0, 1, b"opens").repeat(3), ALLOWANCE));
         assert!(end(frame(0, 0, b"data").repeat(1_000), ALLOWANCE));
-        assert!(!end(frame(0, 0, b"data").repeat(1_000), Allowance { of_data: true, ..ALLOWANCE }));
+        assert!(!end(
+            frame(0, 0, b"data").repeat(1_000),
+            Allowance { counts_data: true, ..ALLOWANCE }
+        ));
     }
 
     #[test]
     fn time_gives_back_what_was_spent_and_no_more() {
         let mut io = Guarded::new((), ALLOWANCE);
         let start = io.since;
-        assert!(io.allows(20, start) && !io.allows(1, start));
+        assert!(io.try_spend(20, start) && !io.try_spend(1, start));
         assert!(
-            io.allows(10, start + Duration::from_secs(1))
-                && !io.allows(1, start + Duration::from_secs(1))
+            io.try_spend(10, start + Duration::from_secs(1))
+                && !io.try_spend(1, start + Duration::from_secs(1))
         );
         assert!(
-            io.allows(20, start + Duration::from_secs(100))
-                && !io.allows(1, start + Duration::from_secs(100))
+            io.try_spend(20, start + Duration::from_secs(100))
+                && !io.try_spend(1, start + Duration::from_secs(100))
         );
     }
 

@@ -1,13 +1,16 @@
-//! The wire format of the handshake.
+//! The messages of the handshake that begins each connection, and their exchange. A *hello* names
+//! the sender's network and wire versions. A *proof* establishes the sender's *role*: whether it is
+//! a committee member. The caller's `Admission` creates and verifies proofs.
 //!
 //! ```text
-//! hello = newest version: u16 LE · network: u32 LE · genesis: 32 bytes · nonce: 32 bytes · oldest version: u16 LE
-//! proof = length: u16 LE, at most PROOF_BYTES_MAX · bytes of Admission
+//! hello = newest version: u16 LE · network: u32 LE · genesis: 32 bytes · nonce: 32 bytes
+//!         · oldest version: u16 LE
+//! proof = length: u16 LE, at most PROOF_BYTES_MAX · that many bytes
 //! ```
 //!
 //! Each side writes its hello, reads the other's, and compares the two. It then writes the proof of
-//! its role over the other's nonce, and reads and verifies the other's proof. This takes one and a
-//! half round trips.
+//! its role, which is bound to the other's nonce so that it cannot be replayed, and reads and
+//! verifies the other's proof. This takes one and a half round trips.
 //!
 //! A side refuses only after it has read everything sent so far. Closing a socket with unread bytes
 //! would reset it, and the peer might then miss our hello, from which it learns what is wrong.
@@ -27,12 +30,15 @@ const HELLO_BYTES: usize = 2 + 4 + 32 + NONCE_BYTES + 2;
 /// Why a hello failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum HelloError {
+    /// The peer is incompatible, or its proof is invalid.
     #[error(transparent)]
     Refused(#[from] HandshakeError),
+    /// The connection failed, or we could not create our nonce or proof.
     #[error("the hello broke off")]
     Io(#[from] io::Error),
 }
 
+/// Encodes our hello from our network, our versions and `nonce`.
 fn encode(tag: &NetworkTag, nonce: &[u8; NONCE_BYTES]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(HELLO_BYTES);
     bytes.extend_from_slice(&tag.newest.to_le_bytes());

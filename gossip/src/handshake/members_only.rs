@@ -1,8 +1,11 @@
 //! Restricts a libp2p behaviour to connections of committee members.
 //!
-//! Each connection starts with a *hello*, our handshake, in which a peer proves to be either a
-//! *member*, identified by its key, or an *other peer*. The wrapped behaviour never sees the
-//! connections of other peers.
+//! Each connection starts with a *hello*, our handshake, in which a peer can prove that it is a
+//! *member*. A member is identified by its committee key, which is separate from its libp2p peer
+//! id.
+//!
+//! Non-members, or *other peers*, can stay connected in limited numbers. Their connections get a
+//! dummy handler, so the wrapped behaviour never sees them.
 
 use std::{
     collections::VecDeque,
@@ -27,12 +30,13 @@ use super::{
 };
 use crate::handle::Shared;
 
-/// The most connections that we keep open to one member. Both sides may dial at once, and a third
-/// connection may be dead without our having noticed.
+/// The maximum number of connections that we keep open to one member. Both sides may dial at once,
+/// and a third connection may be dead without our having noticed.
 const KEPT_PER_MEMBER_MAX: usize = 3;
-/// The hard limit on one member's connections, including those that we are closing but the peer
-/// keeps open.
-const OF_MEMBER_MAX: usize = 12;
+/// The number of connections at which a member's new connections are refused. It is higher than
+/// `KEPT_PER_MEMBER_MAX`, because it also counts connections that we are closing but the peer keeps
+/// open.
+const OPEN_PER_MEMBER_MAX: usize = 12;
 
 /// Why a connection is refused after its hello.
 #[derive(Debug, thiserror::Error)]
@@ -51,9 +55,12 @@ enum Denied {
 struct Member {
     connection: ConnectionId,
     peer: PeerId,
+    /// The key that identifies the member.
     key: Vec<u8>,
+    /// The wire version that the handshake has agreed on.
     version: u16,
-    leaving: bool,
+    /// Whether we have decided to close this connection.
+    closing: bool,
 }
 
 /// A connection of a peer that is no committee member.
@@ -65,15 +72,17 @@ struct OtherPeer {
 }
 
 /// Enforces the limit of `max` connections. If it is exceeded, this finds the IP address with the
-/// most connections, and removes and returns its oldest one. Refusing the newest connection instead
-/// would let the earliest peers lock everybody else out.
+/// most connections, and removes and returns that address's oldest connection, which the caller
+/// must close. Refusing the newest connection instead would let the earliest peers lock everybody
+/// else out.
 fn make_room(others: &mut Vec<OtherPeer>, max: usize) -> Option<OtherPeer> {
     if others.len() <= max {
         return None;
     }
-    let near = |from: Option<IpAddr>| others.iter().filter(|other| other.from == from).count();
-    let most = others.iter().map(|other| near(other.from)).max()?;
-    let oldest = others.iter().position(|other| near(other.from) == most)?;
+    let count_from =
+        |from: Option<IpAddr>| others.iter().filter(|other| other.from == from).count();
+    let highest_count = others.iter().map(|other| count_from(other.from)).max()?;
+    let oldest = others.iter().position(|other| count_from(other.from) == highest_count)?;
     Some(others.remove(oldest))
 }
 
@@ -82,15 +91,17 @@ fn make_room(others: &mut Vec<OtherPeer>, max: usize) -> Option<OtherPeer> {
 pub(crate) struct MembersOnly<B> {
     pub(crate) inner: B,
     shared: Arc<Shared>,
+    /// The inbound connections that have not finished the handshake.
     pending: Pending,
+    /// The application's hooks, which are notified of each new connection of a member.
     admission: Arc<dyn Admission>,
-    /// The members' connections, oldest first. The list is short (see [`OF_MEMBER_MAX`]).
+    /// The members' connections, oldest first. The list is short (see [`OPEN_PER_MEMBER_MAX`]).
     members: Vec<Member>,
     /// Inbound connections of other peers, oldest first.
     others: Vec<OtherPeer>,
     others_max: usize,
     /// Connections to close.
-    leaving: VecDeque<(ConnectionId, PeerId)>,
+    closing: VecDeque<(ConnectionId, PeerId)>,
     /// Whether this node is itself outside every committee, in which case `B` runs on no
     /// connection.
     ask_only: bool,
@@ -105,13 +116,13 @@ impl<B> MembersOnly<B> {
         others_max: usize,
         ask_only: bool,
     ) -> Self {
-        let (members, others, leaving) = Default::default();
+        let (members, others, closing) = Default::default();
         let pending =
             Pending::new(shared.limits.pending_max, shared.limits.pending_per_address_max);
-        Self { inner, shared, admission, pending, members, others, others_max, leaving, ask_only }
+        Self { inner, shared, admission, pending, members, others, others_max, closing, ask_only }
     }
 
-    /// Whether this is a member's connection.
+    /// Returns whether this is a member's connection.
     pub(crate) fn is_member(&self, connection: ConnectionId) -> bool {
         self.members.iter().any(|member| member.connection == connection)
     }
@@ -122,7 +133,7 @@ impl<B> MembersOnly<B> {
         self.others.iter().find(|other| other.connection == connection)?.from
     }
 
-    /// Whether `B` runs on this connection.
+    /// Returns whether `B` runs on this connection.
     fn runs_inner_on(&self, connection: ConnectionId) -> bool {
         !self.ask_only && self.is_member(connection)
     }
@@ -132,8 +143,8 @@ impl<B> MembersOnly<B> {
         self.members.iter().filter(|member| member.peer == peer).count()
     }
 
-    /// The wire version of a member's newest connection. Older ones may be left from before its
-    /// restart.
+    /// Returns the wire version of a member's newest connection. Older connections could date from
+    /// before the member restarted with another version.
     pub(crate) fn version(&self, peer: PeerId) -> Option<u16> {
         self.members.iter().rfind(|member| member.peer == peer).map(|member| member.version)
     }
@@ -146,9 +157,9 @@ impl<B> MembersOnly<B> {
     ///
     /// # Errors
     /// [`Denied::Crowd`].
-    fn room_for(&self, key: &[u8]) -> Result<(), ConnectionDenied> {
+    fn check_room_for(&self, key: &[u8]) -> Result<(), ConnectionDenied> {
         let count = self.members.iter().filter(|member| member.key == key).count();
-        if count < OF_MEMBER_MAX { Ok(()) } else { Err(ConnectionDenied::new(Denied::Crowd)) }
+        if count < OPEN_PER_MEMBER_MAX { Ok(()) } else { Err(ConnectionDenied::new(Denied::Crowd)) }
     }
 
     /// Registers a member's new connection, and schedules the connections that it displaces for
@@ -159,29 +170,35 @@ impl<B> MembersOnly<B> {
     /// - the member's oldest connections beyond `KEPT_PER_MEMBER_MAX`;
     /// - non-member connections with the same peer id, which may use a copy of the member's
     ///   identity.
-    fn enter(&mut self, connection: ConnectionId, peer: PeerId, key: Vec<u8>, version: u16) {
+    fn register_member(
+        &mut self,
+        connection: ConnectionId,
+        peer: PeerId,
+        key: Vec<u8>,
+        version: u16,
+    ) {
         self.admission.enter(&key, peer);
         let mut staying = 1usize;
         for member in
-            self.members.iter_mut().rev().filter(|member| member.key == key && !member.leaving)
+            self.members.iter_mut().rev().filter(|member| member.key == key && !member.closing)
         {
             if member.peer == peer && staying < KEPT_PER_MEMBER_MAX {
                 staying = staying.saturating_add(1);
             } else {
-                member.leaving = true;
-                self.leaving.push_back((member.connection, member.peer));
+                member.closing = true;
+                self.closing.push_back((member.connection, member.peer));
             }
         }
-        self.members.push(Member { connection, peer, key, version, leaving: false });
-        let left = self.others.extract_if(.., |other| other.peer == peer);
-        self.leaving.extend(left.map(|other| (other.connection, other.peer)));
+        self.members.push(Member { connection, peer, key, version, closing: false });
+        let evicted = self.others.extract_if(.., |other| other.peer == peer);
+        self.closing.extend(evicted.map(|other| (other.connection, other.peer)));
     }
 
     /// Removes a connection from all tables, and returns whether it was a member's.
     fn forget(&mut self, connection: ConnectionId) -> bool {
         self.pending.leave(connection);
         self.others.retain(|other| other.connection != connection);
-        self.leaving.retain(|(id, _)| *id != connection);
+        self.closing.retain(|(id, _)| *id != connection);
         let before = self.members.len();
         self.members.retain(|member| member.connection != connection);
         self.members.len() < before
@@ -192,6 +209,8 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
     type ConnectionHandler = Either<THandler<B>, dummy::ConnectionHandler>;
     type ToSwarm = B::ToSwarm;
 
+    /// Refuses a new inbound connection if too many handshakes are in progress. The IP addresses of
+    /// the peers that we dial ourselves get a small extra allowance.
     fn handle_pending_inbound_connection(
         &mut self,
         connection: ConnectionId,
@@ -211,6 +230,11 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         self.inner.handle_pending_inbound_connection(connection, local, remote)
     }
 
+    /// Accepts or denies an inbound connection according to the result of its handshake.
+    ///
+    /// A member gets `B`'s handler, unless this node is itself a non-member. A non-member gets the
+    /// dummy handler, and displaces an older non-member if there are too many. A non-member is
+    /// denied if it has the peer id of a connected member.
     fn handle_established_inbound_connection(
         &mut self,
         connection: ConnectionId,
@@ -221,15 +245,15 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         self.pending.leave(connection);
         match self.handshakes().take(peer, remote) {
             Some(Greeted { role: PeerRole::Member(key), version }) => {
-                self.room_for(&key)?;
+                self.check_room_for(&key)?;
                 if self.ask_only {
-                    self.enter(connection, peer, key, version);
+                    self.register_member(connection, peer, key, version);
                     return Ok(Either::Right(dummy::ConnectionHandler));
                 }
                 let handler = self
                     .inner
                     .handle_established_inbound_connection(connection, peer, local, remote)?;
-                self.enter(connection, peer, key, version);
+                self.register_member(connection, peer, key, version);
                 Ok(Either::Left(handler))
             }
             Some(Greeted { role: PeerRole::Other, .. }) if self.connections(peer) > 0 => {
@@ -241,14 +265,15 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
                     peer,
                     from: pending::ip(remote).map(pending::origin),
                 });
-                let left = make_room(&mut self.others, self.others_max);
-                self.leaving.extend(left.map(|other| (other.connection, other.peer)));
+                let evicted = make_room(&mut self.others, self.others_max);
+                self.closing.extend(evicted.map(|other| (other.connection, other.peer)));
                 Ok(Either::Right(dummy::ConnectionHandler))
             }
             None => Err(ConnectionDenied::new(Denied::NoHello)),
         }
     }
 
+    /// Delegates to `B`, because our own dials are not limited.
     fn handle_pending_outbound_connection(
         &mut self,
         connection: ConnectionId,
@@ -259,6 +284,8 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         self.inner.handle_pending_outbound_connection(connection, peer, addresses, role)
     }
 
+    /// Accepts a connection that we have dialled only if the peer has proven to be a member. The
+    /// connection gets `B`'s handler, unless this node is itself a non-member.
     fn handle_established_outbound_connection(
         &mut self,
         connection: ConnectionId,
@@ -269,15 +296,15 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
     ) -> Result<THandler<Self>, ConnectionDenied> {
         match self.handshakes().take(peer, addr) {
             Some(Greeted { role: PeerRole::Member(key), version }) => {
-                self.room_for(&key)?;
+                self.check_room_for(&key)?;
                 if self.ask_only {
-                    self.enter(connection, peer, key, version);
+                    self.register_member(connection, peer, key, version);
                     return Ok(Either::Right(dummy::ConnectionHandler));
                 }
                 let handler = self
                     .inner
                     .handle_established_outbound_connection(connection, peer, addr, role, port)?;
-                self.enter(connection, peer, key, version);
+                self.register_member(connection, peer, key, version);
                 Ok(Either::Left(handler))
             }
             // We dial only members, so a non-member that answers at a member's address counts as a
@@ -289,6 +316,8 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         }
     }
 
+    /// Forgets connections that have closed or failed, and forwards the event to `B`, unless it
+    /// concerns an established connection on which `B` does not run.
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {
         match event {
             // Correct the connection counts in these events, because `B` knows only members'
@@ -320,6 +349,7 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         }
     }
 
+    /// Forwards an event from `B`'s handler to `B`. The dummy handler emits no events.
     fn on_connection_handler_event(
         &mut self,
         peer: PeerId,
@@ -332,11 +362,12 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         }
     }
 
+    /// Asks the swarm to close the next displaced connection, or polls `B` if there is none.
     fn poll(
         &mut self,
         cx: &mut Context<'_>,
     ) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
-        if let Some((connection, peer_id)) = self.leaving.pop_front() {
+        if let Some((connection, peer_id)) = self.closing.pop_front() {
             let connection = CloseConnection::One(connection);
             return Poll::Ready(ToSwarm::CloseConnection { peer_id, connection });
         }
@@ -351,7 +382,7 @@ mod tests {
     #[test]
     fn many_peers_from_one_address_push_out_none_from_others() {
         let mut others = Vec::new();
-        let mut left = Vec::new();
+        let mut evicted = Vec::new();
         for (number, from) in [1, 2, 9, 9, 9, 9, 9].into_iter().enumerate() {
             let from = Some(IpAddr::from([10, 0, 0, from]));
             others.push(OtherPeer {
@@ -359,8 +390,8 @@ mod tests {
                 peer: PeerId::random(),
                 from,
             });
-            left.extend(make_room(&mut others, 4).map(|other| other.connection));
+            evicted.extend(make_room(&mut others, 4).map(|other| other.connection));
         }
-        assert_eq!(left, [2, 3, 4].map(ConnectionId::new_unchecked));
+        assert_eq!(evicted, [2, 3, 4].map(ConnectionId::new_unchecked));
     }
 }

@@ -1,4 +1,8 @@
-//! Limits the number of inbound connections that have not finished the handshake.
+//! Limits the number of inbound connections that have not finished the handshake. Anybody can open
+//! such connections, and each takes memory.
+//!
+//! An *origin* is an IPv4 address or an IPv6 /48 network. The *address book* lists the known peers
+//! that this node stays connected to.
 
 use std::{
     collections::HashMap,
@@ -24,6 +28,7 @@ const RESERVED_EACH: usize = 4;
 /// that an attacker with many addresses cannot lock out known peers.
 #[derive(Debug)]
 pub(crate) struct Pending {
+    /// The connections that are in their handshake, each with its remote IP address.
     waiting: HashMap<ConnectionId, Option<IpAddr>>,
     max: usize,
     per_address_max: usize,
@@ -56,15 +61,22 @@ impl Pending {
         Ok(())
     }
 
+    /// Checks that another handshake from `ip` fits both the total limit and the limit for its
+    /// origin.
     fn check(&self, ip: Option<IpAddr>) -> Result<(), Crowded> {
         if self.waiting.len() >= self.max {
             return Err(Crowded { from: "everywhere" });
         }
-        let near =
+        let same_origin =
             self.waiting.values().filter(|other| other.map(origin) == ip.map(origin)).count();
-        if near >= self.per_address_max { Err(Crowded { from: "one address" }) } else { Ok(()) }
+        if same_origin >= self.per_address_max {
+            Err(Crowded { from: "one address" })
+        } else {
+            Ok(())
+        }
     }
 
+    /// Unregisters a connection whose handshake has finished or failed.
     pub(crate) fn leave(&mut self, connection: ConnectionId) {
         self.waiting.remove(&connection);
     }

@@ -1,4 +1,8 @@
-//! Runs the hello, our handshake, as a libp2p connection upgrade after Noise and before Yamux.
+//! Runs our handshake, the *hello*, as a libp2p connection upgrade.
+//!
+//! The hello checks the peer's network and establishes whether the peer is a committee member. It
+//! runs after Noise has encrypted the connection and before Yamux multiplexes it, so members and
+//! non-members can get different limits on Yamux streams and frames.
 
 use std::{future::Future, iter, pin::Pin, sync::Arc};
 
@@ -26,15 +30,17 @@ pub(crate) const NAME: &str = "/smt/hello/1";
 /// The frame rate limit for a committee member. It is high because each request opens its own
 /// stream. With eight concurrent requests that are each answered within a millisecond, an honest
 /// member opens several thousand streams a second.
-const MEMBER: Allowance = Allowance { per_second: 50_000, at_once: 50_000, of_data: false };
+const MEMBER: Allowance = Allowance { per_second: 50_000, burst: 50_000, counts_data: false };
 /// The frame rate limit for a non-member, which is enough for 400 requests a second. A request
 /// counts as a dozen frames, and a response of 8 MiB takes about 60 window updates.
-const OTHER_PEER: Allowance = Allowance { per_second: 5_000, at_once: 10_000, of_data: true };
+const OTHER_PEER: Allowance = Allowance { per_second: 5_000, burst: 10_000, counts_data: true };
 
 /// The settings and state that all handshakes of a swarm share.
 #[derive(Debug)]
 pub(crate) struct Handshake {
+    /// Our network and wire versions.
     pub(crate) tag: NetworkTag,
+    /// Creates our proof of membership and verifies the proofs of peers.
     pub(crate) admission: Arc<dyn Admission>,
     pub(crate) shared: Arc<Shared>,
     /// The Yamux settings for committee members.
@@ -57,6 +63,11 @@ impl Hello {
         Self { handshake, peer: *peer, addr: point.get_remote_address().clone() }
     }
 
+    /// Performs the handshake on `io`. Returns the connection, wrapped in the frame rate limit for
+    /// this kind of peer, and the Yamux settings to use.
+    ///
+    /// The result is also recorded in `shared`, where the swarm's task collects it to admit the
+    /// connection or to report the refusal. An I/O error is only logged and counted.
     async fn run<C>(self, mut io: C) -> Result<(Guarded<C>, yamux::Config), HelloError>
     where
         C: AsyncRead + AsyncWrite + Unpin,
@@ -104,6 +115,7 @@ where
     type Error = HelloError;
     type Future = Upgrading<Guarded<C>>;
 
+    /// Performs the handshake on an accepted connection, and then starts Yamux on it.
     fn upgrade_inbound(self, io: C, name: Self::Info) -> Self::Future {
         Box::pin(async move {
             let (io, mux) = self.run(io).await?;
@@ -120,6 +132,7 @@ where
     type Error = HelloError;
     type Future = Upgrading<Guarded<C>>;
 
+    /// Performs the handshake on a dialled connection, and then starts Yamux on it.
     fn upgrade_outbound(self, io: C, name: Self::Info) -> Self::Future {
         Box::pin(async move {
             let (io, mux) = self.run(io).await?;

@@ -1,4 +1,6 @@
-//! The bytes on a stream of messages. The receiver writes nothing back.
+//! The framing of one-way messages on a stream between two peers. Each message has a length and a
+//! timestamp, from which the receiver detects messages that a stalled link has made stale. The
+//! receiver writes nothing back.
 //!
 //! ```text
 //! stream = (length: u32 LE · written_ms: u32 LE · body)*
@@ -22,17 +24,22 @@ pub(super) struct Header {
 impl Header {
     pub(super) const BYTES: usize = 8;
 
+    /// Creates the header for a body of `length` bytes that is written `stream_age` after the
+    /// stream was opened.
     pub(super) fn new(length: usize, stream_age: Duration) -> Self {
         let written_ms =
             u32::try_from(stream_age.as_millis() & u128::from(u32::MAX)).unwrap_or_default();
         Self { length, written_ms }
     }
 
+    /// Appends the header's bytes to `out`.
     pub(super) fn encode(self, out: &mut Vec<u8>) {
         out.extend_from_slice(&u32::try_from(self.length).unwrap_or(u32::MAX).to_le_bytes());
         out.extend_from_slice(&self.written_ms.to_le_bytes());
     }
 
+    /// Decodes a header and checks the length that it announces.
+    ///
     /// # Errors
     /// `InvalidData` if the length exceeds [`MESSAGE_BYTES_MAX`].
     pub(super) fn decode(bytes: [u8; Self::BYTES]) -> io::Result<Self> {

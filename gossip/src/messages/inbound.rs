@@ -1,4 +1,9 @@
-//! Reads the peer's stream and hands its messages to the application.
+//! Reads one-way messages from a peer's stream, and queues them for the *application*, the code
+//! that uses this crate.
+//!
+//! After a stall, the stream's buffers are full of old messages, which would delay new messages.
+//! The sender's application retransmits what it still needs, so the reader abandons such a stream,
+//! and the sender opens another.
 
 use std::{convert::Infallible, io, time::Duration};
 
@@ -13,7 +18,8 @@ use crate::event::SwarmEvent;
 use crate::handle::count;
 
 /// The number of messages after which the reader yields to the connection's other protocols. It
-/// counts messages rather than bytes, so that a flood of empty messages cannot starve them.
+/// counts messages rather than bytes, so that a flood of empty messages cannot starve those
+/// protocols.
 const MESSAGES_PER_TURN: usize = 256;
 
 /// Receives messages until the stream fails, or until a message arrives so late that the buffered
@@ -56,6 +62,11 @@ impl Arrival {
     }
 }
 
+/// Reads one message and queues it for the application, waiting for room if necessary. While it
+/// waits, the message is counted as held, which signals that the application is behind.
+///
+/// Returns the message's arrival, which is `previous` in the next call. Fails if the stream breaks,
+/// or if the message is too large or was stalled for longer than `backlog_age_max`.
 async fn receive_one(
     stream: &mut (impl AsyncRead + Unpin),
     previous: Arrival,
@@ -72,8 +83,8 @@ async fn receive_one(
             "the messages are stale after a stall",
         ));
     }
-    // If other peers have used up the memory budget, read and discard this body, so that the
-    // messages behind it are not lost as well.
+    // Large bodies from all peers share one memory budget. If it is used up, read and discard this
+    // body, so that the messages behind it are not lost as well.
     let budget = parts.reading.budget(header.length);
     let body = read_body(stream, header.length, budget.is_ok(), limits.stream_timeout).await?;
     let arrival = Arrival { written_ms: header.written_ms, at: Instant::now() };
@@ -89,8 +100,11 @@ async fn receive_one(
     Ok(arrival)
 }
 
-/// Reads a body, and discards it unless it `is_kept`. The buffer grows only as bytes arrive. The
-/// time limit applies to each chunk, so that a large message can cross a slow link.
+/// Reads a body of `length` bytes. If `is_kept` is false, each chunk overwrites the previous chunk,
+/// and the caller must ignore the result.
+///
+/// The buffer grows only as bytes arrive. The time limit applies to each chunk, so that a large
+/// message can cross a slow link.
 async fn read_body(
     stream: &mut (impl AsyncRead + Unpin),
     length: usize,

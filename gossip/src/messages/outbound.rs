@@ -1,4 +1,7 @@
-//! Writes the messages of the peer's outbox to our stream.
+//! Sends one-way messages to a peer, by moving them from its *outbox*, the peer's send queue, to a
+//! stream that we have opened.
+//!
+//! Dropping old messages is safe, because the protocol above retransmits what it still needs.
 
 use std::{convert::Infallible, future::poll_fn, io, time::Instant};
 
@@ -9,7 +12,8 @@ use super::header::Header;
 use crate::handle::{Shared, count};
 use crate::outbox::{Outbox, Writer};
 
-/// Sends until the stream fails or the peer ends it, and returns the reason.
+/// Sends the outbox's messages on a newly opened `stream`, after dropping those that are too old.
+/// Runs until the stream fails or the peer closes it, and returns the reason.
 pub(super) async fn send(
     stream: impl AsyncRead + AsyncWrite,
     connection: ConnectionId,
@@ -24,16 +28,19 @@ pub(super) async fn send(
     let error = tokio::select! {
         biased;
         // The peer never writes on this stream, but we read from it anyway. The read completes
-        // libp2p's protocol negotiation, and it returns as soon as the peer ends the stream.
+        // libp2p's protocol negotiation, and it returns as soon as the peer closes the stream.
         read = incoming.read(&mut byte) => read.err().unwrap_or_else(|| io::ErrorKind::ConnectionReset.into()),
         Err(error) = write(outgoing, &writer, outbox, shared) => error,
     };
-    // The peer ends the stream after a stall, so the messages that have piled up in the outbox are
-    // stale too.
+    // The peer closes the stream after a stall, so the messages that have piled up in the outbox
+    // are stale too.
     count(expired, writer.clear());
     error
 }
 
+/// Writes messages to `stream` until a write fails. Each iteration waits until the outbox has
+/// messages and `writer` is the peer's newest stream. It then drops expired messages, and writes a
+/// group of the others, each with a header that has its length and the stream's age.
 async fn write(
     mut stream: impl AsyncWrite + Unpin,
     writer: &Writer<'_>,

@@ -12,7 +12,7 @@ use libp2p::{
 use tokio::{sync::oneshot, time::sleep};
 
 use super::{Parts, header::Header, inbound};
-use crate::codec::Reading;
+use crate::codec::ReadingBudget;
 use crate::config::{Limits, MESSAGE_BYTES_MAX};
 use crate::handle::Shared;
 use crate::inbox::Delivery;
@@ -53,7 +53,7 @@ async fn received(pieces: Vec<(u64, Vec<u8>)>) -> (Vec<usize>, io::ErrorKind) {
         protocol: StreamProtocol::new("/test"),
         shared,
         delivery,
-        reading: Reading::new(1 << 20),
+        reading: ReadingBudget::new(1 << 20),
     };
     let stream = futures::stream::iter(pieces).then(|(pause_ms, bytes)| async move {
         sleep(Duration::from_millis(pause_ms)).await;

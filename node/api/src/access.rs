@@ -3,16 +3,16 @@
 
 use crate::schema::Topic;
 
-/// Who gets the answer of a method, or the events of a topic, on a closed network. On an open one,
-/// everybody gets everything.
+/// Who gets the answer of a method, or the events of a topic, on a closed network. On an open
+/// network, everybody gets everything.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Audience {
     /// Everybody. The answer reveals nothing about an object except what its program returns to the
     /// caller.
     Anyone,
-    /// Everybody, but the parts of the answer that belong to others are removed.
+    /// Everybody, but the parts of the answer that belong to other users are removed.
     Redacted,
-    /// Only the object's owner, and the parts of the answer that belong to others are removed.
+    /// Only the object's owner, and the parts of the answer that belong to other users are removed.
     Owner,
     /// Only the object's owner, and only if no other key owns an object in the same shard. This is
     /// for Merkle proofs. A proof contains the hashes of neighbouring state entries, so its reader
@@ -34,7 +34,8 @@ impl Audience {
 }
 
 impl Topic {
-    /// Who may subscribe on a closed network.
+    /// Returns who may subscribe to this topic on a closed network. Only `Topic::Object` is
+    /// restricted, because it reports every operation on an object, by any caller.
     #[must_use]
     pub const fn audience(self) -> Audience {
         match self {

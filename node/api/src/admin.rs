@@ -1,8 +1,10 @@
-//! `STATE/admin.toml`: the endpoint of a running node and the token for its `admin_*` methods.
+//! The file `admin.toml` in a node's state directory, through which the operator's commands find
+//! the running node and authenticate to it. It holds the node's endpoint, and the token that its
+//! `admin_*` RPC methods require.
 //!
-//! Each start writes a new token. Only the owner can read the file (mode 0600), so whoever can read
-//! the state directory controls the node. The token travels in the header
-//! `Authorization: Bearer …`, never on a command line.
+//! The node writes a new token each time it starts. Anybody who can read the token controls the
+//! node, so only the file's owner has access (mode 0600). The token is sent in the HTTP header
+//! `Authorization: Bearer …`, and never appears on a command line.
 
 use serde::Deserialize;
 use smt_base::durable;
@@ -12,6 +14,7 @@ use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 /// Name of the file in the state directory.
 pub const FILE: &str = "admin.toml";
+/// The maximum size of the file, in bytes.
 const BYTES_MAX: usize = 1024;
 
 /// Why the file cannot be used.
@@ -35,7 +38,7 @@ pub enum AdminError {
     /// The file's content cannot be parsed.
     #[error("{} is damaged; restart the node to write it anew", .0.display())]
     Malformed(PathBuf),
-    /// The system has no randomness.
+    /// The operating system could not provide random bytes for the token.
     #[error("cannot get random bytes from the system: {0}")]
     Random(getrandom::Error),
 }
@@ -58,7 +61,8 @@ impl fmt::Debug for Admin {
 }
 
 impl Admin {
-    /// Writes the file with a new token. The caller holds the directory's lock.
+    /// Generates a new token, and writes it with the endpoint `rpc` to the file in the directory
+    /// `state`. The caller must hold the lock that keeps other nodes out of that directory.
     ///
     /// # Errors
     /// [`AdminError`].
@@ -80,7 +84,7 @@ impl Admin {
         Ok(admin)
     }
 
-    /// Reads the file.
+    /// Reads the endpoint and the token from the file in the directory `state`.
     ///
     /// # Errors
     /// [`AdminError`].
@@ -98,7 +102,7 @@ impl Admin {
         text.and_then(|text| toml::from_str(text).ok()).ok_or(AdminError::Malformed(file))
     }
 
-    /// Whether `bytes` equal the token. The comparison takes constant time.
+    /// Returns whether `bytes` equal the token. The comparison takes constant time.
     #[must_use]
     pub fn is_token(&self, bytes: &[u8]) -> bool {
         // Compare hashes, because equality of `blake3::Hash` takes constant time.

@@ -14,7 +14,7 @@ use std::future::Future;
 pub struct Health {
     /// Whether the node is ready to serve clients.
     pub readiness: Readiness,
-    /// Why the node is not ready, for people. Empty if it is ready.
+    /// Why the node is not ready, in human-readable form. Empty if it is ready.
     pub reasons: Vec<String>,
     /// `false` if only a restart can help, because a part of the node does not answer any more.
     pub live: bool,
@@ -28,7 +28,7 @@ pub struct Realm {
     pub network: NetworkId,
     /// The network's genesis hash.
     pub genesis_hash: Digest,
-    /// Whether the network is closed.
+    /// Whether the network is closed, which means that only an object's owner may see its state.
     pub is_closed: bool,
     /// A value that distinguishes this node from all others.
     pub node: [u8; 32],
@@ -37,11 +37,13 @@ pub struct Realm {
     pub time_us: u64,
     /// The node's shard.
     pub shard: ShardAddress,
-    /// The time of the node's shard, in microseconds since 1970. It stays ahead of `time_us` for a
-    /// while after the shard's clocks were set back.
+    /// The time of the node's shard, in microseconds since 1970. A shard's time never goes back. So
+    /// if its replicas' system clocks are set back, this value stays ahead of `time_us` for a
+    /// while.
     pub shard_time_us: u64,
 }
 
+/// Generates the `Backend` trait from the rows of the method table.
 macro_rules! backend_trait {
     (
         backend {
@@ -51,10 +53,12 @@ macro_rules! backend_trait {
         server { $($ignored:tt)* }
     ) => {
         /// The node behind the interface. Each method returns a reply, or an error of a kind listed
-        /// in its row. A panic in a method is logged and answered as `internal`.
+        /// in its row of the method table. A panic in a method is logged and answered as
+        /// `internal`.
         ///
         /// A future is dropped at any await if its client disconnects or the call takes too long.
-        /// Work that must continue, such as an accepted payment, must not live in it.
+        /// Work that must continue, such as an accepted payment, must therefore run outside that
+        /// future.
         pub trait Backend: Send + Sync + 'static {
             $(
                 #[doc = $summary]
@@ -62,11 +66,13 @@ macro_rules! backend_trait {
             )*
 
             /// Sends events of a topic to `sink` until [`EventSink::send`] returns `false`, or
-            /// drops the sink when no more events can come. For `transaction`, the first event is
-            /// the current stage, so that nothing is missed between a query and the subscription.
+            /// drops the sink when no more events can come. For the topic `transaction`, the first
+            /// event is the payment's current stage, so that nothing is missed between a query and
+            /// the subscription.
             fn subscribe(&self, request: Subscribe, sink: EventSink) -> impl Future<Output = Result<(), RpcError>> + Send;
 
-            /// The node's health. Must not block, because it is called on the connection's task.
+            /// Returns the node's health. Must not block, because it is called on the connection's
+            /// task.
             fn health(&self) -> Health;
 
             /// Returns the network, the node's identity and the time. Must not block.

@@ -7,11 +7,11 @@ use crate::wire::BAD_ENCODING;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-/// The greatest number of JSON values in the parameters of a call. The longest valid list has a
-/// quarter of that.
+/// The maximum number of JSON values in the parameters of a call. The longest list that any method
+/// accepts has 1,024 items.
 const VALUES_MAX: usize = 4_096;
 
-/// The greatest length of a string that is not hex, in bytes.
+/// The maximum length of a string that is not hex, in bytes.
 const TEXT_BYTES_MAX: usize = 4_096;
 
 /// The parameters of a request, which may have rules that their types do not express.
@@ -37,7 +37,7 @@ pub fn decode<P: Check + DeserializeOwned>(params: &str) -> Result<P, RpcError> 
     // gives better errors.
     let request = match params.starts_with('{').then(|| serde_json::from_str::<P>(params)) {
         Some(Ok(request)) => request,
-        _ => decode_named(named(params)?)?,
+        _ => decode_named(parse_object(params)?)?,
     };
     request.check().map_err(|text| RpcError::new(ErrorKind::InvalidParams, text))?;
     Ok(request)
@@ -46,7 +46,7 @@ pub fn decode<P: Check + DeserializeOwned>(params: &str) -> Result<P, RpcError> 
 /// Scans the JSON text and refuses parameters with too many values, or with a long string that is
 /// not hex.
 ///
-/// No method takes such parameters, so they would be refused anyway, but parsing them first would
+/// No method accepts such parameters, so they would be refused anyway, but parsing them first would
 /// be expensive. Many tiny values take a hundred times as much memory when parsed as their text
 /// does. A long string would be quoted whole in the decoder's error, with up to six bytes for each
 /// character.
@@ -69,7 +69,9 @@ pub(crate) fn check_shape(params: &str) -> Result<(), RpcError> {
     Ok(())
 }
 
-/// Skips the rest of a string, and refuses it if it is long and not hex.
+/// Advances `bytes` from just after a JSON string's opening quote to just after its closing quote.
+/// Refuses a long string unless it looks like hex, meaning that it has only ASCII letters and
+/// digits.
 fn check_string(bytes: &mut std::slice::Iter<'_, u8>) -> Result<(), RpcError> {
     let text = bytes.as_slice();
     // Find the closing quote first, and check the characters only if the string is long, which is
@@ -91,7 +93,7 @@ fn check_string(bytes: &mut std::slice::Iter<'_, u8>) -> Result<(), RpcError> {
 }
 
 /// Parses `params` as a JSON object. Null and an empty array count as an empty object.
-fn named(params: &str) -> Result<Value, RpcError> {
+fn parse_object(params: &str) -> Result<Value, RpcError> {
     let malformed = |error| {
         RpcError::new(ErrorKind::MalformedJson, format!("the request is not JSON: {error}"))
     };
@@ -118,9 +120,9 @@ pub fn decode_named<P: DeserializeOwned>(mut named: Value) -> Result<P, RpcError
         Ok(request) => return Ok(request),
         Err(error) => error.into_inner().to_string(),
     };
-    // Find the invalid parameter by decoding each parameter alone. A valid one then fails too,
-    // because the others are missing. But that error has no path to a field, so such errors are
-    // ignored.
+    // Find the invalid parameter by decoding each parameter alone. Decoding can then fail for a
+    // valid parameter too, because the other parameters are missing. Ignore such errors. They can
+    // be recognised because they have no path to a field.
     let culprit = names::<P>().iter().find_map(|name| {
         let alone = Value::from_iter([(*name, named.get_mut(name)?.take())]);
         let error = decode(&alone).err().filter(|error| error.path().iter().next().is_some())?;

@@ -1,7 +1,8 @@
-//! A typed blocking client for the operators' commands and the tests.
+//! A typed, blocking JSON-RPC client that calls one node over HTTP. The node operators' commands
+//! and the tests use it.
 //!
 //! For HTTPS, the endpoint's certificate must come from an authority that this system trusts, or
-//! from one in the file SSL_CERT_FILE.
+//! from an authority in the file that the environment variable `SSL_CERT_FILE` names.
 //!
 //! The client does not sanitise the texts in answers, so a malicious endpoint can put any
 //! characters into them. Print them through [`smt_base::output`].
@@ -26,7 +27,7 @@ const REPLY_BYTES_MAX: u64 = 16 << 20;
 /// Time limit for connecting.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Extra time for a reply, beyond the time that the request asks the server to wait.
-const MARGIN: Duration = Duration::from_secs(10);
+const TIMEOUT_MARGIN: Duration = Duration::from_secs(10);
 
 /// Why a call failed.
 #[derive(Debug, thiserror::Error)]
@@ -57,7 +58,7 @@ pub enum ClientError {
 }
 
 impl ClientError {
-    /// The error's kind, if the server has answered.
+    /// Returns the error's kind, if the server has answered.
     #[must_use]
     pub fn kind(&self) -> Option<ErrorKind> {
         match self {
@@ -66,8 +67,8 @@ impl ClientError {
         }
     }
 
-    /// Whether the same call may succeed later. Missing answers are retryable, because submitting
-    /// the same bytes again is always safe.
+    /// Returns whether the same call may succeed later. A call that got no answer is retryable,
+    /// because submitting the same bytes again is always safe.
     #[must_use]
     pub fn retryable(&self) -> bool {
         match self {
@@ -107,8 +108,11 @@ fn last_started<'a>(urls: &[&'a str]) -> Option<&'a str> {
 pub struct Client {
     url: String,
     agent: ureq::Agent,
+    /// The value of the `Authorization` header, which carries the token for `admin_*` methods.
     authorization: Option<String>,
+    /// The id of the next JSON-RPC request.
     next_id: Arc<AtomicU64>,
+    /// Set once the client has logged in.
     user: OnceLock<Arc<User>>,
 }
 
@@ -120,13 +124,14 @@ struct User {
 }
 
 impl fmt::Debug for Client {
-    /// Formats the URL only, so that the token never reaches a log.
+    /// Formats the URL only, so that the admin token never reaches a log.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Client").field("url", &self.url).finish_non_exhaustive()
     }
 }
 
-/// The settings for HTTPS: certificates are verified by the system's roots.
+/// Returns the TLS settings for HTTPS, which verify certificates against the system's root
+/// certificates.
 #[must_use]
 pub fn tls() -> TlsConfig {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -137,7 +142,8 @@ pub fn tls() -> TlsConfig {
 }
 
 impl Client {
-    /// A client for `url`, `http://host:port` or `https://host`. Connects at the first call.
+    /// Creates a client for `url`, which has the form `http://host:port` or `https://host`. The
+    /// client connects at its first call.
     #[must_use]
     pub fn new(url: impl Into<String>) -> Client {
         // Ignore the proxy settings in the environment, because a proxy would also receive calls to
@@ -183,8 +189,8 @@ impl Client {
         Ok(())
     }
 
-    /// Fetches a challenge and signs it with `key`. Returns the value for the `login` member of
-    /// calls to this endpoint.
+    /// Fetches a challenge and signs it with `key`. Returns the value for the `login` field of
+    /// requests to this endpoint.
     ///
     /// # Errors
     /// As [`Client::call`]; also if the challenge is not for the network with `genesis_hash`.
@@ -208,7 +214,7 @@ impl Client {
         })
     }
 
-    /// The endpoint.
+    /// Returns the endpoint's URL.
     #[must_use]
     pub fn url(&self) -> &str {
         &self.url
@@ -217,7 +223,8 @@ impl Client {
     /// Calls a method: `client.call::<GetAccount>(&ByAddress { address })`.
     ///
     /// # Errors
-    /// [`ClientError::Rpc`] is the server's answer; with the others there is no valid answer.
+    /// [`ClientError::Rpc`] if the server has answered with an error. The other variants mean that
+    /// no valid answer has arrived.
     pub fn call<M: MethodDef>(&self, params: &M::Params) -> Result<M::Reply, ClientError> {
         let protocol =
             |text: String| ClientError::Protocol { url: self.url.clone(), method: M::NAME, text };
@@ -226,8 +233,9 @@ impl Client {
         serde_json::from_value(reply).map_err(|error| protocol(error.to_string()))
     }
 
-    /// Calls `smt_getGenesis`, and also fetches the file's parts if the file is too large for one
-    /// reply. Nothing in the result is verified.
+    /// Calls `smt_getGenesis`. If the genesis file is too large for one reply, downloads it in
+    /// parts. The result has no `file` if the endpoint announces an oversized file, or sends a part
+    /// that is missing or too long. Nothing in the result is verified.
     ///
     /// # Errors
     /// [`ClientError`].
@@ -251,18 +259,19 @@ impl Client {
         Ok(GenesisReply { file: Some(file.into()), ..reply })
     }
 
-    /// Calls a method by name with parameters in JSON form.
+    /// Calls a method by name with parameters in JSON form. If the client's login has expired, logs
+    /// in again and retries once.
     ///
     /// # Errors
     /// As [`Client::call`].
     pub fn call_value(&self, method: &'static str, params: Value) -> Result<Value, ClientError> {
         let Some(user) = self.user.get() else { return self.send(method, &params, None) };
-        let kept = || user.login.lock().unwrap_or_else(PoisonError::into_inner);
-        let login = kept().clone();
+        let cached_login = || user.login.lock().unwrap_or_else(PoisonError::into_inner);
+        let login = cached_login().clone();
         match self.send(method, &params, Some(login)) {
             Err(error) if error.kind() == Some(ErrorKind::LoginExpired) => {
                 let login = self.login(&user.key, user.genesis_hash)?;
-                kept().clone_from(&login);
+                cached_login().clone_from(&login);
                 self.send(method, &params, Some(login))
             }
             reply => reply,
@@ -274,12 +283,14 @@ impl Client {
     #[must_use]
     pub fn metrics(&self) -> Option<String> {
         let request = self.agent.get(format!("{}/metrics", self.url.trim_end_matches('/')));
-        let mut response = request.config().timeout_global(Some(MARGIN)).build().call().ok()?;
+        let mut response =
+            request.config().timeout_global(Some(TIMEOUT_MARGIN)).build().call().ok()?;
         response.body_mut().read_to_string().ok().filter(|_| response.status().is_success())
     }
 
-    /// Sends one JSON-RPC request and returns its result. The time limit is the wait that the
-    /// request asks of the server, plus `MARGIN`.
+    /// Sends one JSON-RPC request and returns its result. The time limit is the request's
+    /// `timeout_ms`, which is how long the server may wait before it answers, plus
+    /// `TIMEOUT_MARGIN`.
     fn send(
         &self,
         method: &'static str,
@@ -305,7 +316,7 @@ impl Client {
             .agent
             .post(&self.url)
             .config()
-            .timeout_global(Some(Duration::from_millis(wait).saturating_add(MARGIN)))
+            .timeout_global(Some(Duration::from_millis(wait).saturating_add(TIMEOUT_MARGIN)))
             .build()
             .header("content-type", "application/json");
         if let Some(authorization) = &self.authorization {

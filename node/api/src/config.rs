@@ -1,4 +1,6 @@
 //! The settings of a JSON-RPC endpoint, most of which are limits. Each limit has a test.
+//!
+//! The comments on the fields are published in the book's reference of settings.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,29 +8,31 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RpcConfig {
-    /// The most open connections, including WebSockets. When the endpoint is full, it makes room
-    /// for a client from another IP network by closing a connection of the IP network that has the
-    /// most.
+    /// The maximum number of open connections, including WebSockets. When the endpoint is full, it
+    /// closes a connection of the IP network that has the most connections, to make room for a
+    /// client from another IP network.
     pub connections_max: usize,
-    /// The most open connections per IP address. Behind a proxy, this limits each client's
-    /// concurrent requests and WebSockets. With IPv6, all limits per address apply to a /64, while
-    /// a /56 gets twice as much, and a /48 four times.
+    /// The maximum number of open connections per IP address. Behind a proxy, this limits each
+    /// client's concurrent requests and WebSockets. With IPv6, all limits per address apply to a
+    /// /64, while a /56 gets twice as much, and a /48 four times.
     pub connections_per_address_max: usize,
     /// The memory for the running requests and the unsent replies and events of all clients. One
     /// half is reserved for clients that use little. Of the other half, one address may use a
     /// quarter of what is free.
     pub memory_bytes_max: usize,
-    /// The greatest length of a request or WebSocket message.
+    /// The maximum length of a request or WebSocket message.
     pub request_bytes_max: usize,
-    /// The greatest length of a reply.
+    /// The maximum length of a reply.
     pub response_bytes_max: usize,
-    /// The most calls in one batch.
+    /// The maximum number of calls in one JSON-RPC batch.
     pub batch_calls_max: usize,
-    /// The most subscriptions per connection. Each counts as 2 KiB of its client's memory.
+    /// The maximum number of subscriptions per connection. Each counts as 2 KiB of its client's
+    /// memory.
     pub subscriptions_max: usize,
-    /// The most events that are queued for one subscription before its reader counts as too slow.
+    /// The maximum number of events that are queued for one subscription before its reader counts
+    /// as too slow.
     pub subscription_queue_max: usize,
-    /// The most concurrent calls per WebSocket.
+    /// The maximum number of concurrent calls per WebSocket.
     pub socket_calls_max: usize,
     /// The cost units that one address may use per second, or 0 for no limit. A query costs 1, a
     /// payment costs 10, and a getter costs 1 per 50 µs. The time spent on an address's connections
@@ -39,7 +43,7 @@ pub struct RpcConfig {
     /// this machine, such as load generators. This also applies behind a proxy. Each exempt client
     /// can overload the node.
     pub exempt: Vec<String>,
-    /// How much unused rate a client may save up, in milliseconds.
+    /// The size of a burst: a client may save up this many milliseconds' worth of `rate_per_s`.
     pub rate_burst_ms: u32,
     /// Time limit for a request's header, and for idle connections.
     pub header_timeout_ms: u32,
@@ -52,16 +56,17 @@ pub struct RpcConfig {
     /// Interval between pings of a WebSocket. A peer that is silent for twice as long is
     /// disconnected.
     pub ping_ms: u32,
-    /// Addresses or networks (`10.0.0.0/8`) of proxies in front of the endpoint. Only their header
-    /// `X-Forwarded-For` is used, and limits apply to the client it names.
+    /// Addresses or networks (`10.0.0.0/8`) of proxies in front of the endpoint. The header
+    /// `X-Forwarded-For` is trusted only from these proxies, and limits apply to the client that
+    /// the header names.
     pub proxies: Vec<String>,
-    /// Names accepted in `Host`, beside `localhost` and IP addresses. On a closed network, also
+    /// Names accepted in `Host`, besides `localhost` and IP addresses. On a closed network, also
     /// list the IP address that clients dial if it is not the machine's own, because logins are
-    /// signed for it.
+    /// signed for the address that was dialled.
     pub allowed_hosts: Vec<String>,
-    /// Values accepted in `Origin`, beside that of the endpoint itself. Requests without `Origin`
-    /// do not come from web pages. `*` lets every page call, which suits an endpoint that the whole
-    /// world can reach anyway.
+    /// Values accepted in `Origin`, besides that of the endpoint itself. Requests without `Origin`
+    /// do not come from web pages. `*` lets every web page call the endpoint, which is suitable if
+    /// the endpoint is public anyway.
     pub allowed_origins: Vec<String>,
     /// Whether every web page that comes from this machine may use the endpoint. For development
     /// networks.

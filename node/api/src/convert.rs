@@ -12,7 +12,8 @@ use smt_types::{
     ReplicaIndex, ShardAddress, Signature, SignedOperation, SignedPayment,
 };
 
-/// Offset of the memo's length in a payment, after network, payer key, seq, payee and amount.
+/// The byte offset of the memo's length prefix in an encoded payment. It comes after the network,
+/// payer key, seq, payee and amount.
 pub const MEMO_LENGTH_OFFSET: usize = 4 + 32 + 8 + 32 + 8;
 
 /// Decodes a signed payment.
@@ -20,6 +21,10 @@ pub const MEMO_LENGTH_OFFSET: usize = 4 + 32 + 8 + 32 + 8;
 /// # Errors
 /// `memo_too_long`, `weak_key` or `bad_encoding`.
 pub fn signed_payment(bytes: &HexBytes) -> Result<SignedPayment, RpcError> {
+    // Check the memo's length before decoding, so that an oversized memo is reported as
+    // `memo_too_long` instead of `bad_encoding`. The longest valid memo is one that calls an
+    // object's method, with `MAX_CALL_BYTES`. A length that exceeds the whole input means that the
+    // bytes are malformed, which the decoder reports.
     let memo = bytes
         .0
         .get(MEMO_LENGTH_OFFSET..)
@@ -39,10 +44,11 @@ pub fn signed_payment(bytes: &HexBytes) -> Result<SignedPayment, RpcError> {
     })
 }
 
-/// Decodes the signatures of a header.
+/// Decodes the replicas' signatures of a snapshot header, without verifying them. Each replica
+/// signs twice: with ed25519, and on the BabyJubJub curve (`jub`) for the circuits.
 ///
 /// # Errors
-/// [`DecodeError`] for a signature of another length.
+/// [`DecodeError`] for a signature that does not have 64 bytes.
 pub fn header_signatures(
     signatures: &[crate::schema::HeaderSignature],
 ) -> Result<Vec<HeaderSignature>, DecodeError> {
@@ -103,7 +109,7 @@ impl From<FormError> for RpcError {
     }
 }
 
-/// Decodes an address of this network.
+/// Decodes a bech32m address, which must have this network's address prefix `hrp`.
 ///
 /// # Errors
 /// `wrong_prefix` or `bad_address`.
@@ -123,13 +129,13 @@ pub fn address(text: &AddressText, hrp: Hrp) -> Result<Address, RpcError> {
     }
 }
 
-/// Encodes an address of this network.
+/// Encodes an address in bech32m, with this network's address prefix `hrp`.
 #[must_use]
 pub fn address_text(address: &Address, hrp: Hrp) -> AddressText {
     AddressText(address.to_bech32(hrp))
 }
 
-/// Parses the name of a shard in a network with 3^`level` shards.
+/// Parses the name of a shard, such as `0.2`, in a network with 3^`level` shards.
 ///
 /// # Errors
 /// `unknown_shard`.

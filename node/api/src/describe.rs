@@ -1,9 +1,9 @@
-//! JSON schemas of requests and replies, and what is derived from them: examples, and the names of
-//! types in the reference.
+//! Generates and inspects the JSON schemas of RPC requests and replies. `rpc.discover` publishes
+//! the schemas, and the book's RPC reference takes its examples and type names from them.
 //!
 //! Structs and enums derive [`JsonSchema`], which takes its descriptions from their doc comments.
-//! The basic types in [`wire`](crate::wire) state their own schema, with their name in the
-//! reference as `title` and one value in `examples`.
+//! The basic types in [`wire`](crate::wire) have hand-written schemas. In such a schema, `title` is
+//! the name that the reference shows for the type, and `examples` has one sample value.
 
 use schemars::generate::SchemaSettings;
 use schemars::transform::{RecursiveTransform, Transform as _};
@@ -13,7 +13,7 @@ use serde_json::{Map, Value, json};
 
 /// A type with a JSON schema.
 pub trait Describe: JsonSchema {
-    /// An example in JSON form, with every optional field present.
+    /// Returns an example in JSON form, with every optional field present.
     #[must_use]
     fn example() -> Value {
         let mut generator = generator();
@@ -51,7 +51,9 @@ pub(crate) fn generator() -> SchemaGenerator {
         .into_generator()
 }
 
-/// Brings a derived schema into the form that `rpc.discover` publishes.
+/// Converts a derived schema to the form that `rpc.discover` publishes. It joins the lines of each
+/// description, adds the maximum of each `u32`, forbids null in optional fields, and removes the
+/// top-level `additionalProperties`.
 pub(crate) fn tidy(mut schema: Value) -> Value {
     let mut transform = RecursiveTransform(|schema: &mut Schema| {
         let required: Vec<String> =
@@ -80,6 +82,8 @@ pub(crate) fn tidy(mut schema: Value) -> Value {
 /// Removes null from the schema of an optional field. A field without a value is left out, so it is
 /// never null.
 fn forbid_null(field: &mut Map<String, Value>) {
+    // The derived schema of `Option<T>` has either `"anyOf": [T, null]` or `"type": [T, "null"]`.
+    // In both cases, keep only `T`.
     if let Some(Value::Object(inner)) =
         field.remove("anyOf").and_then(|choices| choices.get(0).cloned())
     {
@@ -90,13 +94,13 @@ fn forbid_null(field: &mut Map<String, Value>) {
     }
 }
 
-/// The named type that a schema refers to.
+/// Returns the name of the type that the schema's `$ref` points to, if it has a `$ref`.
 #[must_use]
 pub fn referenced(schema: &Value) -> Option<&str> {
     schema.get("$ref")?.as_str()?.rsplit('/').next()
 }
 
-/// The fields that a struct always has, in order.
+/// Returns the names of the required fields in a struct's schema, in order.
 #[must_use]
 pub fn required(schema: &Value) -> Vec<&str> {
     schema
@@ -108,7 +112,7 @@ pub fn required(schema: &Value) -> Vec<&str> {
         .collect()
 }
 
-/// A type's name for readers, such as `array of hex string`.
+/// Returns a human-readable name for the schema's type, such as `array of hex string`.
 #[must_use]
 pub fn label(schema: &Value) -> String {
     let text = |key| schema.get(key).and_then(Value::as_str);
@@ -123,6 +127,9 @@ pub fn label(schema: &Value) -> String {
     if schema.get("type").is_some_and(Value::is_array) { format!("{name} or null") } else { name }
 }
 
+/// Builds an example value that matches `schema`. It prefers the schema's own example, picks the
+/// first of several alternatives, and otherwise uses a placeholder of the right type. `types` has
+/// the named schemas that a `$ref` can point to.
 fn example(schema: &Value, types: &Map<String, Value>) -> Value {
     let first = |key| schema.get(key)?.get(0);
     if let Some(value) = first("examples").or(schema.get("const")) {
@@ -147,17 +154,18 @@ fn example(schema: &Value, types: &Map<String, Value>) -> Value {
 
 /// Returns the JSON names of a struct's fields or an enum's values, in the order of their
 /// declaration. The names come from serde, because a schema does not keep that order.
-pub(crate) fn names<T: DeserializeOwned>() -> List {
+pub(crate) fn names<T: DeserializeOwned>() -> NameList {
     T::deserialize(Names(&[])).err().map_or(&[], |names| names.0)
 }
 
-type List = &'static [&'static str];
+/// The names of a struct's fields or an enum's variants.
+type NameList = &'static [&'static str];
 
 /// A deserializer that exists only to capture field or variant names. It fails at once, and is its
 /// own error type, which carries the names that serde passed to it.
 #[derive(Debug, thiserror::Error)]
 #[error("{0:?}")]
-struct Names(List);
+struct Names(NameList);
 
 impl de::Error for Names {
     fn custom<T>(_: T) -> Names {
@@ -175,7 +183,7 @@ impl<'de> Deserializer<'de> for Names {
     fn deserialize_struct<V: Visitor<'de>>(
         self,
         _: &str,
-        fields: List,
+        fields: NameList,
         _: V,
     ) -> Result<V::Value, Names> {
         Err(Names(fields))
@@ -184,7 +192,7 @@ impl<'de> Deserializer<'de> for Names {
     fn deserialize_enum<V: Visitor<'de>>(
         self,
         _: &str,
-        values: List,
+        values: NameList,
         _: V,
     ) -> Result<V::Value, Names> {
         Err(Names(values))

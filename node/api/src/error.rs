@@ -1,10 +1,12 @@
-//! The errors of the JSON-RPC interface. Each has a JSON-RPC code, a message for people, and two
-//! fields for programs: `data.kind` is a name that never changes its meaning, and `data.retryable`
-//! tells whether to try again. The comments on the error kinds are published in the reference.
+//! The errors that the JSON-RPC interface returns to clients.
 //!
-//! Codes are those of JSON-RPC 2.0 if it has one. The others are those of EIP-1474: −32000 invalid
-//! input, −32001 not found, −32002 unavailable, −32003 rejected, −32004 not supported, −32005 limit
-//! exceeded.
+//! Each error has a JSON-RPC code, a human-readable message, and two machine-readable fields.
+//! `data.kind` is a name that never changes its meaning, and `data.retryable` tells the client
+//! whether to try again. The comments on the error kinds are published in the book's reference.
+//!
+//! An error uses the code that JSON-RPC 2.0 defines for it, if there is such a code. All other
+//! codes come from EIP-1474: −32000 invalid input, −32001 not found, −32002 unavailable, −32003
+//! rejected, −32004 not supported, −32005 limit exceeded.
 
 use crate::stage::Stage;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -14,6 +16,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 
+/// Generates `ErrorKind` from a table whose rows are `Variant = "name", code, retryable;`.
 macro_rules! kinds {
     ($($(#[doc = $doc:literal])* $variant:ident = $word:literal, $code:literal, $retryable:literal;)*) => {
         /// What went wrong, as a stable name.
@@ -25,19 +28,19 @@ macro_rules! kinds {
             /// All kinds, in the order of the table.
             pub const ALL: &'static [ErrorKind] = &[$(ErrorKind::$variant,)*];
 
-            /// The name in `data.kind`.
+            /// Returns the kind's name, as it appears in `data.kind`.
             #[must_use]
             pub const fn word(self) -> &'static str {
                 match self { $(ErrorKind::$variant => $word,)* }
             }
 
-            /// The JSON-RPC error code.
+            /// Returns the JSON-RPC error code.
             #[must_use]
             pub const fn code(self) -> i32 {
                 match self { $(ErrorKind::$variant => $code,)* }
             }
 
-            /// Whether the same request can succeed later.
+            /// Returns whether the same request can succeed later.
             #[must_use]
             pub const fn retryable(self) -> bool {
                 match self { $(ErrorKind::$variant => $retryable,)* }
@@ -49,7 +52,7 @@ macro_rules! kinds {
                 match self { $(ErrorKind::$variant => concat!($($doc),*),)* }.trim_start()
             }
 
-            /// The kind with this name.
+            /// Returns the kind with this name.
             #[must_use]
             pub fn from_word(word: &str) -> Option<ErrorKind> {
                 match word { $($word => Some(ErrorKind::$variant),)* _ => None }
@@ -68,8 +71,8 @@ kinds! {
     /// The method controls the node, and the request lacks the node's token
     /// (`Authorization: Bearer …`).
     Unauthorized = "unauthorized", -32600, false;
-    /// The call needs a [login](rpc.md#login): the getter asks for its caller, or the network is
-    /// closed.
+    /// The call needs a [login](rpc.md#login): the getter needs to know its caller, or the network
+    /// is [closed](../concepts/privacy.md).
     LoginRequired = "login_required", -32003, false;
     /// The login has expired, or was signed for another node. Sign a new challenge, and repeat the
     /// call.
@@ -87,15 +90,17 @@ kinds! {
     BodyTooLarge = "body_too_large", -32005, false;
     /// The reply would be too long, so request less.
     ResponseTooLarge = "response_too_large", -32005, false;
-    /// The batch has too many calls.
+    /// The JSON-RPC batch has too many calls.
     BatchTooLarge = "batch_too_large", -32005, false;
-    /// This address sends too many calls.
+    /// This IP address sends too many calls.
     RateLimited = "rate_limited", -32005, true;
     /// The endpoint has too many connections.
     TooManyConnections = "too_many_connections", -32005, true;
-    /// The connection has too many subscriptions, or its client has no memory for another one.
+    /// The connection has too many subscriptions, or its client has used up its share of the
+    /// endpoint's memory.
     TooManySubscriptions = "too_many_subscriptions", -32005, false;
-    /// The connection has too many wills.
+    /// The connection has too many wills, which are operations that the node submits when the
+    /// connection closes.
     TooManyWills = "too_many_wills", -32005, false;
     /// The payment or operation was signed for another network.
     WrongNetwork = "wrong_network", -32000, false;
@@ -135,7 +140,8 @@ kinds! {
     /// The node does not have the data, because it keeps only recent epochs or has fetched its
     /// state from other nodes. `data.details.first_epoch` is its first complete epoch. Query a node
     /// that keeps its full history. For a submitted payment, this means that the seq is used but
-    /// the node does not know by which payment. It may have been this one, so do not sign it again.
+    /// the node does not know by which payment. The submitted payment may be the one that used the
+    /// seq, so do not sign that payment again.
     Pruned = "pruned", -32001, false;
     /// There is no object at this address.
     UnknownObject = "unknown_object", -32001, false;
@@ -165,9 +171,9 @@ kinds! {
     OperationTooLong = "operation_too_long", -32000, false;
     /// The object's program has refused the operation. `data.details.refusal` is the program's own
     /// code for the reason, or [the ledger's](#refusals). The operation has used its seq and
-    /// changed nothing, as it also has after `no_such_method`, `invalid_arguments`, `out_of_fuel`,
-    /// `panicked` and `trapped`. If `data.details.tried` is present, a guest's call has failed its
-    /// [trial](rpc.md#calls-of-guests) instead, and has not used its seq.
+    /// changed nothing. The same is true after `no_such_method`, `invalid_arguments`,
+    /// `out_of_fuel`, `panicked` and `trapped`. If `data.details.tried` is present, a guest's call
+    /// has failed its [trial](rpc.md#calls-of-guests) instead, and has not used its seq.
     Refused = "refused", -32003, false;
     /// The object's program has no such method.
     NoSuchMethod = "no_such_method", -32003, false;
@@ -189,9 +195,9 @@ kinds! {
     /// The requested item does not exist yet, such as the receipt of a payment that is not final,
     /// or the cut of a future epoch.
     NotYet = "not_yet", -32002, true;
-    /// Too few replicas of the shard answer for a quorum, or this one accepts no payments now. The
-    /// outcome is unknown: the payment or operation may still be processed. Sending the same bytes
-    /// again, here or to another replica, is safe.
+    /// Too few replicas of the shard answer for a quorum, or this replica accepts no payments now.
+    /// The outcome is unknown: the payment or operation may still be processed. Sending the same
+    /// bytes again, here or to another replica, is safe.
     ShardUnavailable = "shard_unavailable", -32002, true;
     /// The node has too much work queued; the message names the limit. It has not kept the payment
     /// or operation. Other replicas may still hold an operation, so send the same bytes again.
@@ -200,7 +206,7 @@ kinds! {
     /// may still go through, so resubmit the same bytes.
     Expired = "expired", -32003, true;
     /// The payment has not reached the wanted stage in time. `data.stage` is the stage it has
-    /// reached. The payment continues.
+    /// reached. The payment is still being processed.
     Timeout = "timeout", -32002, true;
     /// The payment's slot is void, because the payer has signed two payments with that seq.
     SlotVoid = "void", -32003, false;
@@ -221,10 +227,11 @@ impl fmt::Display for ErrorKind {
     }
 }
 
-/// The greatest length of an error's message, in bytes. A message may quote the request, so the
-/// middle of a longer one is cut out.
+/// The maximum length of an error's message, in bytes. A message may quote the request, so the
+/// middle of a longer message is cut out.
 pub const MESSAGE_BYTES_MAX: usize = 1 << 10;
 
+/// Cuts the middle out of a message that exceeds `MESSAGE_BYTES_MAX`.
 fn shortened(message: String) -> String {
     const ELLIPSIS: &str = " … ";
     const KEPT: usize = (MESSAGE_BYTES_MAX - ELLIPSIS.len()) / 2;
@@ -243,18 +250,19 @@ fn shortened(message: String) -> String {
 pub struct RpcError {
     /// What went wrong.
     pub kind: ErrorKind,
-    /// A description for people, with the relevant values.
+    /// A human-readable description, with the relevant values.
     pub message: String,
-    /// Whether the same request can succeed later: the kind's default unless more is known.
+    /// Whether the same request can succeed later. This is the kind's default, unless the code that
+    /// raised the error has overridden it.
     pub retryable: bool,
     /// The stage a payment has reached, if known.
     pub stage: Option<Stage>,
-    /// Values for programs, by name.
+    /// Machine-readable details by name, such as the limit that was exceeded.
     pub details: BTreeMap<String, String>,
 }
 
 impl RpcError {
-    /// An error of `kind`.
+    /// Creates an error of `kind`. An overlong message is shortened.
     #[must_use]
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> RpcError {
         let message = shortened(message.into());
@@ -267,14 +275,14 @@ impl RpcError {
         }
     }
 
-    /// Adds the stage reached.
+    /// Records the stage that the payment had reached when the error occurred.
     #[must_use]
     pub fn at_stage(mut self, stage: Stage) -> RpcError {
         self.stage = Some(stage);
         self
     }
 
-    /// Adds a value for programs.
+    /// Adds a machine-readable value to `details`.
     #[must_use]
     pub fn with(mut self, name: &str, value: impl fmt::Display) -> RpcError {
         self.details.insert(name.to_owned(), value.to_string());
@@ -289,6 +297,7 @@ impl RpcError {
     }
 }
 
+/// The JSON form of an `RpcError`.
 #[derive(Serialize, Deserialize)]
 struct Wire {
     code: i32,
@@ -296,6 +305,7 @@ struct Wire {
     data: Option<WireData>,
 }
 
+/// The `data` field of an error's JSON form.
 #[derive(Serialize, Deserialize)]
 struct WireData {
     kind: String,
@@ -350,6 +360,7 @@ impl JsonSchema for RpcError {
         "Error".into()
     }
 
+    /// Returns the schema of `Wire`, because errors are serialised in that form.
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
         let words: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.word()).collect();
         let example = RpcError::new(ErrorKind::NotYet, "the payment is certified, not yet final");

@@ -1,5 +1,8 @@
-//! The worked example of `docs/reference/formats.md`, computed from fixed seeds by the code that
-//! the node runs.
+//! Builds the sample payment, receipt, genesis and proofs whose bytes `docs/reference/formats.md`
+//! shows as a worked example. Tests use them too.
+//!
+//! All keys come from fixed seeds, so the bytes are reproducible. They are computed by the same
+//! code that the node runs, so the document matches the real formats.
 
 use smt_ledger::history::{Entry, Fate, SeqProof, Transactions, commitment};
 use smt_ledger::objects::built_in;
@@ -27,16 +30,16 @@ pub const PAYEE_SEED: u8 = 2;
 pub const REPLICA_SEED: u8 = 16;
 /// The seed byte of the first replica in the example genesis. The other eight use the next values.
 pub const GENESIS_SEED: u8 = 32;
-/// Memo of the example.
+/// The memo of the example payment.
 pub const MEMO: &str = "tea";
 
-/// The payer's secret key.
+/// Returns the payer's secret key.
 #[must_use]
 pub fn payer() -> SecretKey {
     SecretKey::from_seed([PAYER_SEED; 32])
 }
 
-/// The payment, signed.
+/// Returns the example payment, signed by the payer.
 #[must_use]
 pub fn signed_payment() -> SignedPayment {
     Payment {
@@ -51,8 +54,8 @@ pub fn signed_payment() -> SignedPayment {
     .sign(&payer())
 }
 
-/// An operation of the payer, signed: `put ["colour", "red"]` at the built-in object of a network
-/// of one shard.
+/// Returns the example operation, signed by the payer. It calls `put("colour", "red")` on the
+/// built-in key-value object of a network with one shard.
 #[must_use]
 pub fn signed_operation() -> SignedOperation {
     let mut arguments = Vec::new();
@@ -72,12 +75,12 @@ pub fn signed_operation() -> SignedOperation {
     .sign(&payer())
 }
 
-/// The payee's address, as text.
+/// Returns the payee's address, as text.
 pub(crate) fn address() -> String {
     signed_payment().payment.payee.to_bech32(Hrp::Dev)
 }
 
-/// A committee of three in the only shard of its network.
+/// Returns a committee of three in the only shard of its network.
 #[must_use]
 pub fn committee() -> Committee {
     let keys = replicas().map(|(_, ed25519)| {
@@ -87,12 +90,14 @@ pub fn committee() -> Committee {
         .expect("three replicas with different seeds are a committee")
 }
 
+/// Returns the index and the secret key of each replica in the example committee.
 fn replicas() -> impl Iterator<Item = (ReplicaIndex, SecretKey)> {
     (0..3u8).map(|i| (ReplicaIndex(i), SecretKey::from_seed([REPLICA_SEED.saturating_add(i); 32])))
 }
 
 /// Returns a receipt of the example payment. The payment is the first of two in its batch, and
-/// replicas 0 and 2 have applied it with the open epochs 4 and 5.
+/// replicas 0 and 2 have applied it. Their applied records name the *open epochs* 4 and 5. A
+/// replica's open epoch is the first epoch for which it has not yet sent its report.
 #[must_use]
 pub fn receipt() -> Receipt {
     let committee = committee();
@@ -133,8 +138,8 @@ pub fn receipt() -> Receipt {
     }
 }
 
-/// Returns the genesis of a network with three shards, three accounts and no key for proofs, and
-/// its initial state.
+/// Returns an example genesis and the initial state built from it. The network has three shards,
+/// three accounts and no verifying key for recursive proofs.
 #[must_use]
 pub fn genesis() -> (Genesis, GenesisState) {
     let keys = |place: u8| {
@@ -171,8 +176,8 @@ pub fn genesis() -> (Genesis, GenesisState) {
     (genesis, state)
 }
 
-/// Builds a state with three accounts. Returns its parts, a proof of the payer's account, and a
-/// proof that the address of 32 bytes 0xee has no account.
+/// Builds a state with three accounts. Returns the components from which the state root is hashed,
+/// a proof of the payer's account, and a proof that the address `[0xee; 32]` has no account.
 #[must_use]
 pub fn account_proofs() -> (StateParts, AccountProof, AccountProof) {
     let payer = payer().public().address().0;
@@ -199,8 +204,9 @@ pub fn account_proofs() -> (StateParts, AccountProof, AccountProof) {
     (parts, proof(payer), proof([0xee; 32]))
 }
 
-/// Builds a history of three epochs, of which the second settles the payer's seq 0 with the example
-/// payment and seq 1 as void. Returns the state's parts and the proofs of both seqs.
+/// Builds a history of three epochs. In the second epoch, the example payment uses the payer's seq
+/// 0, and seq 1 becomes void. Returns the components from which the state root is hashed, the proof
+/// for seq 0, and the proof for seq 1.
 #[must_use]
 pub fn seq_proofs() -> (StateParts, SeqProof, SeqProof) {
     let paid = signed_payment().payment;

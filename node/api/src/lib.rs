@@ -1,19 +1,20 @@
 //! The JSON-RPC interface of a node: its methods, types and errors, and a client.
 //!
-//! The method table ([`methods`]) defines the [`Backend`] trait, the server's dispatcher,
-//! `rpc.discover` ([`openrpc`]), the reference in the book and the typed [`Client`]. So a method
-//! exists either everywhere or nowhere.
+//! Each method is declared once, in the method table ([`methods`]). That table generates the
+//! [`Backend`] trait, the server's dispatcher, `rpc.discover` ([`openrpc`]), the reference in the
+//! book and the typed [`Client`]. So none of them can lack a method that the others have.
 //!
 //! | module | purpose |
 //! | --- | --- |
 //! | [`schema`], [`wire`], [`describe`] | requests and replies, their basic types, and their JSON schemas |
 //! | [`error`] | the table of error kinds |
 //! | [`methods`], [`backend`] | the methods, and the trait by which a node implements them |
-//! | [`access`] | who may see what on a closed network |
+//! | [`access`] | who may see what on a closed network, which shows an object's state only to its owner |
 //! | [`subscription`] | the queue of a subscription |
+//! | `stage` | the stages through which a payment passes |
 //! | [`check`], [`convert`] | check requests and convert them to the network's types |
 //! | [`values`] | arguments and answers of objects, between CBOR and JSON |
-//! | [`config`], [`memory`] | the limits of an endpoint, and its budget of memory |
+//! | [`config`], [`memory`] | the limits of an endpoint, and the accounting of its memory |
 //! | [`traffic`] | counts calls and errors for `/metrics` |
 //! | [`client`], [`admin`] | a typed blocking client; the token for `admin_*` methods |
 //! | [`openrpc`], [`example`] | the answer to `rpc.discover`; the worked example of the reference |

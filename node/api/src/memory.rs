@@ -1,5 +1,6 @@
 //! Limits the memory that an endpoint holds for its clients: running requests, and unsent replies
-//! and events.
+//! and events. The server reserves bytes here before it keeps such data, so that greedy clients can
+//! neither exhaust the node's memory nor starve other clients.
 //!
 //! The memory is divided into three tiers, which a request uses in this order:
 //!
@@ -11,8 +12,11 @@
 //!    those in a /48 half.
 //!
 //! The second and third tiers are counted per address, so a client cannot get more of them by
-//! opening more connections. A request that does not fit is refused, and never waits for memory. In
-//! this file, a *network* is an IP prefix.
+//! opening more connections. A request that does not fit is refused, and never waits for memory.
+//!
+//! `Memory` tracks the whole endpoint. Each connection has a `Share`, through which it makes
+//! reservations (`Charge`). In this file, an *address* is an IP address (with IPv6, a /64), and a
+//! *network* is an IP prefix.
 
 use crate::error::{ErrorKind, RpcError};
 use ipnet::IpNet;
@@ -27,19 +31,21 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 pub const CALL_BYTES: usize = 4 << 10;
 
 /// The limits for a client's address, for its /56 and for its /48, each as a pair (parts, divisor).
-/// The limit is that many parts, plus the free common memory divided by the divisor.
+/// The limit is that many parts, plus the free common memory divided by the divisor. For example,
+/// (2, 3) lets a /56 hold two parts plus a third of the free common memory.
 const LIMITS: [(usize, usize); 3] = [(1, 4), (2, 3), (4, 2)];
 
 /// The next connection number, which is unique across all `Memory` instances.
 static CONNECTIONS: AtomicU64 = AtomicU64::new(0);
 
-/// The greatest number of parts. With more, a part would be too small for an ordinary reply.
+/// The maximum number of parts. With more, a part would be too small for an ordinary reply.
 const PARTS_MAX: usize = 256;
 
-/// The memory account of an endpoint.
+/// Tracks and limits the memory that all clients of an endpoint have reserved.
 #[derive(Debug)]
 pub struct Memory {
     used: Mutex<Used>,
+    /// The size of all three tiers together, in bytes.
     max: usize,
     /// The bytes that each connection may use, whatever others use.
     guaranteed: usize,
@@ -47,6 +53,7 @@ pub struct Memory {
     part: usize,
 }
 
+/// The bytes that are currently reserved, by tier and by client.
 #[derive(Debug, Default)]
 struct Used {
     guaranteed: usize,
@@ -57,25 +64,30 @@ struct Used {
     clients: HashMap<Client, usize>,
 }
 
+/// The key under which memory of the second and third tiers is counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Client {
+    /// A client's address, or a wider network that contains it.
     Network(IpNet),
+    /// A connection that is counted by itself instead of under its address, by its unique number.
     Connection(u64),
 }
 
-/// The memory account of a connection.
+/// The handle through which one connection reserves memory.
 #[derive(Clone, Debug)]
 pub struct Share {
     connection: Arc<Connection>,
-    /// The client, and the wider networks around it.
+    /// The keys under which reservations are counted: the client, followed by its /56 and /48 if it
+    /// uses IPv6.
     clients: Arc<[Client]>,
 }
 
+/// The state that all `Share`s of one connection have in common.
 #[derive(Debug)]
 struct Connection {
-    of: Arc<Memory>,
+    memory: Arc<Memory>,
     /// How much of its guarantee the connection uses, in bytes. It is changed only while the lock
-    /// of `of` is held.
+    /// of `memory` is held.
     guaranteed: AtomicUsize,
 }
 
@@ -83,13 +95,15 @@ struct Connection {
 #[derive(Debug)]
 pub struct Charge {
     share: Share,
+    /// The reserved bytes that come from the connection's guarantee.
     guaranteed: usize,
+    /// The reserved bytes beyond the guarantee, which come from the second and third tiers.
     beyond: usize,
 }
 
 impl Memory {
-    /// Creates an account of `max` bytes for at most `connections` connections. If `connections` is
-    /// 0, connections get no guarantee.
+    /// Creates a tracker that divides `max` bytes among at most `connections` connections. If
+    /// `connections` is 0, connections get no guarantee.
     pub fn new(max: usize, connections: usize) -> Arc<Memory> {
         let parts = if connections == 0 { PARTS_MAX } else { connections.min(PARTS_MAX) };
         let [guaranteed, part] =
@@ -97,7 +111,7 @@ impl Memory {
         Arc::new(Memory { used: Mutex::default(), max, guaranteed, part })
     }
 
-    /// Bytes used now.
+    /// Returns the number of bytes that are currently reserved.
     pub fn used(&self) -> usize {
         self.lock().all()
     }
@@ -106,7 +120,9 @@ impl Memory {
         self.used.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether a client and its networks may take `more` bytes.
+    /// Returns whether a client may reserve `more` bytes beyond its connection's guarantee. The
+    /// client and each of its wider networks must stay within `LIMITS`, and the second and third
+    /// tiers together must stay within their three quarters of the memory.
     fn has_room(&self, used: &Used, clients: &[Client], more: usize) -> bool {
         let free = (self.max / 2).saturating_sub(used.common);
         let is_within = |(client, (parts, divisor)): (&Client, (usize, usize))| {
@@ -153,7 +169,8 @@ impl Used {
 }
 
 impl Share {
-    /// An empty account for a new connection, which counts as a client of its own.
+    /// Creates the handle for a new connection. It counts as a separate client, whatever its
+    /// address.
     pub fn of(memory: &Arc<Memory>) -> Share {
         Share::new(
             memory,
@@ -161,7 +178,8 @@ impl Share {
         )
     }
 
-    /// Creates an account for the same client in another `Memory`.
+    /// Creates a handle for the same client in another `Memory`, such as the one that limits
+    /// forwarded requests.
     #[must_use]
     pub fn within(&self, memory: &Arc<Memory>) -> Share {
         Share::new(memory, self.clients.clone())
@@ -170,15 +188,15 @@ impl Share {
     fn new(memory: &Arc<Memory>, clients: Arc<[Client]>) -> Share {
         Share {
             connection: Arc::new(Connection {
-                of: memory.clone(),
+                memory: memory.clone(),
                 guaranteed: AtomicUsize::new(0),
             }),
             clients,
         }
     }
 
-    /// Returns an account for the same connection that is counted together with all other
-    /// connections from `address` and from its wider networks.
+    /// Returns a handle for the same connection that is counted together with all other connections
+    /// from `address` and from its wider networks.
     #[must_use]
     pub fn for_address(&self, address: IpAddr) -> Share {
         let clients =
@@ -186,11 +204,10 @@ impl Share {
         Share { connection: self.connection.clone(), clients }
     }
 
-    /// The bytes that all clients in this client's network hold together, without what each
-    /// connection is guaranteed. The network is the widest address prefix for which an account is
-    /// kept.
+    /// Returns the bytes that all clients in this client's widest network (its IPv4 address, or its
+    /// IPv6 /48) have reserved beyond their connections' guarantees.
     pub fn held(&self) -> usize {
-        self.clients.last().map_or(0, |widest| self.connection.of.lock().held_by(*widest))
+        self.clients.last().map_or(0, |widest| self.connection.memory.lock().held_by(*widest))
     }
 
     /// Reserves `bytes`, using the connection's guarantee first.
@@ -199,23 +216,23 @@ impl Share {
     /// `overloaded` if there is no room. The message gives the memory used by this client and by
     /// all clients.
     pub fn take(&self, bytes: usize) -> Result<Charge, RpcError> {
-        let Connection { of, guaranteed: own } = &*self.connection;
-        let mut used = of.lock();
-        let guaranteed = bytes.min(of.guaranteed.saturating_sub(own.load(Ordering::Relaxed)));
+        let Connection { memory, guaranteed: own } = &*self.connection;
+        let mut used = memory.lock();
+        let guaranteed = bytes.min(memory.guaranteed.saturating_sub(own.load(Ordering::Relaxed)));
         let beyond = bytes.saturating_sub(guaranteed);
         if beyond > 0 {
-            if !of.has_room(&used, &self.clients, beyond) {
+            if !memory.has_room(&used, &self.clients, beyond) {
                 let held = self.clients.first().map_or(0, |client| used.held_by(*client));
                 let text = format!(
                     "no memory for {bytes} bytes: this client uses {}, and all together use {} of \
                      {}; read the pending answers, or ask for less at once",
                     held.saturating_add(own.load(Ordering::Relaxed)),
                     used.all(),
-                    of.max
+                    memory.max
                 );
-                return Err(RpcError::new(ErrorKind::Overloaded, text).with("max", of.max));
+                return Err(RpcError::new(ErrorKind::Overloaded, text).with("max", memory.max));
             }
-            used.change(&self.clients, of.part, |held| held.saturating_add(beyond));
+            used.change(&self.clients, memory.part, |held| held.saturating_add(beyond));
         }
         used.guaranteed = used.guaranteed.saturating_add(guaranteed);
         own.fetch_add(guaranteed, Ordering::Relaxed);
@@ -224,7 +241,7 @@ impl Share {
 }
 
 impl Charge {
-    /// The number of bytes.
+    /// Returns the size of the reservation in bytes.
     pub fn bytes(&self) -> usize {
         self.guaranteed.saturating_add(self.beyond)
     }
@@ -232,13 +249,13 @@ impl Charge {
     /// Shrinks the reservation to `bytes`. Memory beyond the connection's guarantee is released
     /// first.
     pub fn shrink(&mut self, bytes: usize) {
-        let Connection { of, guaranteed: own } = &*self.share.connection;
+        let Connection { memory, guaranteed: own } = &*self.share.connection;
         let (guaranteed, beyond) =
             (bytes.min(self.guaranteed), bytes.saturating_sub(self.guaranteed).min(self.beyond));
-        let mut used = of.lock();
+        let mut used = memory.lock();
         if beyond < self.beyond {
             let freed = self.beyond.saturating_sub(beyond);
-            used.change(&self.share.clients, of.part, |held| held.saturating_sub(freed));
+            used.change(&self.share.clients, memory.part, |held| held.saturating_sub(freed));
         }
         let freed = self.guaranteed.saturating_sub(guaranteed);
         used.guaranteed = used.guaranteed.saturating_sub(freed);

@@ -1,4 +1,8 @@
-//! The table of all methods. Everything that lists methods is derived from `for_each_method!`.
+//! The table of all JSON-RPC methods, with one *row* per method. A row gives the method's name, its
+//! request and reply types, who may call it, its cost and its errors.
+//!
+//! The table is the macro `for_each_method!`. The `Backend` trait that the node implements, the
+//! server's dispatcher, the typed client and the book's reference are all generated from it.
 //!
 //! `ARCHITECTURE.md` has the recipe for a new method.
 
@@ -69,15 +73,17 @@ pub const CUT_AGE_SECONDS: u64 = 10;
 pub enum Needs {
     /// The method needs the current state, so a node that is behind returns the error `behind`.
     Present,
-    /// The method returns a fact that stays true, or one that names the time at which it was true.
-    /// A node that is behind answers if it has that fact, and otherwise returns the error `behind`.
+    /// The method returns a fact that stays true, or a fact that comes with the time at which it
+    /// was true. A node that is behind answers if it has that fact, and otherwise returns the error
+    /// `behind`.
     Past,
     /// The method needs nothing that could be out of date, so a node that is behind answers as
     /// usual.
     Nothing,
 }
 
-/// An RPC method as a type, which the typed client calls and the back end implements.
+/// An RPC method as a type, so that generic code such as `client.call::<GetAccount>(…)` knows its
+/// name, parameters and reply.
 pub trait MethodDef {
     /// The method's name in requests.
     const NAME: &'static str;
@@ -102,7 +108,8 @@ pub struct MethodRow {
     pub needs: Needs,
     /// Who may call the method.
     pub permission: Permission,
-    /// Who gets the method's answer on a closed network.
+    /// Who gets the method's answer on a closed network, which shows an object's state only to its
+    /// owner.
     pub audience: Audience,
     /// Cost of a call, in units of the rate limit.
     pub cost: u32,
@@ -123,13 +130,14 @@ pub struct MethodRow {
 pub struct TypeRow {
     /// Returns the type's JSON schema, and adds the named types that it uses to the generator.
     pub schema: fn(&mut SchemaGenerator) -> Schema,
-    /// An example value.
+    /// Returns an example value of the type.
     pub example: fn() -> Value,
     /// Returns the names of the type's fields, in order.
     pub fields: fn() -> &'static [&'static str],
 }
 
 impl TypeRow {
+    /// Returns the description of the type `T`.
     const fn of<T: JsonSchema + DeserializeOwned>() -> TypeRow {
         TypeRow {
             schema: SchemaGenerator::subschema_for::<T>,
@@ -185,10 +193,15 @@ const ACCOUNT_ERRORS: &[ErrorKind] = &[BadAddress, WrongPrefix, UnknownAccount, 
 /// The method table. This macro passes all rows to the macro `$callback`. The methods that the
 /// node's `Backend` implements come first, followed by those that the RPC server answers itself.
 ///
-/// In the rows for the `Backend`, the fourth column says which shard a request is about, and which
-/// nodes can answer it:
+/// A `backend` row begins with the method's name, its `MethodDef` type, its function in `Backend`,
+/// its routing (see below), its `Forwarding` and its `Needs`. Then comes `request => reply`. The
+/// rest are the fields `permission`, `audience`, `cost`, `cost_per_item`, `errors` and `summary` of
+/// `MethodRow`. A `server` row lacks the third to sixth columns, and has `websocket_only` in place
+/// of `cost_per_item`.
 ///
-/// | column | the request is answered by |
+/// The routing column specifies which shard a request is about, and which nodes can answer it:
+///
+/// | routing | the request is answered by |
 /// | --- | --- |
 /// | `Own` | the node that was called |
 /// | `Cuts(field)` | any node of the shard that the request's `field` names, by an address, a shard name or a payment's id |
@@ -456,6 +469,7 @@ macro_rules! for_each_method {
     };
 }
 
+/// Generates a `MethodDef` type for each row of the table, the list `METHODS`, and `decodes`.
 macro_rules! define {
     (
         backend {
@@ -522,7 +536,7 @@ macro_rules! define {
             },)*
         ];
 
-        /// Whether `params` and `reply` decode as the types of the method `name`.
+        /// Returns whether `params` and `reply` decode as the types of the method `name`.
         #[inline] // Only tests call it, so the decoders are compiled only there.
         #[must_use]
         pub fn decodes(name: &str, params: &Value, reply: &Value) -> bool {
@@ -536,7 +550,7 @@ macro_rules! define {
 }
 for_each_method!(define);
 
-/// The row of a method name.
+/// Returns the row of the method called `name`.
 #[must_use]
 pub fn find(name: &str) -> Option<&'static MethodRow> {
     METHODS.iter().find(|row| row.name == name)
@@ -547,16 +561,20 @@ impl MethodRow {
     /// parameters, which matters for methods that charge for each item of an array.
     #[must_use]
     pub fn cost_of(&self, params: &str) -> u32 {
+        // Do not count the items if `check_shape` finds the text too expensive to parse. Such a
+        // call is refused anyway, and costs as much as one item.
         let items = self
             .cost_per_item
             .filter(|_| check_shape(params).is_ok())
-            .map_or(1, |field| items(params, field));
+            .map_or(1, |field| count_items(params, field));
         self.cost.saturating_mul(items.max(1))
     }
 }
 
-/// Number of items in the array `field` of the object `params`; 0 if there is none.
-fn items(params: &str, field: &str) -> u32 {
+/// Counts the items of the array `field` in the JSON object `params`, without decoding them.
+/// Returns 0 if there is no such array.
+fn count_items(params: &str, field: &str) -> u32 {
+    /// The length of a JSON array. Deserialising it skips over the items.
     struct Count(u32);
     impl<'de> Deserialize<'de> for Count {
         fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {

@@ -1,4 +1,5 @@
-//! The interface as an OpenRPC document, for `rpc.discover` and `GET /openrpc.json`.
+//! Describes all RPC methods and their types in an OpenRPC document, which is generated from the
+//! method table in `methods.rs`. The server returns it for `rpc.discover` and `GET /openrpc.json`.
 
 use crate::describe::{self, referenced, required, tidy};
 use crate::methods::{COMMON_ERRORS, METHODS, MethodRow};
@@ -10,11 +11,12 @@ use std::sync::OnceLock;
 /// Version of this interface. It changes when a method or field changes its meaning.
 pub const API_VERSION: &str = "6.0.0";
 
-/// The document.
+/// Builds the OpenRPC document.
 #[must_use]
 pub fn document() -> Value {
     let mut generator = describe::generator();
     let methods: Vec<Value> = METHODS.iter().map(|row| method(row, &mut generator)).collect();
+    // Add the schema of subscriptions' notifications explicitly, because no method refers to it.
     generator.subschema_for::<Notification>();
     let schemas: Value = generator
         .take_definitions(false)
@@ -34,14 +36,15 @@ pub fn document() -> Value {
     })
 }
 
-/// The document as text, cached.
+/// Returns the document as JSON text, which is built once and then cached.
 #[must_use]
 pub fn text() -> &'static str {
     static TEXT: OnceLock<String> = OnceLock::new();
     TEXT.get_or_init(|| document().to_string())
 }
 
-/// Describes one method in OpenRPC form, and adds the named types that it uses to `generator`.
+/// Describes the method in one `row` of the method table in OpenRPC form, and adds the named types
+/// that it uses to `generator`.
 fn method(row: &MethodRow, generator: &mut SchemaGenerator) -> Value {
     let (request, reply) =
         ((row.params.schema)(generator).to_value(), (row.reply.schema)(generator).to_value());

@@ -1,8 +1,14 @@
 //! The JSON interface as Rust types: requests and replies of all methods.
 //!
 //! The field comments appear in the reference of the book and in `rpc.discover`. Requests refuse
-//! unknown fields. Replies ignore them, so that an older client can read a newer server. 64-bit
-//! numbers are decimal strings ([`Decimal`]), bytes are hex ([`HexBytes`], [`Hex32`]).
+//! unknown fields. Replies ignore them, so that an older client can read the replies of a newer
+//! server.
+//!
+//! 64-bit numbers are decimal strings ([`Decimal`]), bytes are hex ([`HexBytes`], [`Hex32`]).
+//!
+//! *Canonical* bytes are a record's one valid binary encoding, which is what gets hashed and
+//! signed. Amounts are in *base units*, the smallest unit of money. An address's *home shard* is
+//! the shard that holds its account. A *closed* network shows an object's state only to its owner.
 
 mod activity;
 mod admin;
@@ -108,7 +114,7 @@ pub enum Direction {
 )]
 #[serde(rename_all = "snake_case")]
 pub enum Topic {
-    /// Each decided epoch cut of one shard, in order. With `from`, starts with earlier ones.
+    /// Each decided epoch cut of one shard, in order. With `from`, starts at that earlier epoch.
     Epochs,
     /// Each stage of one payment in order, including those already reached. Needs `id`. Ends
     /// (`finished`) at `credited`, `rejected`, `void` and `expired`.
@@ -166,6 +172,7 @@ impl Readiness {
     ];
 }
 
+/// Implements `word` and `Display` for enums without fields. Both give a variant's name in JSON.
 macro_rules! display_as_in_json {
     ($($name:ty),*) => {$(
         impl $name {
@@ -185,8 +192,7 @@ macro_rules! display_as_in_json {
 }
 display_as_in_json!(Direction, Origin, Readiness, Stage, Topic, WaitFor);
 
-// ----
-// payments -------------------------------------------------------------------------------------------------------
+// ---- payments ----
 
 /// Default of `timeout_ms`, milliseconds.
 pub const TIMEOUT_MS_DEFAULT: u32 = 5_000;
@@ -207,7 +213,7 @@ pub struct SubmitTransaction {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub wait: Option<WaitFor>,
     /// How long to wait, in milliseconds, at most 60000. Default 5000. After that, the error is
-    /// `timeout` with the stage reached; the payment continues.
+    /// `timeout` with the stage reached; the payment is still being processed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_ms: Option<u32>,
 }
@@ -243,7 +249,7 @@ pub struct SubmitTransactions {
     /// The stage to wait for, for each payment. Default `final`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub wait: Option<WaitFor>,
-    /// How long to wait in all, in milliseconds, at most 60000. Default 5000.
+    /// How long to wait in total, in milliseconds, at most 60000. Default 5000.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_ms: Option<u32>,
 }
@@ -388,8 +394,7 @@ pub struct ReceiptReply {
     pub receipt: HexBytes,
 }
 
-// ----
-// accounts -------------------------------------------------------------------------------------------------------
+// ---- accounts ----
 
 /// A request about one account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -473,7 +478,7 @@ pub struct HistoryEntry {
     pub counterparty: AddressText,
     /// The amount, in base units.
     pub amount: Decimal<u64>,
-    /// The fee that the account has paid beside the amount; absent if there was none.
+    /// The fee that the account has paid on top of the amount; absent if there was none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fee: Option<Decimal<u64>>,
     /// The payer's seq.
@@ -511,13 +516,12 @@ pub struct History {
     /// request had `after`, this is always present, and is the `after` for the next request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
-    /// The first epoch of which the node has the payments. Absent if it has all epochs.
+    /// The first epoch for which the node has the payments. Absent if it has all epochs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_epoch: Option<Decimal<u64>>,
 }
 
-// ---- snapshots, proofs,
-// cuts ----------------------------------------------------------------------------------------
+// ---- snapshots, proofs, cuts ----
 
 /// A replica's signatures of a header. Both must be valid.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -565,7 +569,8 @@ pub struct SeqProof {
     pub header: HexBytes,
     /// A quorum of signatures.
     pub signatures: Vec<HeaderSignature>,
-    /// The canonical seq proof, from the header's state root to what consumed the seq.
+    /// The canonical seq proof, from the header's state root to the record of how the seq was used:
+    /// by a payment, or as void.
     pub proof: HexBytes,
 }
 
@@ -595,15 +600,16 @@ pub struct Snapshot {
     pub digest: Hex32,
     /// Digest of the previous epoch's header.
     pub predecessor: Hex32,
-    /// State root S.
+    /// The shard's state root (S in the protocol specification).
     pub state_root: Hex32,
     /// Sum of all balances of the shard, in base units.
     pub supply: Decimal<u128>,
-    /// Digest of the vector clock V.
+    /// Digest of the vector clock (V in the protocol specification).
     pub vector_digest: Hex32,
-    /// Lamport clock L.
+    /// The Lamport clock (L in the protocol specification).
     pub lamport: Decimal<u64>,
-    /// Dense timestamp D, canonical bytes.
+    /// The hybrid logical clock, or dense time (D in the protocol specification), as canonical
+    /// bytes.
     pub time: HexBytes,
     /// The signing committee: its `element` in `smt_getGenesis`.
     pub committee: Hex32,
@@ -620,8 +626,8 @@ pub struct GlobalCutQuery {
     /// One of the last 64 rounds; absent for the newest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub round: Option<Decimal<u64>>,
-    /// A triangle of shards, given as the common beginning of their names, such as `0.2`. Absent
-    /// for the whole network.
+    /// A triangle of shards, given as the common prefix of their names, such as `0.2`. Absent for
+    /// the whole network.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub triangle: Option<ShardWord>,
 }
@@ -685,8 +691,7 @@ pub struct GlobalCut {
     pub parts: Vec<Part>,
 }
 
-// ---- the network and the
-// node ---------------------------------------------------------------------------------------
+// ---- the network and the node ----
 
 /// Evidence that a replica has signed what no honest replica signs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -757,8 +762,8 @@ pub struct FaucetInfo {
     pub address: AddressText,
     /// Default of `amount`, in base units.
     pub amount_default: Decimal<u64>,
-    /// Largest `amount`, in base units. On a test network, also the most that a client gets in a
-    /// day.
+    /// Largest `amount`, in base units. On a test network, also the maximum that a client can
+    /// receive in a day.
     pub amount_max: Decimal<u64>,
 }
 
@@ -777,7 +782,7 @@ pub struct ReplicaQuery {
 pub struct NodeInfo {
     /// Network number, part of every payment.
     pub network: u32,
-    /// What the network's keys and money are worth.
+    /// Whether the network is for development, for tests, or for real money.
     pub kind: NetworkKind,
     /// Whether this is a [closed network](../concepts/privacy.md), which shows an object's state
     /// and log only to its owner.
@@ -802,7 +807,7 @@ pub struct NodeInfo {
     pub quorum: u8,
     /// The newest decided epoch of this node's shard.
     pub epoch: Decimal<u64>,
-    /// The first epoch of which this node has all payments, or 0 if it has all payments ever made.
+    /// The first epoch for which this node has all payments, or 0 if it has all payments ever made.
     pub first_epoch: Decimal<u64>,
     /// Length of an epoch, milliseconds.
     pub epoch_ms: u32,
@@ -833,7 +838,8 @@ pub struct NodeInfo {
     /// The endpoint of the network's faucet, if this node has none and its operator has named one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub faucet_url: Option<String>,
-    /// Address of the built-in table of this shard: strings that anyone may change.
+    /// Address of the built-in key-value object of this shard, which stores strings that anyone may
+    /// change.
     pub object: AddressText,
     /// Address of the built-in registry of this shard, where programs are published and objects
     /// created.
@@ -936,8 +942,7 @@ pub struct GenesisReply {
 #[serde(deny_unknown_fields)]
 pub struct Empty {}
 
-// ----
-// subscriptions --------------------------------------------------------------------------------------------------
+// ---- subscriptions ----
 
 /// Request of `smt_subscribe`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -1072,7 +1077,8 @@ pub enum Event {
 }
 
 impl Event {
-    /// Estimates the memory that this event takes while it waits for its reader, in bytes.
+    /// Estimates the memory that this event takes while it is queued for a subscriber, in bytes.
+    /// The estimate is charged to the subscriber's memory allowance.
     #[must_use]
     pub fn bytes(&self) -> usize {
         match self {
@@ -1120,7 +1126,7 @@ pub struct Notification {
     pub more: Option<bool>,
 }
 
-/// Version of the OpenRPC specification the document follows.
+/// The version of the OpenRPC specification that the reply of `rpc.discover` follows.
 pub const OPENRPC_VERSION: &str = "1.3.2";
 
 /// An OpenRPC document.

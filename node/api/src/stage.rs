@@ -6,7 +6,8 @@ use smt_consensus::Reject;
 use std::time::Duration;
 
 /// A payment's progress. On the payer's side: `received` → `certified` → `final` → `snapshotted` →
-/// `proven`. On the payee's side: `incoming` → `credited`. `rejected`, `void` and `expired` end it.
+/// `proven`. On the payee's side: `incoming` → `credited`. `rejected`, `void` and `expired` mean
+/// that the node has stopped processing the payment.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
@@ -37,7 +38,7 @@ pub enum Stage {
     Expired,
 }
 
-/// Stages reported by topic `stages`.
+/// The stages to which a client can subscribe with the topic `stages`.
 pub const STAGES_FOLLOWED: [Stage; 7] = [
     Stage::Certified,
     Stage::Final,
@@ -51,11 +52,13 @@ pub const STAGES_FOLLOWED: [Stage; 7] = [
 /// How long a node remembers the outcome of a payment that it has stopped retrying.
 pub const GIVEN_UP_KEPT: Duration = Duration::from_secs(600);
 
-/// The greatest number of abandoned payments whose outcome a node remembers. It keeps the newest,
-/// in about 5 MB.
+/// The maximum number of payments that a node remembers after it has stopped retrying them. It
+/// keeps the newest ones, which take about 5 MB.
 pub const GIVEN_UP_MAX: usize = 16_384;
 
-/// Orders stages by progress on the payer's side.
+/// Returns a number that grows with a payment's progress, so that callers can check whether a
+/// payment has reached a given stage. `Incoming` is the payee's view of `Final`, so both have the
+/// same rank. The stages at which the node has stopped processing the payment rank highest.
 #[must_use]
 pub fn rank(stage: Stage) -> u8 {
     match stage {
@@ -82,7 +85,8 @@ pub fn core_stage(stage: smt_consensus::Stage) -> Stage {
 }
 
 /// Returns the stage to report for a payment that a replica has stopped retrying for the reason
-/// `reject`.
+/// `reject`. The payment counts as rejected only if another payment has taken or locked its seq.
+/// Any other reason except a void slot gives `Expired`, because the payment may still succeed.
 #[must_use]
 pub fn end_stage(reject: &Reject) -> Stage {
     match reject {

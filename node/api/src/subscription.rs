@@ -21,19 +21,20 @@ pub struct Version {
     pub number: u64,
     /// The answer.
     pub outcome: Result<Vec<u8>, RpcError>,
-    /// The number of an earlier answer, and the patch that turns it into this one.
+    /// The number of an earlier answer, and the patch that turns the earlier answer into this
+    /// answer.
     pub patch: Option<(u64, Vec<u8>)>,
 }
 
 impl Version {
-    /// An answer with a new number and no patch.
+    /// Creates a version with a new, unique number and no patch.
     #[must_use]
     pub fn new(outcome: Result<Vec<u8>, RpcError>) -> Version {
         static ISSUED: AtomicU64 = AtomicU64::new(0);
         Version { number: ISSUED.fetch_add(1, Ordering::Relaxed), outcome, patch: None }
     }
 
-    /// Estimates the most memory that this version takes, in bytes. The answer counts twice,
+    /// Estimates the maximum memory that this version takes, in bytes. The answer counts twice,
     /// because its patch can be as long.
     #[must_use]
     pub fn bytes(&self) -> usize {
@@ -74,7 +75,8 @@ pub enum Delivery {
 }
 
 /// The sending end of a subscription. Its queue is bounded in events and bytes, and sending never
-/// blocks. A subscriber that falls behind is told so and loses the subscription.
+/// blocks. A subscriber that falls behind loses the subscription, which ends with the reason
+/// `slow_reader`.
 #[derive(Clone, Debug)]
 pub struct EventSink(Arc<Sender>);
 
@@ -82,26 +84,36 @@ pub struct EventSink(Arc<Sender>);
 #[derive(Debug)]
 pub struct EventSource(Arc<Queue>);
 
+/// The state that all clones of an `EventSink` share. When the last clone is dropped, the
+/// subscription ends.
 #[derive(Debug)]
 struct Sender {
     queue: Arc<Queue>,
+    /// The connection's memory allowance, to which queued events are charged.
     memory: Share,
 }
 
+/// The queue of one subscription, shared by its sending and receiving ends.
 #[derive(Debug)]
 struct Queue {
     state: Mutex<State>,
+    /// The maximum number of queued events.
     capacity: usize,
     outlet: Outlet,
     /// Signals that a full queue has room again, or has ended.
     senders: Notify,
 }
 
+/// The mutable contents of a `Queue`.
 #[derive(Debug, Default)]
 struct State {
+    /// The unsent events, oldest first, each with the memory reserved for it.
     events: VecDeque<(Event, Charge)>,
+    /// The getter's newest unsent answer, with the ordinal of the last operation that it reflects.
     answer: Option<(u64, Arc<Version>)>,
+    /// The reason why the subscription has ended, or `None` while it is open.
     end: Option<&'static str>,
+    /// Wakes the connection's task, if that task has found the queue empty.
     receiver: Option<Waker>,
 }
 
@@ -129,6 +141,8 @@ impl Queue {
         is_open
     }
 
+    /// Ends the subscription with `reason`, unless it has already ended. It takes the outlet's
+    /// lock, so the end cannot fall in the middle of a change to several getters' answers.
     fn end(&self, reason: &'static str) {
         let _together = self.outlet.lock();
         // Drop any answer that has not been sent. Once the subscription has ended, no client would
@@ -136,11 +150,11 @@ impl Queue {
         self.update(|state| (state.end, state.answer) = (Some(reason), None));
     }
 
-    /// Waits until the state satisfies `holds`.
-    async fn until(&self, holds: impl Fn(&State) -> bool) {
+    /// Waits until the state satisfies `condition`.
+    async fn wait_until(&self, condition: impl Fn(&State) -> bool) {
         loop {
             let changed = self.senders.notified();
-            if holds(&self.lock()) {
+            if condition(&self.lock()) {
                 return;
             }
             changed.await;
@@ -180,7 +194,7 @@ impl EventSink {
     pub async fn send_in_turn(&self, event: Event) -> bool {
         self.0
             .queue
-            .until(|state| state.events.len() < self.0.queue.capacity || state.end.is_some())
+            .wait_until(|state| state.events.len() < self.0.queue.capacity || state.end.is_some())
             .await;
         self.send(event)
     }
@@ -203,12 +217,12 @@ impl EventSink {
         self.0.queue.end(reason);
     }
 
-    /// Returns when the subscription has ended.
+    /// Waits until the subscription has ended.
     pub async fn closed(&self) {
-        self.0.queue.until(|state| state.end.is_some()).await;
+        self.0.queue.wait_until(|state| state.end.is_some()).await;
     }
 
-    /// Whether the subscription has ended.
+    /// Returns whether the subscription has ended.
     #[must_use]
     pub fn is_closed(&self) -> bool {
         self.0.queue.lock().end.is_some()

@@ -1,17 +1,18 @@
-//! Counts calls by method and errors by kind for `/metrics`.
+//! Counts an RPC endpoint's calls by method and its errors by kind. The server publishes the counts
+//! at `/metrics`.
 
 use crate::error::ErrorKind;
 use crate::methods::{METHODS, MethodRow};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// The endpoint's own counters.
+/// The values of the endpoint's counters and gauges at one moment.
 #[derive(Clone, Debug, Default)]
 pub struct TrafficSample {
     /// Open connections.
     pub connections: usize,
-    /// Memory held for clients, bytes.
+    /// The memory reserved for clients' requests, replies and events, in bytes.
     pub held: usize,
-    /// CPU time that clients have been charged.
+    /// The CPU time that the endpoint has spent for clients and charged to them.
     pub charged: std::time::Duration,
     /// Calls by method.
     pub calls: Vec<(&'static str, u64)>,
@@ -36,34 +37,36 @@ impl Default for Traffic {
 }
 
 impl Traffic {
-    /// Counts a call of a method.
+    /// Counts a call of the method that `row`, an element of `METHODS`, describes.
     pub fn called(&self, row: &'static MethodRow) {
-        add(&self.calls, METHODS.iter().position(|other| std::ptr::eq(other, row)));
+        increment(&self.calls, METHODS.iter().position(|other| std::ptr::eq(other, row)));
     }
 
     /// Counts an error.
     pub fn failed(&self, kind: ErrorKind) {
-        add(&self.errors, ErrorKind::ALL.iter().position(|other| *other == kind));
+        increment(&self.errors, ErrorKind::ALL.iter().position(|other| *other == kind));
     }
 
-    /// Methods that were called, with the number of calls.
+    /// Returns the name and the call count of each method that has been called.
     pub fn calls(&self) -> Vec<(&'static str, u64)> {
-        read(METHODS.iter().map(|row| row.name), &self.calls)
+        nonzero_counts(METHODS.iter().map(|row| row.name), &self.calls)
     }
 
-    /// Kinds of errors that have occurred, with their number.
+    /// Returns the name and the count of each kind of error that has occurred.
     pub fn errors(&self) -> Vec<(&'static str, u64)> {
-        read(ErrorKind::ALL.iter().map(|kind| kind.word()), &self.errors)
+        nonzero_counts(ErrorKind::ALL.iter().map(|kind| kind.word()), &self.errors)
     }
 }
 
-fn add(counters: &[AtomicU64], index: Option<usize>) {
+/// Increments the counter at `index`, if there is such a counter.
+fn increment(counters: &[AtomicU64], index: Option<usize>) {
     if let Some(counter) = index.and_then(|index| counters.get(index)) {
         counter.fetch_add(1, Ordering::Relaxed);
     }
 }
 
-fn read(
+/// Pairs each name with the value of its counter, and leaves out the counters that are 0.
+fn nonzero_counts(
     names: impl Iterator<Item = &'static str>,
     counters: &[AtomicU64],
 ) -> Vec<(&'static str, u64)> {

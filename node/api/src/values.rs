@@ -1,5 +1,10 @@
-//! Converts the arguments and answers of objects between CBOR, which programs use, and JSON. The
-//! types in the object's interface description guide the conversion.
+//! Converts the arguments and return values of objects' methods between CBOR, which programs use,
+//! and JSON, which users type and read. The `smt-node object` commands use it.
+//!
+//! The object's interface description gives the `Type` of each value, which guides the conversion.
+//! There, a *record* is a struct, a *choice* is an enum whose variants are *cases*, and a *plain*
+//! type is a primitive such as a number or a string. The parameter `hrp` is always the network's
+//! address prefix.
 //!
 //! Each value has exactly one CBOR form. The *head* of a value, which holds its type and its length
 //! or number, is as short as possible. There are no tags and no indefinite lengths. A float takes 8
@@ -28,7 +33,14 @@ const BYTES: u8 = 2;
 const TEXT: u8 = 3;
 const ARRAY: u8 = 4;
 
-/// The greatest number of characters of a value that a log or an error shows.
+/// The single bytes that encode `false`, `true` and null in CBOR.
+const FALSE: u8 = 0xf4;
+const TRUE: u8 = 0xf5;
+const NULL: u8 = 0xf6;
+/// The first byte of a 64-bit float in CBOR.
+const FLOAT_64: u8 = 0xfb;
+
+/// The maximum number of characters of a value that a log or an error shows.
 const SHOWN_CHARS_MAX: usize = 200;
 
 /// Encodes command-line arguments for `method` as a CBOR array. `given` has one string per
@@ -49,7 +61,7 @@ pub fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<Vec<u8>,
         return Err(format!("{} takes {wanted}, not {}", method.name, given.len()));
     }
     let mut bytes = Vec::new();
-    head(ARRAY, method.arguments.len(), &mut bytes);
+    write_head(ARRAY, method.arguments.len(), &mut bytes);
     let given = given.iter().map(String::as_str).chain(std::iter::repeat("null"));
     for (named, text) in method.arguments.iter().zip(given) {
         let value = parse(&named.of, text).map_err(|error| format!("{}: {error}", named.name))?;
@@ -121,33 +133,36 @@ fn exact_json(text: &str) -> serde_json::Result<Value> {
             Ok(text.trim().into())
         }
         Value::Number(number) if number.is_f64() => {
-            Ok(float(text.trim()).map_or(Value::Number(number), Value::from))
+            Ok(parse_float(text.trim()).map_or(Value::Number(number), Value::from))
         }
         other => Ok(other),
     }
 }
 
-fn head(kind: u8, number: usize, to: &mut Vec<u8>) {
-    integer(kind, u64::try_from(number).unwrap_or(u64::MAX), to);
+/// Appends a CBOR head with the major type `kind`, for a `number` that is a length or an index.
+fn write_head(kind: u8, number: usize, to: &mut Vec<u8>) {
+    write_head_u64(kind, u64::try_from(number).unwrap_or(u64::MAX), to);
 }
 
 /// Appends a CBOR head with the major type `kind` and the argument `number`, in the shortest form.
-fn integer(kind: u8, number: u64, to: &mut Vec<u8>) {
+fn write_head_u64(kind: u8, number: u64, to: &mut Vec<u8>) {
     let bytes = number.to_be_bytes();
-    let (small, length) = match number {
+    // The low five bits of the first byte hold a number below 24 directly. The values 24 to 27 mean
+    // that the number follows in 1, 2, 4 or 8 bytes.
+    let (low_bits, length) = match number {
         0..24 => (u8::try_from(number).unwrap_or_default(), 0),
         24..0x100 => (24, 1),
         0x100..0x1_0000 => (25, 2),
         0x1_0000..0x1_0000_0000 => (26, 4),
         _ => (27, 8),
     };
-    to.push(kind << 5 | small);
+    to.push(kind << 5 | low_bits);
     to.extend(bytes.iter().skip(bytes.len().saturating_sub(length)));
 }
 
 /// Appends a CBOR byte string or text string, depending on `kind`.
 fn write_string(kind: u8, bytes: &[u8], to: &mut Vec<u8>) {
-    head(kind, bytes.len(), to);
+    write_head(kind, bytes.len(), to);
     to.extend(bytes);
 }
 
@@ -170,12 +185,12 @@ fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), Str
             .ok_or_else(wrong)
     };
     match of {
-        Type::Plain(of) => plain(*of, value, hrp, to).ok_or_else(wrong)?,
-        Type::Option { .. } if value.is_null() => to.push(0xf6),
+        Type::Plain(of) => write_plain(*of, value, hrp, to).ok_or_else(wrong)?,
+        Type::Option { .. } if value.is_null() => to.push(NULL),
         Type::Option { option } => write(option, value, hrp, to)?,
         Type::Bytes { bytes: len } => write_string(
             BYTES,
-            &bytes(value).filter(|bytes| bytes.len() == *len).ok_or_else(wrong)?,
+            &parse_bytes(value).filter(|bytes| bytes.len() == *len).ok_or_else(wrong)?,
             to,
         ),
         Type::List { list } => write_items(list, items(None)?, hrp, to)?,
@@ -189,16 +204,16 @@ fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), Str
                 Value::Object(entries) => entries.iter().map(|entry| json!(entry)).collect(),
                 _ => items(None)?.clone(),
             };
-            write_items(&pair(key, map), &pairs, hrp, to)?;
+            write_items(&entry_type(key, map), &pairs, hrp, to)?;
             check_distinct(key, pairs.iter().filter_map(|pair| pair.get(0)), hrp)?;
         }
         Type::Tuple { tuple } => {
             let items = items(Some(tuple.len()))?;
-            head(ARRAY, items.len(), to);
+            write_head(ARRAY, items.len(), to);
             tuple.iter().zip(items).try_for_each(|(part, item)| write(part, item, hrp, to))?;
         }
         Type::Record { record, fields } => {
-            head(ARRAY, fields.len(), to);
+            write_head(ARRAY, fields.len(), to);
             write_fields(record, fields, value, hrp, to)?;
         }
         Type::Choice { cases, .. } => write_variant(cases, value, hrp, to)?,
@@ -206,15 +221,17 @@ fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), Str
     Ok(())
 }
 
-/// The type of a map's entries.
-fn pair(key: &Type, value: &Type) -> Type {
+/// Returns the type of a map's entries. A map is encoded as a list of (key, value) tuples.
+fn entry_type(key: &Type, value: &Type) -> Type {
     Type::Tuple { tuple: vec![key.clone(), value.clone()] }
 }
 
+/// Appends a CBOR array of `items`, which must all have the type `of`. An error begins with the
+/// index of the invalid item.
 fn write_items(of: &Type, items: &[Value], hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
-    head(ARRAY, items.len(), to);
+    write_head(ARRAY, items.len(), to);
     let write =
-        |(place, item)| write(of, item, hrp, to).map_err(|error| format!("[{place}] {error}"));
+        |(index, item)| write(of, item, hrp, to).map_err(|error| format!("[{index}] {error}"));
     items.iter().enumerate().try_for_each(write)
 }
 
@@ -225,11 +242,11 @@ fn check_distinct<'a>(
     hrp: Hrp,
 ) -> Result<(), String> {
     let mut seen = BTreeSet::new();
-    for (place, key) in keys.enumerate() {
+    for (index, key) in keys.enumerate() {
         let mut bytes = Vec::new();
         write(of, key, hrp, &mut bytes)?;
         if !seen.insert(bytes) {
-            return Err(format!("[{place}] this key comes twice"));
+            return Err(format!("[{index}] this key comes twice"));
         }
     }
     Ok(())
@@ -260,7 +277,8 @@ fn write_fields(
 }
 
 /// Appends the CBOR form of an enum's variant. In JSON, a variant is its name, or
-/// `{"Name": fields}`, as in serde.
+/// `{"Name": fields}`, as in serde. In CBOR, a variant without fields is its index, and any other
+/// variant is an array of its index followed by its fields.
 fn write_variant(cases: &[Case], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
     let entry = value
         .as_object()
@@ -268,7 +286,7 @@ fn write_variant(cases: &[Case], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> R
         .and_then(|entries| entries.iter().next());
     let (name, given) =
         entry.map_or((value.as_str(), None), |(name, given)| (Some(name), Some(given)));
-    let Some((place, case)) =
+    let Some((index, case)) =
         cases.iter().enumerate().find(|(_, case)| Some(case.name.as_str()) == name)
     else {
         let names: Vec<_> = cases.iter().map(|case| case.name.as_str()).collect();
@@ -276,9 +294,9 @@ fn write_variant(cases: &[Case], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> R
     };
     let Case { name, fields } = case;
     if !case.is_unit() {
-        head(ARRAY, fields.len().saturating_add(1), to);
+        write_head(ARRAY, fields.len().saturating_add(1), to);
     }
-    head(UNSIGNED, place, to);
+    write_head(UNSIGNED, index, to);
     let parts = match (fields.len(), given) {
         (0, None) => return Ok(()),
         (0, Some(_)) => return Err(format!("{name} has no fields: write \"{name}\"")),
@@ -294,25 +312,25 @@ fn write_variant(cases: &[Case], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> R
 }
 
 /// Reads bytes that are given as a string of hex digits or as a list of numbers.
-fn bytes(value: &Value) -> Option<Vec<u8>> {
+fn parse_bytes(value: &Value) -> Option<Vec<u8>> {
     match value {
         Value::String(digits) => hex::decode(smt_base::text::without_0x(digits)).ok(),
         _ => value.as_array()?.iter().map(|byte| byte.as_u64()?.try_into().ok()).collect(),
     }
 }
 
-/// Appends the CBOR form of a value of a basic type, or returns `None` if `value` does not have
+/// Appends the CBOR form of a value of a plain type, or returns `None` if `value` does not have
 /// that type.
-fn plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<()> {
+fn write_plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<()> {
     match of {
-        Plain::Unit => value.as_null().map(|()| to.push(0xf6)),
-        Plain::Bool => value.as_bool().map(|is| to.push(if is { 0xf5 } else { 0xf4 })),
+        Plain::Unit => value.as_null().map(|()| to.push(NULL)),
+        Plain::Bool => value.as_bool().map(|is| to.push(if is { TRUE } else { FALSE })),
         Plain::String => value.as_str().map(|text| write_string(TEXT, text.as_bytes(), to)),
         Plain::Char => value
             .as_str()
             .filter(|text| text.chars().count() == 1)
             .map(|text| write_string(TEXT, text.as_bytes(), to)),
-        Plain::Bytes => bytes(value).map(|bytes| write_string(BYTES, &bytes, to)),
+        Plain::Bytes => parse_bytes(value).map(|bytes| write_string(BYTES, &bytes, to)),
         Plain::Address => {
             let (_, address) =
                 Address::parse(value.as_str()?).ok().filter(|(found, _)| *found == hrp)?;
@@ -320,9 +338,10 @@ fn plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<()> {
             Some(())
         }
         Plain::F32 | Plain::F64 => {
-            let given = value.as_f64().or_else(|| float(value.as_str()?))?;
-            to.push(0xfb);
+            let given = value.as_f64().or_else(|| parse_float(value.as_str()?))?;
+            to.push(FLOAT_64);
             to.extend(given.to_be_bytes());
+            // For an `f32`, refuse a finite number that would overflow to infinity.
             (of == Plain::F64 || to_f32(given).is_finite() == given.is_finite()).then_some(())
         }
         _ => {
@@ -334,19 +353,19 @@ fn plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<()> {
 /// Appends the integer `digits` as CBOR, or returns `None` if it is outside the range of `of`. An
 /// integer that CBOR's 64 bits cannot hold is written as 16 big-endian bytes.
 fn write_integer(of: Plain, digits: &str, to: &mut Vec<u8>) -> Option<()> {
-    let (least, most) = of.integers()?;
+    let (min, max) = of.integers()?;
     let (kind, number, wide) = match digits.parse::<i128>() {
         // CBOR encodes the negative number −1 − n as n, which is its bitwise complement.
-        Ok(number @ ..0) if number >= least => {
+        Ok(number @ ..0) if number >= min => {
             (NEGATIVE, u64::try_from(!number), number.to_be_bytes())
         }
         _ => {
-            let number = digits.parse::<u128>().ok().filter(|number| *number <= most)?;
+            let number = digits.parse::<u128>().ok().filter(|number| *number <= max)?;
             (UNSIGNED, u64::try_from(number), number.to_be_bytes())
         }
     };
     match number {
-        Ok(number) => integer(kind, number, to),
+        Ok(number) => write_head_u64(kind, number, to),
         Err(_) => write_string(BYTES, &wide, to),
     }
     Some(())
@@ -363,7 +382,7 @@ const NOT_FINITE: [(&str, f64); 3] =
 
 /// Parses a float from digits, or from one of the names in `NOT_FINITE`. Digits that overflow to
 /// infinity are refused.
-fn float(text: &str) -> Option<f64> {
+fn parse_float(text: &str) -> Option<f64> {
     let named = NOT_FINITE.iter().find(|(name, _)| *name == text).map(|(_, number)| *number);
     named.or_else(|| text.parse().ok().filter(|number: &f64| number.is_finite()))
 }
@@ -397,7 +416,9 @@ fn to_json(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
         Type::List { list: of } | Type::Array { array: of, .. } | Type::Set { set: of } => {
             value.as_array()?.iter().map(|item| to_json(of, item, hrp)).collect()
         }
-        Type::Map { key, map } => to_json(&Type::List { list: pair(key, map).into() }, value, hrp),
+        Type::Map { key, map } => {
+            to_json(&Type::List { list: entry_type(key, map).into() }, value, hrp)
+        }
         Type::Tuple { tuple } => {
             let items = value.as_array().filter(|items| items.len() == tuple.len())?;
             tuple.iter().zip(items).map(|(part, item)| to_json(part, item, hrp)).collect()
@@ -406,9 +427,9 @@ fn to_json(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
             Some(by_name(fields, fields_to_json(fields, value.as_array()?, hrp)?))
         }
         Type::Choice { cases, .. } => {
-            let (place, items) =
+            let (index, items) =
                 value.as_array().and_then(|items| items.split_first()).unwrap_or((value, &[]));
-            let case = cases.get(usize::try_from(place.as_integer()?).ok()?)?;
+            let case = cases.get(usize::try_from(index.as_integer()?).ok()?)?;
             let mut parts = fields_to_json(&case.fields, items, hrp)?;
             let fields = match parts.len() {
                 0 => return Some(case.name.as_str().into()),
@@ -433,10 +454,13 @@ fn fields_to_json(fields: &[Named], items: &[Cbor], hrp: Hrp) -> Option<Vec<Valu
         .collect()
 }
 
+/// Builds a JSON object that maps the name of each field to its value.
 fn by_name(fields: &[Named], values: Vec<Value>) -> Value {
     fields.iter().map(|field| field.name.clone()).zip(values).collect::<Map<_, _>>().into()
 }
 
+/// Converts a CBOR value of the plain type `of` to JSON, or returns `None` if it cannot be
+/// converted. A 128-bit integer arrives as 16 big-endian bytes if CBOR's 64 bits cannot hold it.
 fn plain_to_json(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
     Some(match (of, value) {
         (Plain::Unit, Cbor::Null) => Value::Null,
@@ -453,7 +477,7 @@ fn plain_to_json(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
             {
                 Some((name, _)) => (*name).into(),
                 // Print only the digits of an `f32`: 0.1, not 0.10000000149011612.
-                None if of == Plain::F32 => float(&to_f32(*number).to_string())?.into(),
+                None if of == Plain::F32 => parse_float(&to_f32(*number).to_string())?.into(),
                 None => (*number).into(),
             }
         }
@@ -471,8 +495,8 @@ fn plain_to_json(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
     })
 }
 
-/// Formats an answer for people, on one line. A string is shown without quotes, and a method
-/// without a return value as `done`.
+/// Formats a method's return value for display, on one line. A string is shown without quotes, and
+/// a method without a return value as `done`.
 pub fn text(of: &Type, answer: &Value) -> String {
     match answer {
         Value::Null if *of == Type::Plain(Plain::Unit) => "done".into(),

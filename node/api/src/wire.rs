@@ -28,6 +28,7 @@ impl<T: fmt::Display> Serialize for Decimal<T> {
 }
 
 impl<'de, T: FromStr> Deserialize<'de> for Decimal<T> {
+    /// Parses a decimal string. Signs and leading zeros are refused, so each number has one form.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
         let plain = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
@@ -41,6 +42,7 @@ impl<'de, T: FromStr> Deserialize<'de> for Decimal<T> {
     }
 }
 
+/// The regular expression for a `Decimal` in JSON schemas.
 const DECIMAL: &str = "^(0|[1-9][0-9]*)$";
 inline_schema!(Decimal<u64>, |_| { "title": "decimal string (u64)", "type": "string", "pattern": DECIMAL, "examples": ["1000"] });
 inline_schema!(Decimal<u128>, |_| { "title": "decimal string (u128)", "type": "string", "pattern": DECIMAL, "examples": ["1000"] });
@@ -67,11 +69,10 @@ impl Serialize for HexBytes {
     }
 }
 
-/// A serde visitor that passes a string to a function, without copying it if the parser can borrow
-/// it.
-struct Text<F>(F);
+/// A serde visitor that passes a string to a function, without allocating a copy of the string.
+struct StrVisitor<F>(F);
 
-impl<T, F: FnOnce(&str) -> Result<T, String>> Visitor<'_> for Text<F> {
+impl<T, F: FnOnce(&str) -> Result<T, String>> Visitor<'_> for StrVisitor<F> {
     type Value = T;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -96,7 +97,7 @@ fn refuse_0x(text: &str) -> Result<(), String> {
 
 impl<'de> Deserialize<'de> for HexBytes {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_str(Text(|text: &str| {
+        deserializer.deserialize_str(StrVisitor(|text: &str| {
             // Refuse `0x` first, because `const_hex` would silently skip it.
             refuse_0x(text)?;
             let decoded = const_hex::decode(text).map(HexBytes);
@@ -133,7 +134,7 @@ impl Serialize for Hex32 {
 
 impl<'de> Deserialize<'de> for Hex32 {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_str(Text(|text: &str| {
+        deserializer.deserialize_str(StrVisitor(|text: &str| {
             refuse_0x(text)?;
             let mut bytes = [0u8; 32];
             let decoded = hex::decode_to_slice(text, &mut bytes).map(|()| Hex32(bytes));
@@ -151,6 +152,8 @@ inline_schema!(Hex32, |_| {
     "title": "hex string (32 bytes)", "type": "string", "pattern": "^[0-9a-f]{64}$", "examples": ["8f".repeat(32)],
 });
 
+/// Defines a wrapper around a string that is not validated during decoding. `$label` and `$example`
+/// are its title and example in the JSON schema.
 macro_rules! text {
     ($(#[$doc:meta])* $name:ident, $label:literal, $example:expr) => {
         $(#[$doc])*
@@ -189,7 +192,7 @@ text! {
     AddressText, "address (bech32m)", crate::example::address()
 }
 text! {
-    /// A shard: its trits joined by dots (`0.2`), or `root` for the only shard of a network without
-    /// levels.
+    /// The name of a shard: its trits joined by dots (`0.2`), or `root` if the network has only one
+    /// shard.
     ShardWord, "shard word", "0"
 }

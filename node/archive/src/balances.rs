@@ -1,9 +1,12 @@
-//! Reconstructs the accounts of a shard at any archived epoch. They are replayed from the genesis
-//! or from a *checkpoint*, a file with all accounts at one epoch, and verified against the epoch's
-//! header.
+//! Reconstructs the accounts of a shard at any archived epoch, for account statements, exports and
+//! pruning.
 //!
-//! A checkpoint file consists of the mark `smt accounts 1` with a line feed, one [`Frame`] with all
-//! accounts in ascending order, and a checksum.
+//! The computation starts from the genesis or from a *checkpoint*, which is a file with all
+//! accounts at one epoch. It applies each later cut from the shard's archive files (`Folder`), and
+//! verifies the result against the last cut's snapshot header.
+//!
+//! A checkpoint file consists of the line `smt accounts 1`, one compressed block ([`Frame`]) with
+//! all accounts in ascending order of address, and a checksum.
 
 use crate::body::Decided;
 use crate::error::{ArchiveError, Flaw};
@@ -20,9 +23,11 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read};
 
+/// The first bytes of a checkpoint file, which name its format and version.
 const MARK: &[u8] = b"smt accounts 1\n";
 
-/// The most bytes of a checkpoint before compression, which is enough for 89 million accounts.
+/// The maximum size of a checkpoint before compression, in bytes. It is enough for 89 million
+/// accounts.
 const CHECKPOINT_BYTES_MAX: usize = u32::MAX as usize;
 
 /// Why a balance has changed.
@@ -49,9 +54,9 @@ pub enum Reason {
 pub struct Posting {
     /// The account.
     pub account: Address,
-    /// Base units, negative for a debit.
+    /// The change in the smallest unit of money. It is negative for a debit.
     pub amount: i128,
-    /// Why it has changed.
+    /// Why the balance has changed.
     pub reason: Reason,
     /// The id of the payment, or of the credit that carries the cut's fees.
     pub id: PaymentId,
@@ -70,17 +75,20 @@ pub fn postings(decided: &Decided, fee: Amount) -> Vec<Posting> {
     let signed = decided.body.payments.iter().map(|signed| &signed.payment);
     let signed = signed
         .map(|payment| (payment.id(), payment.payer.address(), payment.payee, payment.amount, fee));
+    // A cut records the total that the shard's fee account has collected as a special credit.
+    // Separate that credit from the ordinary ones.
     let (fees, credits): (Vec<&Credit>, Vec<&Credit>) =
         decided.body.credits.iter().partition(|credit| credit.is_fees_of(shard));
     let credits = credits
         .into_iter()
         .map(|credit| (credit.payment, credit.payer, credit.payee, credit.amount, credit.fee(fee)));
-    let mut charged = 0i128;
+    let mut payment_fees = 0i128;
     for (id, payer, payee, Amount(amount), Amount(fee)) in signed.chain(credits) {
         post(payer, i128::from(amount).saturating_neg(), Reason::Paid, id);
         post(payer, i128::from(fee).saturating_neg(), Reason::Fee, id);
         post(payee, amount.into(), Reason::Received, id);
-        charged = charged.saturating_add(if shard.contains(&payer) { fee.into() } else { 0 });
+        payment_fees =
+            payment_fees.saturating_add(if shard.contains(&payer) { fee.into() } else { 0 });
     }
     for collected in fees {
         // The fee account collects both the payments' fees and the price of the gas used. So
@@ -88,7 +96,7 @@ pub fn postings(decided: &Decided, fee: Amount) -> Vec<Posting> {
         // since the gas was bought.
         post(
             registry_of(shard),
-            charged.saturating_sub(collected.amount.0.into()),
+            payment_fees.saturating_sub(collected.amount.0.into()),
             Reason::Gas,
             collected.payment,
         );
@@ -108,7 +116,7 @@ impl Balances {
     /// Creates the balances from a ledger's accounts at `cut`, and verifies them.
     ///
     /// # Errors
-    /// [`Flaw::Accounts`] unless the cut commits to exactly these.
+    /// [`Flaw::Accounts`] unless the cut commits to exactly these accounts.
     pub fn new(
         cut: Cut,
         accounts: impl IntoIterator<Item = (Address, Account)>,
@@ -117,8 +125,9 @@ impl Balances {
         balances.trie().map(|_| balances)
     }
 
-    /// Replays the accounts up to `epoch`, from the newest checkpoint before it or else from the
-    /// genesis.
+    /// Computes and verifies the accounts after the cut of `epoch`. It starts from the newest
+    /// checkpoint at or before that epoch, or else from the genesis. `should_continue` is called
+    /// after each cut, and can cancel the work.
     ///
     /// # Errors
     /// [`ArchiveError`], which is `Missing` if the archive has a gap since that checkpoint.
@@ -140,8 +149,9 @@ impl Balances {
         balances.trie().map(|_| balances).map_err(invalid)
     }
 
-    /// Reads and verifies the checkpoint of an epoch. The accounts of epoch 0 come from the
-    /// genesis, unless the network was restarted from a predecessor.
+    /// Reads and verifies the checkpoint of an epoch. The accounts of epoch 0 come from the genesis
+    /// file. The exception is a network that was restarted from the state of a stopped network (its
+    /// `predecessor`), whose initial accounts are in a checkpoint of epoch 0.
     ///
     /// # Errors
     /// [`ArchiveError`].
@@ -166,7 +176,7 @@ impl Balances {
     /// Reads a checkpoint file, and verifies it against `cut`.
     ///
     /// # Errors
-    /// As for [`Frame::read`], or the flaw of the accounts.
+    /// As for [`Frame::read`], or a wrapped `Flaw::Accounts` if the accounts do not match `cut`.
     pub fn read(source: &mut dyn Read, cut: Cut) -> io::Result<Balances> {
         let accounts =
             Frame::read_file::<Vec<(Address, Account)>>(source, MARK, CHECKPOINT_BYTES_MAX)?;
@@ -199,7 +209,7 @@ impl Balances {
         &self.cut
     }
 
-    /// The accounts by address.
+    /// Returns the accounts by address.
     #[must_use]
     pub fn accounts(&self) -> &BTreeMap<Address, Account> {
         &self.accounts
@@ -220,12 +230,14 @@ impl Balances {
             let before = self.accounts.remove(&address).unwrap_or_default();
             let balance = u64::try_from(sum.saturating_add(before.balance.0.into()))
                 .map_err(|_| Flaw::Accounts(decided.cut.epoch()))?;
+            // `kept_at` drops the account of an object if it is empty, as the ledger does.
             self.accounts.extend(
                 Account { balance: Amount(balance), ..before }
                     .kept_at(&address)
                     .map(|kept| (address, kept)),
             );
         }
+        // Each payment and each void slot uses up one seq of its payer.
         for slot in decided
             .body
             .payments

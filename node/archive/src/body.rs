@@ -1,8 +1,14 @@
-//! Verifies the body of a cut against its header.
+//! Verifies that the payments and operations in an archive file are exactly those that the shard
+//! has certified.
 //!
-//! A cut's *body* lists what it decided: payments, credits, voided sequence numbers and log
-//! entries. In a segment file, each body is one compressed *frame*, and the *head* carries the
-//! certified headers.
+//! A cut's *body* lists what it decided: payments, credits, void slots and log entries. An archive
+//! file covers a *span* (a range) of epochs. It begins with a *head*, which has their certified
+//! headers, and then stores each body as one compressed *frame*.
+//!
+//! A header commits to its body in two ways. First, it commits to the root of the cut's
+//! *transaction trie*, a Merkle trie with one *record* for each payment, credit, void slot and
+//! outcome of an operation. Second, it commits to the log point at which the shard's log ends.
+//! Verification recomputes both from the body.
 
 use crate::error::Flaw;
 use crate::frame::Frame;
@@ -16,9 +22,9 @@ use smt_types::log::Entry;
 use smt_types::operation::MAX_ANSWER_BYTES;
 use smt_types::payment::MAX_PAYMENT_BYTES;
 
-/// The most bytes that one cut's log entries and their outcomes may take. An honest shard stays
-/// below this, because the protocol pauses the log once the entries that no cut covers yet reach
-/// half of it (the rule named *uncut*).
+/// The maximum number of bytes that one cut's log entries and their outcomes may take. An honest
+/// shard stays below this limit, because it pauses its log once the entries that are not yet in a
+/// cut reach half of the limit. The protocol specification calls that rule *uncut*.
 const LOG_BYTES_MAX: usize = 256 << 20;
 
 /// The number of payers' signatures that are verified in one batch.
@@ -31,13 +37,14 @@ pub struct Decided {
     pub cut: Cut,
     /// What the cut has decided.
     pub body: Body,
-    /// The transaction trie, from which paths to its records are made.
+    /// The transaction trie, which provides the Merkle paths to the cut's records.
     pub transactions: Transactions,
 }
 
 /// The commitments from a verified head that the body of one epoch must match.
 #[derive(Clone, Copy, Debug)]
 pub struct Expected<'a> {
+    /// The cut's header and state, with the root of its transaction trie.
     summary: &'a Summary,
     /// The end of the log before the cut.
     log: LogPoint,
@@ -60,14 +67,14 @@ impl<'a> Expected<'a> {
             .filter(|expected| expected.bytes_max() > 0)
     }
 
-    /// The epoch.
+    /// Returns the epoch whose body is expected.
     #[must_use]
     pub fn epoch(&self) -> u64 {
         self.summary.cut.epoch()
     }
 
-    /// Returns the most bytes that the body can have before compression, or 0 if it is empty. This
-    /// limits the memory that a forged file can make a reader allocate.
+    /// Returns the maximum size of the body before compression in bytes, or 0 if the body must be
+    /// empty. This limits the memory that a forged file can make a reader allocate.
     #[must_use]
     pub fn bytes_max(&self) -> usize {
         let records = usize::try_from(self.summary.transactions.count).unwrap_or(usize::MAX);
@@ -91,9 +98,8 @@ impl<'a> Expected<'a> {
         self.verify(frame.unpack(self.bytes_max()).map_err(|_| Flaw::Body(self.epoch()))?)
     }
 
-    /// Verifies that `body` is exactly what the cut has decided, in the one order that is allowed.
-    /// Only the payers' signatures are left to [`Decided::check_payers`], because no header commits
-    /// to them.
+    /// Verifies that `body` is exactly what the cut has decided, in canonical order. Only the
+    /// payers' signatures are left to [`Decided::check_payers`], because no header commits to them.
     ///
     /// Cost: a few hashes for each record.
     ///
@@ -101,10 +107,11 @@ impl<'a> Expected<'a> {
     /// [`Flaw::Body`].
     pub fn verify(&self, body: Body) -> Result<Decided, Flaw> {
         let Summary { cut, transactions: root } = self.summary;
-        let is_whole =
+        let has_valid_order_and_log =
             is_ordered(&body) && log_after(self.log, &body.entries) == Some(cut.parts.log);
-        let transactions =
-            body.transactions(cut.header.epoch).filter(|built| is_whole && built.root() == *root);
+        let transactions = body
+            .transactions(cut.header.epoch)
+            .filter(|built| has_valid_order_and_log && built.root() == *root);
         Ok(Decided {
             cut: cut.clone(),
             transactions: transactions.ok_or(Flaw::Body(self.epoch()))?,
@@ -131,7 +138,7 @@ impl Decided {
 }
 
 /// Returns whether the body's lists are in canonical order. This needs its own check, because the
-/// transaction trie commits only to a set.
+/// transaction trie commits to the set of records, but not to their order.
 fn is_ordered(body: &Body) -> bool {
     let slots: Vec<_> = body.payments.iter().map(|signed| signed.payment.slot()).collect();
     ascends(&slots, |slot| *slot)

@@ -1,4 +1,8 @@
-//! Why an archive cannot be read or written.
+//! The errors of reading, writing and downloading a shard's archive.
+//!
+//! A `Flaw` describes why data fails verification. An `ArchiveError` adds where the data came from,
+//! and also covers I/O errors and missing epochs. A *segment* is an archive file with a range of
+//! epochs: their snapshot headers, and for each epoch a *body* that lists what its cut has decided.
 
 use crate::span::Span;
 use smt_types::header::HeaderError;
@@ -10,7 +14,7 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Flaw {
-    /// The bytes are not in the format.
+    /// The bytes are not in the expected format.
     #[error("{0}")]
     Malformed(&'static str),
     /// The file's first line names a format version that this release does not know.
@@ -19,10 +23,10 @@ pub enum Flaw {
     /// The segment holds different epochs than its file name states or than were requested.
     #[error("it holds {0}")]
     OtherSpan(Span),
-    /// A hand-over does not follow from the genesis.
+    /// The hand-overs do not form a valid chain from the genesis committee.
     #[error("a hand-over is invalid: {0}")]
     HandOver(SeatError),
-    /// The last header is not certified.
+    /// The segment's last header lacks valid signatures from a quorum.
     #[error("the last header is not certified: {0}")]
     Certificate(HeaderError),
     /// The header is signed by a committee that was not in office in its epoch.
@@ -51,13 +55,13 @@ pub enum Flaw {
     /// The accounts at this epoch are not those that its header commits to.
     #[error("the accounts at epoch {0} are not those that the shard has certified")]
     Accounts(u64),
-    /// A statement does not prove what it lists, or leaves something out.
+    /// An account statement does not prove the payments that it lists, or leaves a payment out.
     #[error("{0}")]
     Statement(&'static str),
 }
 
-/// Wraps a flaw in an I/O error, so that readers can return both. [`ArchiveError::file`] and
-/// [`ArchiveError::fetch`] unwrap it again.
+/// Wraps a flaw in an I/O error, so that a function that returns `io::Result` can report invalid
+/// content too. [`ArchiveError::file`] and [`ArchiveError::fetch`] unwrap it again.
 impl From<Flaw> for io::Error {
     fn from(flaw: Flaw) -> io::Error {
         io::Error::new(io::ErrorKind::InvalidData, flaw)
@@ -71,7 +75,7 @@ pub enum ArchiveError {
     /// A file or folder cannot be read or written.
     #[error("cannot use {}", path.display())]
     File {
-        /// Its path.
+        /// The path of the file or folder.
         path: PathBuf,
         /// The cause.
         source: io::Error,
@@ -89,13 +93,13 @@ pub enum ArchiveError {
     Invalid {
         /// The file, the URL or the peer.
         origin: String,
-        /// What is wrong with it.
+        /// What is wrong with the data.
         flaw: Flaw,
     },
     /// No file contains these epochs.
     #[error("the archive lacks {0}")]
     Missing(Span),
-    /// The caller no longer wants the result.
+    /// The caller has cancelled the work.
     #[error("the work was interrupted")]
     Interrupted,
 }

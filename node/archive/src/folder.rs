@@ -1,9 +1,17 @@
-//! The folder with the archive files of one shard.
+//! Reads, adds and deletes the archive files of one shard. Nodes and the `smt-node archive`
+//! commands access an archive through the `Folder` type.
 //!
-//! An archive is a directory with `genesis.bin` and one folder for each shard. A *segment* is a
-//! file with consecutive epochs: a *head* with their certified headers, followed by one compressed
-//! *frame* for each body. A segment covers a whole *window* of 256 epochs, or is a *piece* of one.
-//! A *checkpoint* is a file with all accounts at one epoch.
+//! An archive is a directory with `genesis.bin` and one folder for each shard. A folder holds
+//! segments, checkpoints and a listing.
+//!
+//! A *segment* is a file with a *span* (a range) of epochs. It begins with a *head*, which has
+//! their certified headers and the header just before them. One compressed *frame* follows for each
+//! non-empty cut, with the payments and operations that the cut has decided. Epochs are divided
+//! into fixed *windows* of 256. A segment covers either a whole window or a part of a window, and
+//! in the second case is called a *piece*.
+//!
+//! A *checkpoint* is a file with all accounts at one epoch. The *listing* records which files
+//! exist. It is published as `index.json`, for clients that download the archive from a web server.
 //!
 //! A file gets its final name only when it is complete, verified and synced. So a node, the
 //! commands and a web server can use a folder at the same time, without a lock.
@@ -31,12 +39,12 @@ use tempfile::NamedTempFile;
 /// The name of the genesis file in an archive.
 pub const GENESIS: &str = "genesis.bin";
 
-/// The most segments that are kept open. Each takes a file descriptor, and about 200 KB for its
-/// head.
+/// The maximum number of segments that are kept open. Each takes a file descriptor, and about 200
+/// KB for its head.
 const OPEN_MAX: usize = 8;
 
 /// The age at which an unchanged temporary file is assumed to be left over from a crashed process.
-const ABANDONED: Duration = Duration::from_secs(600);
+const ABANDONED_AGE: Duration = Duration::from_secs(600);
 
 /// A callback that long-running work calls with the epoch that it has reached. The callback may
 /// report progress, and returns `false` to cancel the work.
@@ -44,11 +52,14 @@ pub type ShouldContinue<'a> = &'a dyn Fn(u64) -> bool;
 
 /// The files of one shard.
 pub struct Folder {
+    /// The archive's top directory.
     root: PathBuf,
+    /// The shard's folder within `root`.
     dir: PathBuf,
     genesis: Arc<Genesis>,
     trust: Arc<Trust>,
     listing: Mutex<Arc<Listing>>,
+    /// A cache of open segments, with the most recently opened first.
     open: Mutex<VecDeque<Arc<Segment>>>,
 }
 
@@ -57,7 +68,8 @@ impl Folder {
     /// a file is added.
     ///
     /// # Errors
-    /// [`ArchiveError::File`] if it cannot be listed, or if the archive belongs to another genesis.
+    /// [`ArchiveError::File`] if the folder cannot be listed, or if the archive belongs to another
+    /// genesis.
     pub fn open(
         root: &Path,
         genesis: Arc<Genesis>,
@@ -79,26 +91,27 @@ impl Folder {
         Ok(folder)
     }
 
-    /// The genesis of its network.
+    /// Returns the genesis of the archive's network.
     #[must_use]
     pub fn genesis(&self) -> &Arc<Genesis> {
         &self.genesis
     }
 
-    /// Returns the root of trust against which the files are verified.
+    /// Returns the shard's genesis header and known committees, against which the files are
+    /// verified.
     #[must_use]
     pub fn trust(&self) -> &Trust {
         &self.trust
     }
 
-    /// The path of a file of the [`listing`].
+    /// Returns the full path of the file `name`, which is relative to the shard's folder.
     #[must_use]
     pub fn path(&self, name: &str) -> PathBuf {
         self.dir.join(name)
     }
 
-    /// Returns a function that attributes a flaw to the whole folder, for flaws that belong to no
-    /// single file.
+    /// Returns a function that converts a verification failure (`Flaw`) into an error that names
+    /// the whole folder. Use it if no single file is at fault.
     pub fn invalid(&self) -> impl Fn(Flaw) -> ArchiveError {
         ArchiveError::invalid(self.dir.display())
     }
@@ -122,7 +135,8 @@ impl Folder {
         Ok(*std::mem::replace(&mut *listing, Arc::new(found)) != **listing)
     }
 
-    /// Opens the segment of exactly this span.
+    /// Opens the segment of exactly this span, or returns it from the cache. Fails if the file's
+    /// head covers other epochs than its name states.
     ///
     /// # Errors
     /// [`ArchiveError::File`], [`ArchiveError::Invalid`].
@@ -203,13 +217,15 @@ impl Folder {
         })
     }
 
-    /// The last epoch whose cut is before `time_us`, or 0 if there is none.
+    /// Returns the last epoch whose cut is before `time_us`, or 0 if there is none.
     ///
     /// # Errors
     /// [`ArchiveError::Missing`] if that time lies in a gap, or before the first epoch that is
     /// kept.
     pub fn epoch_before(&self, time_us: u64) -> Result<u64, ArchiveError> {
         let mut found = 0;
+        // Search each gapless range of archived epochs, oldest first. `opening` is the cut just
+        // before the range.
         for run in self.listing().epochs().iter().map(Span::from) {
             let opening = self.cut(run.first.saturating_sub(1))?;
             if opening.epoch() > 0 && opening.time_us() >= time_us {
@@ -233,7 +249,7 @@ impl Folder {
     }
 
     /// Verifies that `head` agrees with the segments before and after it on the cuts that they
-    /// share.
+    /// share. Adjacent segments share one cut, because a head repeats the last cut before its span.
     ///
     /// # Errors
     /// [`Flaw::Chain`] if they disagree. A neighbour that cannot be read is ignored.
@@ -253,8 +269,8 @@ impl Folder {
     /// Verifies and writes the segment for `head`, and deletes the pieces that it replaces.
     /// `frame_of` supplies each frame, and `origin` names the source in errors.
     ///
-    /// Everything is verified before it is written. `check` should verify the payers' signatures,
-    /// unless the source has already done so.
+    /// Each frame is verified against the head before it is written. The head does not cover the
+    /// payers' signatures, so `check` should verify them, unless the source has already done so.
     ///
     /// # Errors
     /// [`ArchiveError`], in which case the folder is unchanged.
@@ -268,7 +284,7 @@ impl Folder {
     ) -> Result<(), ArchiveError> {
         let (invalid, unwritable) = (ArchiveError::invalid(origin), ArchiveError::file(&self.dir));
         head.verify(&self.trust).and_then(|()| self.check_neighbours(head)).map_err(&invalid)?;
-        let mut output = ChecksumWriter::new(self.temporary().map_err(&unwritable)?);
+        let mut output = ChecksumWriter::new(self.create_temporary().map_err(&unwritable)?);
         output.write(&segment::beginning(head)).map_err(&unwritable)?;
         for expected in Expected::all(head) {
             if !should_continue(expected.epoch()) {
@@ -282,8 +298,8 @@ impl Folder {
             output.write(frame.as_bytes()).map_err(&unwritable)?;
         }
         let file = output.finish().map_err(&unwritable)?;
-        self.change(|listing| {
-            self.name(file, &self.path(&segment_name(head.span)))?;
+        self.update_and_publish(|listing| {
+            self.persist(file, &self.path(&segment_name(head.span)))?;
             listing.set(head.span, true);
             let is_replaced =
                 |piece: &&Span| **piece != head.span && piece.within(head.span) == **piece;
@@ -313,9 +329,10 @@ impl Folder {
             .map(|()| head.span)
     }
 
-    /// Adds the bytes of a verified checkpoint.
+    /// Writes the checkpoint file for `epoch`, and adds it to the listing. The caller must have
+    /// verified `bytes`.
     pub(crate) fn add_checkpoint(&self, epoch: u64, bytes: &[u8]) -> Result<(), ArchiveError> {
-        self.change(|listing| {
+        self.update_and_publish(|listing| {
             self.write(&self.path(&checkpoint_name(epoch)), bytes)?;
             listing.checkpoints.insert(epoch);
             Ok(())
@@ -336,7 +353,7 @@ impl Folder {
 
     /// Prunes the archive so that `start` is the first epoch to keep, and returns the number of
     /// deleted files. All files that end before `start` are deleted, except for the checkpoint of
-    /// epoch `start - 1`.
+    /// epoch `start - 1`, from which later balances are computed.
     ///
     /// The new start is written first, so that no node fetches the files that are being deleted.
     /// After an interruption, the same call finishes the work.
@@ -345,7 +362,7 @@ impl Folder {
     /// [`ArchiveError::File`].
     pub fn keep_from(&self, start: u64) -> Result<usize, ArchiveError> {
         let (old, mut deleted) = (self.listing(), 0usize);
-        self.change(|listing| {
+        self.update_and_publish(|listing| {
             self.write(&self.path(START), format!("{start}\n").as_bytes())?;
             listing.start = start;
             for span in old
@@ -370,7 +387,7 @@ impl Folder {
     /// # Errors
     /// [`ArchiveError::File`].
     pub fn publish(&self) -> Result<(), ArchiveError> {
-        self.change(|_| Ok(()))
+        self.update_and_publish(|_| Ok(()))
     }
 
     /// Deletes the temporary files that crashed processes have left.
@@ -384,12 +401,12 @@ impl Folder {
         let temporary =
             names.iter().filter(|name| name.starts_with(TEMPORARY)).map(|name| self.path(name));
         temporary
-            .filter(|path| age(path) > Some(ABANDONED))
+            .filter(|path| age(path) > Some(ABANDONED_AGE))
             .try_for_each(|path| remove(&path).map_err(ArchiveError::file(&path)))
     }
 
     /// Runs `change` on the files and the listing under the lock, and then rewrites `index.json`.
-    fn change(
+    fn update_and_publish(
         &self,
         change: impl FnOnce(&mut Listing) -> io::Result<()>,
     ) -> Result<(), ArchiveError> {
@@ -400,21 +417,23 @@ impl Folder {
         published.map_err(ArchiveError::file(&self.dir))
     }
 
+    /// Deletes the segment of `span`, and removes it from `listing`.
     fn delete(&self, listing: &mut Listing, span: Span) -> io::Result<()> {
         remove(&self.path(&segment_name(span))).map(|()| listing.set(span, false))
     }
 
+    /// Creates or replaces the file at `path`, atomically and durably.
     fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
-        let mut file = self.temporary()?;
+        let mut file = self.create_temporary()?;
         file.write_all(bytes)?;
-        self.name(file, path)
+        self.persist(file, path)
     }
 
     /// Creates a temporary file, which is deleted on drop unless it is persisted. The first call
     /// also creates the archive's directories and genesis file.
-    fn temporary(&self) -> io::Result<NamedTempFile> {
+    fn create_temporary(&self) -> io::Result<NamedTempFile> {
         // A web server runs as another user, so the files are readable by all, unless the network
-        // is closed.
+        // is closed (it keeps objects' data private).
         let mode = if self.genesis.is_closed() { 0o700 } else { 0o755 };
         durable::check_owner(&self.root)?;
         DirBuilder::new().recursive(true).mode(mode).create(&self.dir)?;
@@ -427,14 +446,14 @@ impl Folder {
         if !self.root.join(GENESIS).exists() {
             let mut file = create()?;
             file.write_all(&self.genesis.to_bytes())?;
-            self.name(file, &self.root.join(GENESIS))?;
+            self.persist(file, &self.root.join(GENESIS))?;
         }
         create()
     }
 
     /// Renames a complete temporary file to `path`. The file and its directory are synced, because
     /// the node may delete its own copy of the data next.
-    fn name(&self, file: NamedTempFile, path: &Path) -> io::Result<()> {
+    fn persist(&self, file: NamedTempFile, path: &Path) -> io::Result<()> {
         let parent = path.parent().unwrap_or(&self.dir);
         if !parent.is_dir() {
             fs::create_dir_all(parent)?;

@@ -1,7 +1,11 @@
-//! Frames, the compressed units of all files of an archive.
+//! Encodes and decodes *frames*, the compressed blocks of which a shard's archive files consist.
 //!
 //! A frame is a length (u32, little endian) and that many bytes of DEFLATE (RFC 1951), which
-//! inflate to one value in canonical bytes.
+//! inflate to one Borsh-encoded value. Files may come from anybody, so every reader passes a size
+//! limit.
+//!
+//! A file begins with a *mark*, a line such as `smt segment 1` that names its format and version. A
+//! `Flaw` is an error in a file's content, as opposed to an I/O error.
 
 use crate::error::Flaw;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -20,8 +24,8 @@ pub(crate) const CUT_OFF: Flaw = Flaw::Malformed("it is cut off");
 pub struct Frame(Vec<u8>);
 
 impl Frame {
-    /// Compresses a value. Most bytes of an archive are hashes and signatures, so the fastest level
-    /// saves nearly as much as the best.
+    /// Compresses a value. Most bytes of an archive are hashes and signatures, so the fastest
+    /// compression level saves nearly as much space as the highest.
     #[must_use]
     pub fn pack(value: &impl BorshSerialize) -> Frame {
         let (plain, mut packed) = (smt_types::codec::to_bytes(value), Vec::new());
@@ -100,6 +104,8 @@ impl Frame {
     ) -> io::Result<Frame> {
         let mut found = Vec::new();
         source.take(mark.len() as u64).read_to_end(&mut found)?;
+        // All current marks end in version 1. If the file's mark differs only in that number,
+        // extract it, so that a file from a newer release gets a specific error.
         let version = mark
             .strip_suffix(b"1\n")
             .and_then(|kind| str::from_utf8(found.strip_prefix(kind)?).ok());
@@ -110,7 +116,7 @@ impl Frame {
         }
     }
 
-    /// Its bytes in a file or on the wire.
+    /// Returns the frame's bytes, as they are stored in a file or sent to a peer.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
         &self.0

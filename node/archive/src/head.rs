@@ -1,7 +1,14 @@
-//! The head of a segment: the headers of its epochs, and the signatures that certify them.
+//! Builds and verifies the *head* of an archive file, which proves that the shard has certified the
+//! file's contents.
 //!
-//! A *segment* is an archive file with consecutive epochs of one *window* of 256. The *history* is
-//! the shard's append-only Merkle log, to which each cut adds the root of its transactions.
+//! An archive divides a shard's epochs into fixed *windows* of 256. A *segment* is a file with a
+//! *span* (a range) of epochs within one window. Its head has the snapshot headers of those epochs,
+//! and a quorum's signatures. After the head come the *bodies*, each of which lists what one cut
+//! has decided.
+//!
+//! In this file, a *summary* is a cut's header with the hashes that are needed to verify its body.
+//! The *history* is the shard's append-only Merkle log, to which each cut adds the root of its
+//! transactions.
 //!
 //! A reader verifies the head first. It can then verify each epoch's body by itself, in any order,
 //! and never has to keep unverified data.
@@ -19,12 +26,12 @@ use smt_types::header::HeaderSignature;
 use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::{Bounded, Epoch, HandOver, SnapshotHeader};
 
-/// The most summaries in a head. A head covers up to one window, and may need up to another window
-/// of later epochs to reach a certified header.
+/// The maximum number of summaries in a head. A head covers up to one window, and may need up to
+/// another window of later epochs to reach a certified header.
 const SUMMARIES_MAX: usize = 512;
 const _: () = assert!(SUMMARIES_MAX as u64 == 2 * WINDOW_EPOCHS);
 
-/// The most bytes of a head before compression.
+/// The maximum size of a head before compression, in bytes.
 pub const HEAD_BYTES_MAX: usize = 4 << 20;
 
 /// The state of a shard after one cut.
@@ -37,13 +44,13 @@ pub struct Cut {
 }
 
 impl Cut {
-    /// The number of its epoch.
+    /// Returns the cut's epoch.
     #[must_use]
     pub fn epoch(&self) -> u64 {
         self.header.epoch.0
     }
 
-    /// Its time, in microseconds since 1970. The genesis has the time 0.
+    /// Returns the cut's time, in microseconds since 1970. The genesis has the time 0.
     #[must_use]
     pub fn time_us(&self) -> u64 {
         self.header.dense.time_us
@@ -67,7 +74,7 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// The entry that the cut has appended to the history.
+    /// Returns the leaf that the cut has appended to the history.
     #[must_use]
     pub fn entry(&self) -> smt_trie::Hash {
         self.transactions.entry(self.cut.header.epoch).0
@@ -85,7 +92,7 @@ pub struct Head {
     /// The history as of the cut before the span.
     pub history: History,
     /// The cuts of the span. Not every header is signed by a quorum, so the list continues past the
-    /// span until it reaches a certified one.
+    /// span until it reaches a certified header.
     pub summaries: Bounded<Summary, SUMMARIES_MAX>,
     /// A quorum's signatures of the last header. Each header commits to its predecessor, so these
     /// signatures certify all the headers.
@@ -96,7 +103,8 @@ pub struct Head {
 
 impl Head {
     /// Builds the head for a span that this replica has executed, from its store. Returns `None` if
-    /// a row is missing, or if neither the span's last header nor a later one is certified yet.
+    /// the store lacks a necessary record, or if neither the span's last header nor a later one is
+    /// certified yet.
     #[must_use]
     pub fn stored(span: Span, reader: &dyn Reader, trust: &Trust) -> Option<Head> {
         let cut = |epoch: Epoch| {
@@ -111,26 +119,28 @@ impl Head {
         let summary = |epoch| {
             cut(Epoch(epoch)).and_then(|(cut, root)| Some(Summary { cut, transactions: root? }))
         };
-        let opening = Epoch(span.first.checked_sub(1)?);
+        let epoch_before = Epoch(span.first.checked_sub(1)?);
         let mut later = span.last..span.last.saturating_add(WINDOW_EPOCHS);
         let certified =
             later.find_map(|epoch| stored::header(reader, trust.shard(), Epoch(epoch)))?;
-        let signed = certified.header.epoch;
+        let certified_epoch = certified.header.epoch;
         let mut hand_overs = stored::hand_overs(reader, trust.shard());
-        hand_overs.retain(|hand_over| hand_over.header.epoch < signed);
+        hand_overs.retain(|hand_over| hand_over.header.epoch < certified_epoch);
         Some(Head {
             span,
-            before: cut(opening)?.0,
-            history: StoredHistory::new(reader, opening).frontier()?,
-            summaries: Bounded::new((span.first..=signed.0).map(summary).collect::<Option<_>>()?)
-                .ok()?,
+            before: cut(epoch_before)?.0,
+            history: StoredHistory::new(reader, epoch_before).frontier()?,
+            summaries: Bounded::new(
+                (span.first..=certified_epoch.0).map(summary).collect::<Option<_>>()?,
+            )
+            .ok()?,
             signatures: certified.signatures,
             hand_overs: Bounded::truncated(hand_overs),
         })
     }
 
     /// Verifies that the shard has certified all headers, and that they commit to everything else
-    /// in the head.
+    /// in the head. `trust` supplies the shard's genesis header and its committees.
     ///
     /// Cost: the signatures of one header, and a few hashes for each epoch.
     ///
@@ -159,13 +169,13 @@ impl Head {
         trust.check(&before.header, &self.signatures, &self.hand_overs)
     }
 
-    /// The summary of an epoch.
+    /// Returns the summary of `epoch`, if the head has it.
     #[must_use]
     pub fn summary(&self, epoch: u64) -> Option<&Summary> {
         self.summaries.get(usize::try_from(epoch.checked_sub(self.span.first)?).ok()?)
     }
 
-    /// The cut of an epoch, which may also be the one before the span.
+    /// Returns the cut of `epoch`, if the head has it. That includes the cut just before the span.
     #[must_use]
     pub fn cut(&self, epoch: u64) -> Option<&Cut> {
         if epoch == self.before.epoch() {
@@ -181,7 +191,8 @@ impl Head {
         self.summaries.last().map_or(&self.before, |summary| &summary.cut)
     }
 
-    /// The history at the cut of `epoch`.
+    /// Returns the history as of the cut of `epoch`, by appending the leaves of the cuts up to that
+    /// epoch. Returns `None` if `epoch` is after the head's last cut.
     #[must_use]
     pub fn history_at(&self, epoch: u64) -> Option<History> {
         let mut history = self.history.clone();
@@ -192,18 +203,19 @@ impl Head {
     }
 
     /// Returns this head narrowed to the epochs that are also in `span`, or `None` if there are
-    /// none.
+    /// none. The summaries after the new span are kept, because they link it to the certified
+    /// header.
     #[must_use]
     pub fn slice(&self, span: Span) -> Option<Head> {
         let span = Some(span.within(self.span)).filter(|span| span.fits_window())?;
-        let opening = span.first.saturating_sub(1);
+        let epoch_before = span.first.saturating_sub(1);
         let summaries = self
             .summaries
             .iter()
-            .filter(|summary| summary.cut.epoch() > opening)
+            .filter(|summary| summary.cut.epoch() > epoch_before)
             .cloned()
             .collect();
-        let (before, history) = (self.cut(opening)?.clone(), self.history_at(opening)?);
+        let (before, history) = (self.cut(epoch_before)?.clone(), self.history_at(epoch_before)?);
         Some(Head {
             span,
             before,
@@ -214,6 +226,7 @@ impl Head {
     }
 
     /// Merges this head with `next`, whose span must directly follow, into one head for both spans.
+    /// The result uses the signatures of `next`, which certify all earlier headers too.
     #[must_use]
     pub fn join(self, next: Head) -> Head {
         let mut summaries = self.summaries.into_inner();

@@ -1,9 +1,15 @@
 //! The archive: a shard's history in immutable files that anybody can copy, and verify from the
-//! genesis.
+//! genesis. Nodes write and serve these files, and the `smt-node archive` commands copy, audit and
+//! export them.
+//!
+//! The main kind of file is the *segment*, which holds a *span* (a range) of up to 256 epochs. It
+//! begins with a *head*, which has the snapshot headers of those epochs and the signatures that
+//! certify them. The *bodies* follow, each of which lists what one cut has decided. A *checkpoint*
+//! is a file with all accounts at one epoch.
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`error`], [`span`] | what can go wrong; runs of epochs, and the windows that bound a file |
+//! | [`error`], [`span`] | the errors; ranges of epochs, and how epochs are divided among files |
 //! | [`head`], [`trust`] | the certified headers of a span, and the committees that may have signed them |
 //! | [`body`] | verifies what one cut has decided against its header |
 //! | [`frame`], [`segment`] | the format of the files |
@@ -11,7 +17,7 @@
 //! | [`web`] | copies files from a web server |
 //! | [`balances`] | the accounts at any epoch, replayed from a checkpoint |
 //! | [`receipt`], [`statement`] | proofs of one record, and of everything that an account has paid and received |
-//! | [`rows`] | a cut as the rows that exports and indexers get |
+//! | [`rows`] | converts a cut to flat table rows, for exports and indexers |
 //!
 //! Nothing in a file is used before it is verified, so files may come from anybody.
 //! `docs/operate/archive.md` is the guide for operators and auditors, and

@@ -1,5 +1,7 @@
-//! The names of the files in a shard's folder, and the list of the files that exist. A *window* is
-//! a fixed run of 256 epochs.
+//! Names the files in a shard's archive folder, and keeps track of which files exist.
+//!
+//! A *segment* is a file with what the shard has decided in a *span* (a range) of epochs. Epochs
+//! are divided into fixed *windows* of 256, and each segment lies within one window.
 //!
 //! | path | content |
 //! | --- | --- |
@@ -26,7 +28,7 @@ pub const START: &str = "start";
 /// The number of epochs whose segments share a subfolder.
 const GROUP_EPOCHS: u64 = 1000 * WINDOW_EPOCHS;
 
-/// The path of a segment within the shard's folder.
+/// Returns the path of a segment within the shard's folder.
 #[must_use]
 pub fn segment_name(span: Span) -> String {
     format!(
@@ -37,19 +39,19 @@ pub fn segment_name(span: Span) -> String {
     )
 }
 
-/// The path of a checkpoint within the shard's folder.
+/// Returns the path of a checkpoint within the shard's folder.
 #[must_use]
 pub fn checkpoint_name(epoch: u64) -> String {
     format!("accounts/{epoch:010}.accounts")
 }
 
 /// The files of a shard, as derived from their names alone. The listing stays small for an archive
-/// of any age, because consecutive whole windows are merged into runs.
+/// of any age, because consecutive whole windows are merged into one span.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Listing {
     /// The first epoch to keep, or 0 if the archive has never been pruned.
     pub start: u64,
-    /// The runs of epochs that are stored as whole windows, oldest first.
+    /// The ranges of epochs that are stored as whole windows, oldest first.
     pub windows: Vec<Span>,
     /// The spans of the segments that hold only part of a window.
     pub pieces: BTreeSet<Span>,
@@ -58,11 +60,11 @@ pub struct Listing {
 }
 
 impl Listing {
-    /// Lists a shard's folder. One that does not exist is empty, and files with other names are
-    /// ignored.
+    /// Lists a shard's folder. A folder that does not exist counts as empty. Files whose names do
+    /// not match the table above are ignored.
     ///
     /// # Errors
-    /// An error of the file system, or a `start` that holds no number.
+    /// An error of the file system, or a `start` file that does not contain a number.
     pub fn scan(dir: &Path) -> io::Result<Listing> {
         let (mut listing, mut windows) = (Listing::default(), Epochs::new());
         for folder in names(dir)?.into_iter().filter(|name| dir.join(name).is_dir()) {
@@ -100,13 +102,14 @@ impl Listing {
         Ok(listing)
     }
 
-    /// All epochs that are in some segment.
+    /// Returns all epochs that are in some segment.
     #[must_use]
     pub fn epochs(&self) -> Epochs {
         span::union(self.windows.iter().chain(&self.pieces).copied())
     }
 
-    /// The epochs that the archive should have, up to the last one that it has.
+    /// Returns the span from the first epoch to keep to the newest archived epoch. A complete
+    /// archive has no gaps in this span.
     #[must_use]
     pub fn extent(&self) -> Span {
         Span { first: self.start.max(1), last: self.epochs().last().map_or(0, |run| *run.end()) }
@@ -121,7 +124,8 @@ impl Listing {
         whole.or_else(|| self.pieces.iter().filter(has_it).max_by_key(|piece| piece.last).copied())
     }
 
-    /// The segments that have epochs of `span`: the whole windows in order, and then the pieces.
+    /// Returns the spans of all segments that overlap `span`: first the whole windows in order, and
+    /// then the pieces.
     pub fn segments(&self, span: Span) -> impl Iterator<Item = Span> {
         let runs =
             self.windows.iter().map(move |run| run.within(span)).filter(|run| run.count() > 0);
@@ -148,7 +152,7 @@ impl Listing {
     }
 }
 
-/// The names in a folder, or none if it does not exist.
+/// Returns the names of the entries in `dir`, or an empty list if `dir` does not exist.
 pub(crate) fn names(dir: &Path) -> io::Result<Vec<String>> {
     match std::fs::read_dir(dir) {
         Ok(entries) => {

@@ -1,4 +1,6 @@
-//! Converts a cut into table rows, for exports and indexers.
+//! Converts what a cut has decided into *rows*, which are flat records for database tables: one for
+//! each payment, credit, void slot, operation and event. `smt-node archive export` writes the rows
+//! to files, and the RPC method `smt_getEpochs` serves them to indexers.
 
 use crate::body::Decided;
 use smt_api::convert::address_text;
@@ -22,9 +24,9 @@ pub enum Row {
     Credit(PaymentRow),
     /// A sequence number that was used up without a payment.
     Void(VoidRow),
-    /// An operation.
+    /// An operation that has run, with its outcome.
     Operation(OperationRow),
-    /// An event.
+    /// An event that a program has emitted during an operation.
     Event(EventRow),
 }
 
@@ -58,7 +60,7 @@ pub fn rows<'a>(
             .map(move |(event, number)| Source::Event(entry, ran, number, event));
         std::iter::once(Source::Operation(entry, ran)).chain(events)
     });
-    let writer = Writer {
+    let builder = RowBuilder {
         decided,
         hrp: genesis.hrp(),
         fee: genesis.limits.fee(),
@@ -71,7 +73,7 @@ pub fn rows<'a>(
         .chain(body.voids.iter().map(Source::Void))
         .chain(operations)
         .skip(skip)
-        .map(move |source| writer.row(source))
+        .map(move |source| builder.row(source))
 }
 
 /// The record from which a row is built.
@@ -79,19 +81,28 @@ enum Source<'a> {
     Signed(&'a Payment),
     Credit(&'a Credit),
     Void(&'a Slot),
+    /// A log entry, and the outcome of one of its operations.
     Operation(&'a RanEntry, &'a RanOperation),
+    /// A log entry, the outcome of one of its operations, the event's index among that operation's
+    /// events, and the event.
     Event(&'a RanEntry, &'a RanOperation, u32, &'a Event),
 }
 
-struct Writer<'a> {
+/// Builds the rows of one cut, and holds the values that they have in common.
+struct RowBuilder<'a> {
     decided: &'a Decided,
+    /// The network's address prefix.
     hrp: Hrp,
+    /// The network's fee for one payment.
     fee: Amount,
     /// The time of the cut.
     time: String,
 }
 
-impl Writer<'_> {
+impl RowBuilder<'_> {
+    /// Converts one record to its row. A credit whose payer is in this shard was sent by one of the
+    /// shard's objects, so it becomes a `Row::Payment`. Any other credit has arrived from another
+    /// shard.
     fn row(&self, source: Source<'_>) -> Row {
         let (shard, epoch) = (self.decided.cut.header.shard, Decimal(self.decided.cut.epoch()));
         match source {
@@ -120,6 +131,9 @@ impl Writer<'_> {
         }
     }
 
+    /// Builds the row for a credit, or for a signed payment that was converted to a credit. An
+    /// object's reply has no memo, so its `memo` column holds the method's result or the kind of
+    /// refusal.
     fn payment(&self, credit: &Credit) -> PaymentRow {
         let (kind, memo): (_, &[u8]) = match &credit.content {
             Content::Memo(memo) | Content::Declared(_, memo) if credit.payer.is_object() => {
@@ -144,6 +158,9 @@ impl Writer<'_> {
         }
     }
 
+    /// Builds the row for the outcome `ran` of an item of the log entry `entry`. Only a signed
+    /// operation has a caller, a method and arguments in its row. A task, such as a scheduled call,
+    /// does not.
     fn operation(&self, entry: &RanEntry, ran: &RanOperation) -> OperationRow {
         let item = entry.item_of(ran);
         let signed = item.and_then(Item::signed).map(|signed| &signed.operation);

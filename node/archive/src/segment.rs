@@ -1,13 +1,19 @@
-//! The segment file: a span of one shard's epochs.
+//! Reads and encodes *segments*, the archive files that hold a range of one shard's epochs.
+//!
+//! A segment's *head* has the snapshot headers of its epochs, and the signatures that certify them.
+//! An epoch's *body* lists what its cut has decided, such as payments and log entries. The head is
+//! verified against the shard's genesis and committees (`Trust`), and each body against the head.
+//! Both are stored as *frames*, which are compressed values with a length prefix.
 //!
 //! | part | bytes |
 //! | --- | --- |
-//! | the mark, which ends in the format's version | `smt segment 1` and a line feed |
+//! | the *mark*: magic bytes that end in the format's version | `smt segment 1` and a line feed |
 //! | the [`Head`] | one [`Frame`] |
 //! | the body of each epoch in which something has happened | one frame each |
 //! | a checksum | BLAKE3 of all bytes before it |
 //!
-//! The checksum proves nothing about the content. It only catches changes to bits that DEFLATE
+//! The checksum does not authenticate the content, because anybody can recompute it. Its purpose is
+//! to detect damage that the other checks miss: changes to bits that decompression (DEFLATE)
 //! ignores.
 
 use crate::body::{Decided, Expected};
@@ -28,7 +34,7 @@ pub const MARK: &[u8] = b"smt segment 1\n";
 /// Reads and verifies the mark and the head at the beginning of a segment.
 ///
 /// # Errors
-/// As for [`Frame::read`], or the flaw of the head.
+/// As for [`Frame::read`], or a wrapped `Flaw` that describes why the head is invalid.
 pub fn read_head(source: &mut dyn Read, trust: &Trust) -> io::Result<Head> {
     let head: Head = Frame::read_first(source, MARK, HEAD_BYTES_MAX)?.unpack(HEAD_BYTES_MAX)?;
     head.verify(trust)?;
@@ -57,6 +63,7 @@ impl<W: Write> ChecksumWriter<W> {
         self.output.write_all(bytes)
     }
 
+    /// Appends the checksum of everything written so far, and returns the underlying writer.
     pub(crate) fn finish(mut self) -> io::Result<W> {
         self.output.write_all(self.hasher.finalize().as_bytes())?;
         Ok(self.output)
@@ -88,7 +95,8 @@ pub struct Segment {
 }
 
 impl Segment {
-    /// Opens a file and verifies its head. It reads none of the bodies.
+    /// Opens a file and verifies its head. It finds the offset of each body by following the
+    /// frames' length prefixes, but reads none of the bodies.
     ///
     /// # Errors
     /// [`ArchiveError::File`], [`ArchiveError::Invalid`].
@@ -100,6 +108,7 @@ impl Segment {
         let head = read_head(&mut source, trust).map_err(&unreadable)?;
         let (mut offsets, mut end, size) =
             (BTreeMap::new(), source.1, file.metadata().map_err(&unreadable)?.len());
+        // The head determines which epochs have a body, and so how many frames follow.
         for expected in Expected::all(&head) {
             let mut length = [0; LENGTH_BYTES];
             if end.saturating_add(LENGTH_BYTES as u64) > size {
@@ -117,7 +126,7 @@ impl Segment {
         Ok(Segment { path: path.to_owned(), file, head, offsets, end })
     }
 
-    /// Its verified head.
+    /// Returns the segment's verified head.
     #[must_use]
     pub fn head(&self) -> &Head {
         &self.head

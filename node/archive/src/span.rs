@@ -1,4 +1,8 @@
-//! Runs of consecutive epochs, and the windows into which an archive divides them.
+//! Arithmetic on *spans*, which are ranges of consecutive epochs. The archive uses spans to
+//! describe which epochs a file holds and which epochs are missing.
+//!
+//! The archive divides a shard's epochs into fixed *windows* of 256: epochs 1 to 256, 257 to 512,
+//! and so on. A file never holds epochs of more than one window.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
@@ -9,10 +13,11 @@ use std::ops::RangeInclusive;
 /// the genesis.
 pub const WINDOW_EPOCHS: u64 = 256;
 
-/// A set of epochs, stored as its runs.
+/// A set of epochs, stored as ranges of consecutive epochs.
 pub type Epochs = rangemap::RangeInclusiveSet<u64>;
 
-/// The epochs from `first` to `last`, both included.
+/// The epochs from `first` to `last`, both included. The span is empty if `first` is greater than
+/// `last`.
 #[derive(
     Clone,
     Copy,
@@ -34,7 +39,7 @@ pub struct Span {
 }
 
 impl Span {
-    /// The window that contains `epoch`.
+    /// Returns the window that contains `epoch`.
     #[must_use]
     pub fn window_of(epoch: u64) -> Span {
         let before = (epoch.saturating_sub(1) / WINDOW_EPOCHS).saturating_mul(WINDOW_EPOCHS);
@@ -93,7 +98,7 @@ impl Span {
     }
 }
 
-/// The set of all epochs of these spans. Empty spans are allowed.
+/// Returns the set of all epochs of these spans. Empty spans are allowed.
 pub fn union(spans: impl IntoIterator<Item = Span>) -> Epochs {
     spans.into_iter().filter(|span| span.count() > 0).map(Span::epochs).collect()
 }

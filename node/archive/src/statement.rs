@@ -1,5 +1,7 @@
-//! An account statement: everything that a key's account has paid and received between two cuts,
-//! with a proof that nothing is left out.
+//! Builds and verifies account statements. A statement lists everything that an account has paid
+//! and received between two cuts, with a proof that nothing is left out. It is built from the
+//! shard's archive files (`Folder`), and an auditor can verify it with only the genesis hash. The
+//! account must belong to a key, not to an object.
 //!
 //! Account proofs under the opening and closing headers give the account's balance and next seq at
 //! both ends. Each line of the statement has a Merkle path that proves it is in the shard's
@@ -10,8 +12,11 @@
 //! 2. Every incoming amount is positive. So if the lines add up to the change of the balance, no
 //!    incoming payment is missing either.
 //!
-//! A statement file consists of the mark `smt statement 1` with a line feed, one [`Frame`] with the
-//! [`Statement`], and a checksum.
+//! Headers are proven by *heads*. A head is a chain of consecutive snapshot headers, with a
+//! quorum's signatures of the last header and the hand-overs that lead to the signing committee.
+//!
+//! A statement file consists of the line `smt statement 1`, one compressed block ([`Frame`]) with
+//! the [`Statement`], and a checksum.
 
 use crate::balances::Balances;
 use crate::error::{ArchiveError, Flaw};
@@ -31,9 +36,10 @@ use smt_types::{Address, Amount, Canonical as _, Seq, SignedPayment, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 
+/// The first bytes of a statement file, which name its format and version.
 const MARK: &[u8] = b"smt statement 1\n";
 
-/// The most bytes of a statement before compression. A line takes about 1.5 KB.
+/// The maximum size of a statement before compression, in bytes. A line takes about 1.5 KB.
 const STATEMENT_BYTES_MAX: usize = u32::MAX as usize;
 
 /// A record that concerns the account.
@@ -48,9 +54,10 @@ pub enum Movement {
 }
 
 impl Movement {
-    /// Returns all movements in `body` that concern `account`.
+    /// Returns all movements that concern `account` in `body`, which lists what one cut has
+    /// decided.
     fn all_of(body: &Body, account: Address) -> impl Iterator<Item = Movement> {
-        let is_its = move |signed: &&SignedPayment| {
+        let concerns_account = move |signed: &&SignedPayment| {
             signed.payment.payee == account || signed.payment.payer.address() == account
         };
         let credits =
@@ -62,7 +69,7 @@ impl Movement {
             .map(|slot| Movement::Void(slot.seq));
         body.payments
             .iter()
-            .filter(is_its)
+            .filter(concerns_account)
             .cloned()
             .map(Movement::Payment)
             .chain(credits.cloned().map(Movement::Credit))
@@ -99,7 +106,8 @@ impl Movement {
         }
     }
 
-    /// Returns the key of the movement's leaf in the transaction trie.
+    /// Returns the key of the movement's leaf in the Merkle trie of its epoch's transactions.
+    /// `payer` is the statement's account, which is needed only for a void seq.
     fn key(&self, payer: Address) -> Key {
         match self {
             Movement::Payment(signed) => slot_key(&signed.payment.slot()),
@@ -158,6 +166,8 @@ pub struct Boundary {
 }
 
 impl Boundary {
+    /// Builds the proof of `account` at the cut to which `balances` belong, and takes the head that
+    /// certifies this cut from the archive.
     fn of(
         folder: &Folder,
         balances: &Balances,
@@ -167,6 +177,8 @@ impl Boundary {
         Ok(Boundary { epoch, head: folder.head_around(epoch)?, proof: trie.account_proof(account) })
     }
 
+    /// Verifies the head and the account proof. Returns the cut and the account's state after it.
+    /// An account that does not exist counts as having balance 0 and next seq 0.
     fn verify(&self, trust: &Trust, account: &Address) -> Result<(&Cut, Account), Flaw> {
         self.head.verify(trust)?;
         let cut = self.head.cut(self.epoch).ok_or(Flaw::Chain(self.epoch))?;
@@ -181,7 +193,7 @@ impl Boundary {
 pub struct Statement {
     /// The genesis file, so that an auditor needs only its hash.
     pub genesis: Vec<u8>,
-    /// The address of the key.
+    /// The address of the account that the statement is about.
     pub account: Address,
     /// The last cut before the statement.
     pub opening: Boundary,
@@ -211,7 +223,7 @@ pub struct Proven<'a> {
 pub struct ProvenLine<'a> {
     /// The payment, credit or voided seq.
     pub movement: &'a Movement,
-    /// The epoch of its cut.
+    /// The epoch of the cut that recorded the movement.
     pub epoch: u64,
     /// The start of the UTC day of the line's cut, in microseconds since 1970.
     pub day_us: u64,
@@ -222,15 +234,18 @@ pub struct ProvenLine<'a> {
     pub balance: i128,
 }
 
-/// The beginning of the day of a cut.
+/// Returns the start of the UTC day on which the cut was made, in microseconds since 1970.
 fn day_us(cut: &Cut) -> u64 {
     const DAY_US: u64 = 86_400_000_000;
     (cut.time_us() / DAY_US).saturating_mul(DAY_US)
 }
 
 impl Statement {
-    /// Makes the statement of a key for the epochs of `span`. It replays the shard from the last
-    /// checkpoint before them.
+    /// Builds the statement of `account` for the epochs of `span`.
+    ///
+    /// The two account proofs need all of the shard's accounts. So this function loads the last
+    /// checkpoint (a file with all accounts at one epoch) before `span`, and applies every later
+    /// cut. `should_continue` can cancel the work.
     ///
     /// # Errors
     /// [`ArchiveError`], which is `Missing` if the archive has a gap since that checkpoint.
@@ -247,10 +262,12 @@ impl Statement {
         let mut paths = Paths::new(
             opening.head.history_at(opening.epoch).ok_or(ArchiveError::missing(opening.epoch))?,
         );
+        // `days` maps each day to the first and the last epoch in which the account has a movement.
         let (mut movements, mut days) = (Vec::new(), BTreeMap::new());
         for decided in folder.read(span) {
             let decided = decided?;
             let mut own: Vec<Movement> = Movement::all_of(&decided.body, account).collect();
+            // Incoming movements use no seq of this account, so they sort before the outgoing ones.
             own.sort_by_key(|movement| movement.seq_of(account));
             if !own.is_empty() {
                 days.entry(day_us(&decided.cut)).or_insert([decided.cut.epoch(); 2])[1] =
@@ -319,12 +336,16 @@ impl Statement {
                     "a line is repeated, or is not in the history between its two cuts",
                 ));
             }
+            // The account's seqs must be consecutive. After a gap, `next_seq` stays `None`, which
+            // fails the comparison with the closing account below.
             if let Some(seq) = movement.seq_of(account) {
                 next_seq = seq.next().filter(|_| next_seq == Some(seq));
             }
             let change = movement
                 .change(account, trust.fee)
                 .ok_or(Flaw::Statement("a line belongs to another account"))?;
+            // The line's date is proven if the nearest dated epochs on both sides fall on the same
+            // day.
             let (earlier, later) = (days.range(..=epoch).next_back(), days.range(epoch..).next());
             let day = earlier.zip(later).filter(|((_, earlier), (_, later))| earlier == later);
             let day_us = *day.ok_or(Flaw::Statement("the date of a line is not proven"))?.0.1;
@@ -356,7 +377,7 @@ impl Statement {
         self.dates.iter().map(day).collect()
     }
 
-    /// The bytes of its file.
+    /// Encodes the statement as the contents of a statement file.
     #[must_use]
     pub fn to_file(&self) -> Vec<u8> {
         Frame::pack(self).to_file(MARK)

@@ -1,5 +1,8 @@
-//! What a reader of an archive trusts: the genesis, and the committees that hand-overs have proven
-//! since.
+//! Verifies that a snapshot header from an archive file was signed by the right committee.
+//!
+//! Archive files may come from anybody, so a reader starts by trusting only the shard's genesis
+//! committee. Each file carries the hand-overs that lead from that committee to the one that has
+//! signed the file's last header.
 //!
 //! A *succession* is a shard's verified chain of committees from the genesis on. A committee has
 //! *closed* once it has handed over to the next.
@@ -20,19 +23,21 @@ pub struct Trust {
     pub genesis: SnapshotHeader,
     /// The fee of a payment, which the genesis fixes.
     pub fee: Amount,
+    /// The shard's committee at genesis.
     first: Arc<Committee>,
     /// The longest succession seen so far. A header is rejected if this succession assigns its
     /// epoch to a different committee than the one that signed it.
     known: Mutex<Succession>,
-    /// The succession of the last verified header. Most segments have the same hand-overs as the
-    /// one before, so they are verified once.
+    /// The succession of the last verified header. Most files have the same hand-overs as the
+    /// previous file, so this cache avoids verifying the hand-overs again.
     last: Mutex<Succession>,
     /// Verifies all signatures.
     pub(crate) checker: Box<dyn Checker>,
 }
 
 impl Trust {
-    /// Trusts only the genesis. Returns `None` if the network has no such shard.
+    /// Creates a root of trust that knows only the genesis of `shard`. Returns `None` if the
+    /// network has no such shard.
     #[must_use]
     pub fn new(network: &Network, shard: ShardAddress) -> Option<Trust> {
         let first = network.committee(shard)?.clone();
@@ -54,14 +59,14 @@ impl Trust {
         Trust { checker: Box::new(checker), ..self }
     }
 
-    /// The shard.
+    /// Returns the shard whose headers are verified.
     #[must_use]
     pub fn shard(&self) -> ShardAddress {
         self.genesis.shard
     }
 
-    /// Replaces the known succession with the verified `succession`, if that extends it by at least
-    /// one committee.
+    /// Replaces the known succession with the verified `succession`, if `succession` extends the
+    /// known chain by at least one committee.
     pub fn learn(&self, succession: &Succession) {
         let mut known = lock(&self.known);
         if succession.committees().rev().skip(1).any(|committee| committee == known.newest()) {
@@ -98,6 +103,8 @@ impl Trust {
             .check_quorum(signatures, last.newest(), &*self.checker)
             .map_err(Flaw::Certificate)?;
         let Epoch(epoch) = header.epoch;
+        // A forger with a closed committee's keys could leave out the later hand-overs. So also
+        // check the signing committee against the longest known succession.
         if lock(&self.known).at(header.epoch) == last.newest() {
             Ok(())
         } else {

@@ -1,4 +1,10 @@
-//! Reads an archive that a plain web server publishes.
+//! Downloads archive files from a *mirror*, a plain web server that publishes an archive's
+//! directory. Nodes use mirrors to fetch missing epochs, and so does `smt-node archive fetch`.
+//!
+//! A *segment* is a file with a range of one shard's epochs, and begins with a *head* that has
+//! their certified headers. A *checkpoint* is a file with all accounts at one epoch. A mirror is
+//! not trusted, so both kinds of file are verified before they are added to the local archive
+//! (`Folder`).
 
 use crate::balances::Balances;
 use crate::error::{ArchiveError, Flaw};
@@ -12,17 +18,17 @@ use smt_types::genesis::MAX_GENESIS_BYTES;
 use std::io::{self, Read};
 use std::time::Duration;
 
-/// The largest accepted `index.json`, in bytes.
+/// The maximum size in bytes of `index.json`, which lists a shard's files.
 const INDEX_BYTES_MAX: usize = 16 << 20;
 
 /// The time limit for connecting, for the beginning of a response, and for the whole of a small
 /// file.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The time limit for a large file. A segment of a busy shard has some hundred megabytes.
+/// The time limit for a large file. A segment of a busy shard has several hundred megabytes.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(1800);
 
-/// The URL of a published archive.
+/// An HTTP client for one published archive.
 #[derive(Clone, Debug)]
 pub struct Mirror {
     url: String,
@@ -70,6 +76,8 @@ impl Mirror {
             }
             bytes => bytes?,
         };
+        // A segment never crosses the boundary between two blocks of 256 epochs (*windows*). Refuse
+        // a list that claims otherwise for any of its partial segments (`pieces`).
         let listing = serde_json::from_slice(&bytes)
             .ok()
             .filter(|listing: &Listing| listing.pieces.iter().all(|piece| piece.fits_window()));
@@ -78,7 +86,8 @@ impl Mirror {
             .ok_or_else(|| ArchiveError::invalid(url)(Flaw::Malformed("it is no list of segments")))
     }
 
-    /// Copies one segment into `folder`. `accept` sees the segment's head first and may refuse it.
+    /// Copies one segment into `folder`. `accept` sees the segment's head first and may refuse the
+    /// segment. `should_continue` can cancel the download.
     ///
     /// # Errors
     /// [`ArchiveError`], in which case the folder is unchanged.
@@ -114,10 +123,12 @@ impl Mirror {
             .save(folder)
     }
 
+    /// Returns the URL of the file `name` in the folder of `shard`.
     fn url_of(&self, shard: ShardAddress, name: &str) -> String {
         format!("{}/{shard}/{name}", self.url)
     }
 
+    /// Downloads a whole file into memory, and fails if it has more than `bytes_max` bytes.
     fn get_all(
         &self,
         url: &str,
@@ -127,6 +138,8 @@ impl Mirror {
         read_from(self.get(url, timeout)?, bytes_max).map_err(ArchiveError::fetch(url))
     }
 
+    /// Sends a GET request, and returns a reader for the response's body, which must arrive within
+    /// `timeout`. A missing file is reported as an I/O error of the kind `NotFound`.
     fn get(&self, url: &str, timeout: Duration) -> Result<impl Read + use<>, ArchiveError> {
         let response = self.agent.get(url).config().timeout_recv_body(Some(timeout)).build().call();
         let response = response.map_err(|error| match error {

@@ -1,28 +1,33 @@
-//! The process's clock. It follows the system clock, but never goes backwards while a replica runs.
+//! The wall clock that all replicas of a process use. It follows the system clock, but never goes
+//! backwards while a replica runs.
+//!
+//! A replica's timers and stamps assume that time never goes back, but the system clock can be set
+//! back. To follow such a step at once, the process has to stop each replica and rebuild it from
+//! its store, which interrupts clients. That would be too disruptive for the small steps that NTP,
+//! leap seconds and virtual machines cause. So after a small step, this clock slows down until the
+//! system clock has caught up.
 //!
 //! | the system clock | this clock |
 //! | --- | --- |
 //! | runs, is slewed by NTP, or jumps ahead | shows the same time |
 //! | is set back by up to 10 s | runs at half speed until the two agree |
-//! | is set back further | does the same, until the command has stopped its replicas and called [`set_back`] |
-//!
-//! A replica's timers and stamps assume that time never goes back. So when this clock is set back,
-//! each replica has to be rebuilt from its store, which interrupts its clients. Running at half
-//! speed avoids that for the small steps that NTP, leap seconds and virtual machines cause.
+//! | is set back further | runs at half speed until the process has stopped its replicas and called [`set_back`] |
 
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Instant, UNIX_EPOCH};
 
-/// How far this clock may be ahead of the system clock, in microseconds. Up to this lead, it only
-/// runs at half speed. Beyond it, the clock must be set back.
+/// How far this clock may be ahead of the system clock, in microseconds. A smaller lead is absorbed
+/// by running at half speed. With a larger lead, this clock must be set back.
 const LEAD_US_MAX: u64 = 10_000_000;
 
 /// When the clock was first read.
 static FIRST_READ: LazyLock<Instant> = LazyLock::new(Instant::now);
 
 /// The clock's base, in microseconds since 1970. The current time is this value plus half of the
-/// monotonic time since [`FIRST_READ`].
+/// monotonic time since [`FIRST_READ`]. Each reading raises the base as far as is needed to keep up
+/// with the system clock. Only `set_back` lowers the base, so the clock otherwise advances at half
+/// speed or more.
 static BASE_US: AtomicU64 = AtomicU64::new(0);
 
 /// A node's access to the process's clock.
@@ -56,17 +61,21 @@ impl Clock {
 pub fn now_us() -> u64 {
     // The system clock is read first, so that a pause between the two readings cannot put this
     // clock ahead of it.
-    follow(&BASE_US, system_us(), u64::try_from(FIRST_READ.elapsed().as_micros()).unwrap_or(0))
+    follow_system_clock(
+        &BASE_US,
+        system_us(),
+        u64::try_from(FIRST_READ.elapsed().as_micros()).unwrap_or(0),
+    )
 }
 
-/// Whether the system clock has been set back so far that the replicas should stop for
-/// [`set_back`].
+/// Returns whether the system clock has been set back so far that the caller should stop its
+/// replicas and call [`set_back`].
 #[must_use]
 pub fn is_far_ahead() -> bool {
     now_us().saturating_sub(system_us()) > LEAD_US_MAX
 }
 
-/// Sets the clock to the system's time. No replica of this process may be running.
+/// Sets the clock to the system's time. The caller must first stop all replicas of this process.
 pub fn set_back() {
     let seconds = now_us().saturating_sub(system_us()) / 1_000_000;
     tracing::warn!(
@@ -74,16 +83,19 @@ pub fn set_back() {
         "the system clock was set back, so the node reopens its store and continues with the new \
          time"
     );
+    // The next reading raises the base again, to match the system clock.
     BASE_US.store(0, Ordering::Relaxed);
 }
 
+/// Returns the system clock's time, in microseconds since 1970.
 fn system_us() -> u64 {
     u64::try_from(UNIX_EPOCH.elapsed().unwrap_or_default().as_micros()).unwrap_or(u64::MAX / 2)
 }
 
 /// Returns the system time, unless the system clock was set back. In that case the result advances
-/// from the earlier readings at half speed, until the system clock catches up.
-fn follow(base_us: &AtomicU64, system_us: u64, monotonic_us: u64) -> u64 {
+/// from the earlier readings at half speed, until the system clock catches up. `BASE_US` explains
+/// the formula.
+fn follow_system_clock(base_us: &AtomicU64, system_us: u64, monotonic_us: u64) -> u64 {
     let half_us = monotonic_us / 2;
     let wanted_us = system_us.saturating_sub(half_us);
     base_us.fetch_max(wanted_us, Ordering::Relaxed).max(wanted_us).saturating_add(half_us)
@@ -106,7 +118,11 @@ mod tests {
             ("in step again", 500, 5_400, 5_400),
             ("set back to 1970", 600, 0, 5_450),
         ] {
-            assert_eq!(follow(&base_us, system_us, monotonic_us), expected_us, "{case}");
+            assert_eq!(
+                follow_system_clock(&base_us, system_us, monotonic_us),
+                expected_us,
+                "{case}"
+            );
         }
     }
 }

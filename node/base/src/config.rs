@@ -4,12 +4,13 @@
 //! Each value remembers its source. Error messages, `smt-node config show --origin` and
 //! `smt-node dev --print-config` display it. An unknown key in a file is an error.
 //!
-//! A key's environment variable is its path in upper case, with underscores and the prefix `SMT_`:
-//! `SMT_EPOCH_MS`, `SMT_RPC_BATCH_CALLS_MAX`. In a variable, commas separate the items of a list.
-//! An empty variable counts as unset.
+//! A setting is identified by its *key path*, such as `epoch_ms`, or `rpc.batch_calls_max` for a
+//! key in the TOML table `rpc`. Its environment variable is that path in upper case, with
+//! underscores and the prefix `SMT_`: `SMT_EPOCH_MS`, `SMT_RPC_BATCH_CALLS_MAX`. In a variable,
+//! commas separate the items of a list. An empty variable counts as unset.
 //!
 //! The environment is shared with other commands and programs. So an unknown variable is an error
-//! only if it is probably a mistyped setting of this command. Others are
+//! only if it is probably a mistyped setting of this command. Other unknown variables are
 //! [ignored](Layered::ignored).
 
 use crate::durable::MOUNTED_SECRETS;
@@ -24,16 +25,16 @@ use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-/// Longest configuration file, bytes.
+/// The maximum size of a configuration file, in bytes.
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
-/// Prefix of all variables.
+/// The prefix of all environment variables that hold settings.
 const PREFIX: &str = "SMT_";
 
 /// Variables that commands read for other purposes, and that must not be mistaken for settings.
 const OTHER_VARIABLES: &[&str] = &["SMT_CONFIG", MOUNTED_SECRETS];
 
-/// A command's settings: numbers, texts, switches, lists of texts, and tables of those.
+/// A command's settings: numbers, strings, booleans, lists of strings, and tables of such values.
 pub trait Settings: Clone + Default + Serialize + DeserializeOwned {
     /// Checks rules that types do not express.
     ///
@@ -54,7 +55,7 @@ pub struct Broken {
 }
 
 impl Broken {
-    /// `key` has `value`, which violates `rule`.
+    /// Records that the setting `key` has `value`, which violates `rule`.
     #[must_use]
     pub fn new(key: &str, value: impl ToString, rule: impl Into<String>) -> Broken {
         Broken { key: key.to_owned(), value: value.to_string(), rule: rule.into() }
@@ -95,7 +96,7 @@ pub enum ConfigError {
         key: String,
         /// The source of the key.
         origin: String,
-        /// All keys known there.
+        /// All keys that are valid in that source.
         known: Vec<String>,
         /// The known key that the unknown one resembles, if any.
         meant: Option<String>,
@@ -121,11 +122,13 @@ struct Layer {
 }
 
 impl Layer {
+    /// Creates a layer that sets only the key at `path`.
     fn one(origin: String, path: &str, value: Value) -> Layer {
         Layer { origin, values: nest(path, value) }
     }
 }
 
+/// Lets the `figment` library merge the layers, and remember which layer each value came from.
 impl Provider for Layer {
     fn metadata(&self) -> Metadata {
         Metadata::named(self.origin.clone())
@@ -136,6 +139,7 @@ impl Provider for Layer {
     }
 }
 
+/// Converts a key path and its value to nested tables: `a.b` becomes `{a: {b: value}}`.
 fn nest(path: &str, value: Value) -> Dict {
     match path.split_once('.') {
         Some((table, rest)) => Dict::from([(table.to_owned(), nest(rest, value).into())]),
@@ -147,6 +151,7 @@ fn nest(path: &str, value: Value) -> Dict {
 #[derive(Clone, Debug)]
 pub struct Layered<S> {
     settings: S,
+    /// The merged sources, which are kept to look up where a value came from.
     figment: Figment,
     ignored: Vec<String>,
 }
@@ -175,7 +180,7 @@ impl<S: Settings> Layered<S> {
         for (flag, path, value) in flags {
             figment = figment.merge(Layer::one(format!("flag {flag}"), path, value));
         }
-        let settings = figment.extract::<S>().map_err(refused)?;
+        let settings = figment.extract::<S>().map_err(to_config_error)?;
         let layered = Layered { settings, figment, ignored };
         let broken = |Broken { key, value, rule }| ConfigError::Value {
             origin: layered.origin(&key),
@@ -191,7 +196,7 @@ impl<S: Settings> Layered<S> {
         Ok(layered)
     }
 
-    /// The settings.
+    /// Returns the settings.
     #[must_use]
     pub fn settings(&self) -> &S {
         &self.settings
@@ -204,16 +209,19 @@ impl<S: Settings> Layered<S> {
         &self.ignored
     }
 
-    /// The source of a key's value.
+    /// Returns the name of the source that has set `key`, such as `environment SMT_EPOCH_MS` or
+    /// `default`.
     #[must_use]
     pub fn origin(&self, key: &str) -> String {
         match self.figment.find_metadata(key) {
+            // A `Layer` has a name but no `source` in its metadata. Anything else is a default.
             Some(metadata) if metadata.source.is_none() => metadata.name.to_string(),
             _ => "default".to_owned(),
         }
     }
 
-    /// All values, optionally with their sources, in the format of the configuration file.
+    /// Formats all settings as a configuration file. If `with_origins` is set, a comment after each
+    /// value names its source.
     #[must_use]
     pub fn print(&self, with_origins: bool) -> String {
         let (mut top, mut tables) = (String::new(), BTreeMap::<&str, String>::new());
@@ -241,12 +249,13 @@ impl<S: Settings> Layered<S> {
     }
 }
 
-/// Whether a text can be an item of a list.
-type IsRight = fn(&str) -> bool;
+/// A function that returns whether a string is a valid item of a list setting.
+type ItemValidator = fn(&str) -> bool;
 
-/// The lists in the table `rpc`, each with a check for its items and the rule to report. Without
-/// the check, an invalid item would never match, and nobody would notice.
-const ENDPOINT_LISTS: [(&str, IsRight, &str); 4] = [
+/// The list settings of the RPC endpoint, each with its key path, a check for its items, and the
+/// message for an invalid item. Without the check, a mistyped host or address would never match any
+/// request, and nobody would notice.
+const ENDPOINT_LISTS: [(&str, ItemValidator, &str); 4] = [
     (
         "rpc.allowed_hosts",
         is_host,
@@ -269,18 +278,19 @@ const ENDPOINT_LISTS: [(&str, IsRight, &str); 4] = [
     ),
 ];
 
-/// Checks the limits in the table `rpc`. A rate of 0 means no limit; every other limit must be
-/// positive.
+/// Checks the RPC endpoint's settings, which are in the table `rpc`. Each list must have valid
+/// items, and each number must be positive. Only the two settings of the rate limit may be 0, and a
+/// rate of 0 means no limit.
 fn check_endpoint<S: Settings>(settings: &S) -> Result<(), Broken> {
     let may_be_zero = ["rpc.rate_per_s", "rpc.rate_burst_ms"];
     for (path, value) in flat(settings).into_iter().filter(|(path, _)| path.starts_with("rpc.")) {
         if value == 0 && !may_be_zero.contains(&path.as_str()) {
             return Err(Broken::new(&path, 0, "must be 1 or more"));
         }
-        for (_, is_right, rule) in ENDPOINT_LISTS.iter().filter(|(list, _, _)| *list == path) {
+        for (_, is_valid, rule) in ENDPOINT_LISTS.iter().filter(|(list, _, _)| *list == path) {
             let mut items =
                 value.as_array().into_iter().flatten().filter_map(serde_json::Value::as_str);
-            if let Some(item) = items.find(|item| !is_right(item)) {
+            if let Some(item) = items.find(|item| !is_valid(item)) {
                 return Err(Broken::new(&path, format!("{item:?}"), *rule));
             }
         }
@@ -313,6 +323,8 @@ fn keys<S: Settings>() -> BTreeMap<String, serde_json::Value> {
     flat(&S::default()).into_iter().collect()
 }
 
+/// Reads a TOML configuration file as a layer. A key that is not in `known` is an error, which
+/// suggests a similar key if there is one.
 fn read_file(
     file: &Path,
     known: &BTreeMap<String, serde_json::Value>,
@@ -340,14 +352,14 @@ fn read_file(
         let is_table = |name: &str| {
             known.keys().any(|key| key.split_once('.').is_some_and(|(table, _)| table == name))
         };
-        let stray = match value {
+        let unknown_key = match value {
             // Report an unknown table by its own name.
             toml::Value::Table(_) if !is_table(name) => Some(name.clone()),
             toml::Value::Table(_) => paths.into_iter().find(|path| !known.contains_key(path)),
             _ => paths.into_iter().find(|path| !known.contains_key(path) && !is_table(path)),
         };
-        if let Some(key) = stray {
-            let meant = meant(&key, known.keys());
+        if let Some(key) = unknown_key {
+            let meant = suggest_name(&key, known.keys());
             return Err(ConfigError::UnknownKey {
                 key,
                 origin,
@@ -362,13 +374,14 @@ fn read_file(
     Ok(Layer { origin, values })
 }
 
-/// Whether a setting is a number of bytes. Such a setting also accepts a size like `12GiB`, from
-/// every source.
+/// Returns whether a setting is a number of bytes. Such a setting also accepts a size like `12GiB`,
+/// from every source.
 fn is_size(key: &str) -> bool {
     key.contains("bytes")
 }
 
-/// Replaces the sizes in a file with their numbers of bytes.
+/// Replaces each size string in a file's settings, such as `"12GiB"`, with its number of bytes.
+/// `origin` names the file in errors.
 fn parse_sizes(table: &mut Dict, origin: &str) -> Result<(), ConfigError> {
     for (key, value) in table {
         match value {
@@ -390,7 +403,8 @@ fn parse_sizes(table: &mut Dict, origin: &str) -> Result<(), ConfigError> {
 }
 
 /// Returns one layer for each environment variable that is a setting, and the names of the `SMT_*`
-/// variables that are ignored.
+/// variables that are ignored. Each value is parsed as the type of its setting's default in
+/// `known`.
 fn read_variables(
     variables: impl IntoIterator<Item = (OsString, OsString)>,
     known: &BTreeMap<String, serde_json::Value>,
@@ -411,7 +425,7 @@ fn read_variables(
         let Some((path, example)) = names.get(&name) else {
             let others = OTHER_VARIABLES.iter().map(|other| (*other).to_owned());
             let known: Vec<String> = names.keys().cloned().chain(others).collect();
-            let meant = meant(&name, &known);
+            let meant = suggest_name(&name, &known);
             if meant.is_some() {
                 return Err(ConfigError::UnknownKey {
                     key: name,
@@ -454,38 +468,41 @@ fn read_variables(
 /// Returns the known key or variable that `name` is probably a typo for.
 ///
 /// Ignoring case and separators, `name` matches if it differs by one letter, or by two in a long
-/// name. It also matches if it lacks the unit at the end, or has a command's name in front.
-fn meant<'a>(name: &str, known: impl IntoIterator<Item = &'a String>) -> Option<String> {
+/// name. It also matches if it lacks a suffix such as the unit (`SMT_EPOCH` for `SMT_EPOCH_MS`), or
+/// has a command's name in front (`SMT_DEV_EPOCH_MS`).
+fn suggest_name<'a>(name: &str, known: impl IntoIterator<Item = &'a String>) -> Option<String> {
     /// The number of letters from which a name counts as long.
     const LONG: usize = 8;
     let letters = |name: &str| {
         name.strip_prefix(PREFIX).unwrap_or(name).replace(['_', '.', '-'], "").to_uppercase()
     };
     let name = letters(name);
-    let slips = |known: &String| {
+    let distance = |known: &String| {
         let known = letters(known);
         let lacks_unit =
             known.strip_prefix(&name).is_some_and(|rest| ["MS", "MIB", "MAX"].contains(&rest));
         let has_command = name
             .strip_suffix(&known)
             .is_some_and(|rest| ["DEV", "RUN", "JOIN", "NODE"].contains(&rest));
-        let slips = if lacks_unit || has_command { 1 } else { strsim::osa_distance(&name, &known) };
-        (slips <= if known.len() < LONG { 1 } else { 2 }).then_some(slips)
+        let distance =
+            if lacks_unit || has_command { 1 } else { strsim::osa_distance(&name, &known) };
+        (distance <= if known.len() < LONG { 1 } else { 2 }).then_some(distance)
     };
     known
         .into_iter()
-        .filter_map(|known| Some((slips(known)?, known)))
+        .filter_map(|known| Some((distance(known)?, known)))
         .min()
         .map(|(_, known)| known.clone())
 }
 
-/// The variables of all settings of a command.
+/// Returns the names of the environment variables for all settings of a command.
 #[must_use]
 pub fn variables<S: Settings>() -> Vec<String> {
     keys::<S>().keys().map(|path| variable(path)).collect()
 }
 
-/// Whether this is a variable that Kubernetes or Docker sets for a service. For `smt-node` those
+/// Returns whether this is a variable that Kubernetes or Docker sets for a service. Such a variable
+/// can begin with `SMT_`, but is not a setting. For a service called `smt-node`, these variables
 /// are `SMT_NODE_SERVICE_HOST`, `SMT_NODE_SERVICE_PORT` (also with the port's name),
 /// `SMT_NODE_PORT` and `SMT_NODE_PORT_9400_TCP` (also with `_ADDR`, `_PORT`, `_PROTO`).
 fn is_service(name: &str, value: &str) -> bool {
@@ -505,14 +522,14 @@ fn is_service(name: &str, value: &str) -> bool {
         || (name.ends_with("_PORT") && is_link)
 }
 
-/// The environment variable of a key.
+/// Returns the name of the environment variable for a key path.
 #[must_use]
 pub fn variable(path: &str) -> String {
     format!("{PREFIX}{}", path.replace('.', "_").to_uppercase())
 }
 
 /// Converts figment's first type error into an error that names the key and its source.
-fn refused(error: figment::Error) -> ConfigError {
+fn to_config_error(error: figment::Error) -> ConfigError {
     let origin = error
         .metadata
         .as_ref()

@@ -1,9 +1,14 @@
-//! Writes files that survive a power cut, completely or not at all.
+//! Writes files atomically and durably: after a crash or a power cut, a file has either its
+//! complete new content or its previous state. The module also has helpers for bounded reads, and
+//! for checking the owners and permissions of files.
 //!
-//! A file is written under a temporary name in the same directory, synced and renamed; then the
-//! directory is synced. [`create`] uses a hard link, which fails if the name exists, so two
-//! processes never overwrite each other. [`replace`] uses a rename. A crash leaves at most a
-//! temporary file, which [`sweep`] removes.
+//! A file is written under a temporary name in the same directory, and synced. It then gets its
+//! final name, and the directory is synced. To give the file its name, [`create`] uses a hard link.
+//! That fails if the name exists, so two processes never overwrite each other's file. [`replace`]
+//! uses a rename. A crash leaves at most a temporary file, which [`sweep`] removes.
+//!
+//! The calls of `step` mark the points at which tests can simulate a crash. They have no effect
+//! otherwise.
 
 use crash::step;
 use std::fs::{self, DirBuilder, File, OpenOptions};
@@ -61,7 +66,7 @@ pub fn give_to_owner(file: &Path) -> io::Result<()> {
 ///
 /// # Errors
 /// [`ErrorKind::PermissionDenied`], with the command that would work. A directory that does not
-/// exist is no error.
+/// exist is not an error.
 pub fn check_owner(dir: &Path) -> io::Result<()> {
     match fs::metadata(dir).map(|metadata| metadata.uid()) {
         Ok(owner) if owner != 0 && rustix::process::geteuid().is_root() => {
@@ -103,7 +108,8 @@ pub fn create_unsynced(path: &Path, bytes: &[u8]) -> io::Result<()> {
 /// Writes a file or replaces an existing one. After `Ok` it survives a power cut.
 ///
 /// # Errors
-/// An error of the file system. The old file is then unchanged.
+/// An error of the file system. The old file is then unchanged, unless only the final sync of the
+/// directory has failed.
 pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let temporary = write_temporary(path, bytes)?;
     fs::rename(&temporary, path)?;
@@ -123,7 +129,7 @@ pub fn sync_dir(path: &Path) -> io::Result<()> {
 /// Reads a file of at most `max` bytes.
 ///
 /// # Errors
-/// [`ErrorKind::FileTooLarge`] if it is longer; otherwise an error of the file system.
+/// [`ErrorKind::FileTooLarge`] if the file is longer; otherwise an error of the file system.
 pub fn read(path: &Path, max: usize) -> io::Result<Vec<u8>> {
     read_from(File::open(path)?, max)
 }
@@ -131,7 +137,7 @@ pub fn read(path: &Path, max: usize) -> io::Result<Vec<u8>> {
 /// Reads `source` to its end, at most `max` bytes.
 ///
 /// # Errors
-/// [`ErrorKind::FileTooLarge`] if there are more; otherwise an error of the source.
+/// [`ErrorKind::FileTooLarge`] if the source has more bytes; otherwise an error of the source.
 pub fn read_from(source: impl Read, max: usize) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let limit = u64::try_from(max).unwrap_or(u64::MAX).saturating_add(1);
@@ -142,26 +148,28 @@ pub fn read_from(source: impl Read, max: usize) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// If this variable is `true`, secret files may be readable by other users. Containers mount
-/// secrets read-only with such modes, so the operator cannot fix them with `chmod`.
+/// The name of an environment variable. If it is `true`, the node accepts secret files that other
+/// users can read. Containers mount secrets with such permissions on a read-only file system, so
+/// the operator cannot fix them with `chmod`.
 pub const MOUNTED_SECRETS: &str = "SMT_MOUNTED_SECRETS";
 
 /// Returns the permission bits that a file or directory grants to users other than its owner, or 0
-/// for pipes and terminals. With [`MOUNTED_SECRETS`], read permission is ignored.
+/// for pipes and terminals. Callers use this to detect secrets that other users can access. With
+/// [`MOUNTED_SECRETS`], a file's read permission is ignored.
 ///
 /// # Errors
 /// An error of the file system.
 pub fn foreign_mode(path: &Path) -> io::Result<u32> {
     let metadata = fs::metadata(path)?;
-    let kept = metadata.is_file() || metadata.is_dir();
+    let is_file_or_dir = metadata.is_file() || metadata.is_dir();
     let is_mounted = metadata.is_file()
         && std::env::var_os(MOUNTED_SECRETS).is_some_and(|value| value == "true" || value == "1");
     let foreign = if is_mounted { 0o033 } else { 0o077 };
-    Ok(if kept { metadata.mode() & foreign } else { 0 })
+    Ok(if is_file_or_dir { metadata.mode() & foreign } else { 0 })
 }
 
-/// Removes temporary files left by crashes. The caller holds the directory's lock, so nobody is
-/// writing.
+/// Removes temporary files left by crashes. The caller must hold a lock that keeps other writers
+/// out of `dir`, because their temporary files would be removed too.
 ///
 /// # Errors
 /// An error of the file system.
@@ -175,6 +183,7 @@ pub fn sweep(dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
+/// Returns the directory that contains `path`, which is `.` for a bare file name.
 fn parent_of(path: &Path) -> &Path {
     match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
@@ -182,6 +191,8 @@ fn parent_of(path: &Path) -> &Path {
     }
 }
 
+/// Writes `bytes` to a new, randomly named file in the directory of `path`, and syncs it. Returns
+/// the path of that temporary file.
 fn write_temporary(path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
     let mut nonce = [0u8; 8];
     getrandom::fill(&mut nonce).map_err(io::Error::other)?;
@@ -189,6 +200,7 @@ fn write_temporary(path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
     let mut file =
         OpenOptions::new().write(true).create_new(true).mode(FILE_MODE).open(&temporary)?;
     step(Step::Opened)?;
+    // Write in two halves, so that tests can simulate a crash that leaves a partial file.
     let (first, rest) = bytes.split_at(bytes.len() / 2);
     file.write_all(first)?;
     step(Step::HalfWritten)?;
@@ -215,7 +227,7 @@ pub(crate) enum Step {
     Synced,
 }
 
-/// Simulated crashes, for the tests of this crate and of those above it.
+/// Simulated crashes, for the tests of this crate and of the crates that depend on it.
 #[doc(hidden)]
 pub mod crash {
     use super::Step;
@@ -223,14 +235,19 @@ pub mod crash {
     use std::io;
 
     thread_local! {
+        /// How many more steps succeed before the simulated crash, or `None` if no crash is
+        /// planned.
         static COUNTDOWN: Cell<Option<u32>> = const { Cell::new(None) };
     }
 
-    /// Makes this thread's file operations fail from the `steps`-th one on.
+    /// Lets this thread pass `steps` more crash points, and makes all later ones fail. `None` turns
+    /// the simulation off.
     pub fn after(steps: Option<u32>) {
         COUNTDOWN.set(steps);
     }
 
+    /// Marks the crash point `at`. Returns an error if a test's countdown has run out, so that the
+    /// caller abandons its write as if the process had crashed.
     pub(super) fn step(at: Step) -> io::Result<()> {
         match COUNTDOWN.get() {
             Some(0) => Err(io::Error::other(format!("crash at {at:?}"))),

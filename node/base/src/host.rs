@@ -1,28 +1,32 @@
-//! Parses and formats host names, IP addresses, networks and multiaddrs.
+//! Parses and formats host names, IP addresses, IP networks and libp2p multiaddrs, for the node's
+//! settings, its connections to peers and its RPC endpoint. In this file, a *network* is an IP
+//! prefix such as `10.0.0.0/8`.
 
 use ipnet::IpNet;
 use smt_gossip::Multiaddr;
 use std::net::{IpAddr, SocketAddr};
 
-/// Whether `text` is a valid host name, without a port, for the HTTP header `Host`.
+/// Returns whether `text` is a valid host name, without a port, for the HTTP header `Host`.
 #[must_use]
 pub fn is_host(text: &str) -> bool {
     !text.is_empty()
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte))
 }
 
-/// Whether `text` is a value that a browser could send in the header `Origin`, such as
+/// Returns whether `text` is a value that a browser could send in the header `Origin`, such as
 /// `https://wallet.example`. Browsers omit the scheme's default port.
 #[must_use]
 pub fn is_origin(text: &str) -> bool {
+    // Browsers send `null` for a page without an origin of its own, such as a local file.
     let Some((scheme, host)) = text.split_once("://") else { return text == "null" };
-    let usual = match scheme {
+    let forbidden_suffix = match scheme {
         "http" => ":80",
         "https" => ":443",
         _ => "/",
     };
+    // The port is optional. If there is none, use a placeholder that passes the checks below.
     let port = host.rsplit_once(':').map_or("1", |(_, port)| port);
-    !host.ends_with(usual)
+    !host.ends_with(forbidden_suffix)
         && !port.is_empty()
         && port.bytes().all(|byte| byte.is_ascii_digit())
         && is_host(without_port(host))
@@ -46,18 +50,20 @@ pub fn without_port(host: &str) -> &str {
     }
 }
 
-/// Parses `10.0.0.1` or `10.0.0.0/8`.
+/// Parses a network such as `10.0.0.0/8`, or a single address such as `10.0.0.1`.
 #[must_use]
 pub fn network(text: &str) -> Option<IpNet> {
     text.parse::<IpNet>().ok().or_else(|| text.parse::<IpAddr>().ok().map(IpNet::from))
 }
 
-/// Returns the networks in which a client's usage is counted, from the narrowest to the widest.
-/// Each comes with its limit, as a multiple of a single client's limit.
+/// Returns the networks under which the usage of the client at `ip` is counted for rate and
+/// connection limits, from the narrowest to the widest. Each comes with its limit, as a multiple of
+/// a single client's limit.
 ///
-/// An IPv4 address is a client. With IPv6, a /64 is usually one machine, a /56 a household, and a
-/// /48 a site. Anybody can get a /48, so the wider networks are bounded too. Their limits are
-/// higher, so that one machine cannot lock out its neighbours.
+/// With IPv4, each address counts as one client. With IPv6, a /64 is usually one machine, a /56 a
+/// household, and a /48 a site. Anybody can get a /48 and pose as 65,536 machines, so the wider
+/// networks have limits too. Their limits are higher, so that one machine cannot lock out its
+/// neighbours.
 pub fn client_networks(ip: IpAddr) -> impl DoubleEndedIterator<Item = (IpNet, u32)> + Clone {
     let ip = ip.to_canonical();
     let levels: &[(u8, u32)] = if ip.is_ipv4() { &[(32, 1)] } else { &[(64, 1), (56, 2), (48, 4)] };
@@ -66,7 +72,7 @@ pub fn client_networks(ip: IpAddr) -> impl DoubleEndedIterator<Item = (IpNet, u3
         .filter_map(move |&(bits, multiple)| Some((IpNet::new(ip, bits).ok()?.trunc(), multiple)))
 }
 
-/// Formats a client's network for people: a single address is written without a prefix length.
+/// Formats a client's network for display: a single address is written without a prefix length.
 #[must_use]
 pub fn network_name(network: IpNet) -> String {
     if network.prefix_len() == network.max_prefix_len() {
@@ -86,19 +92,20 @@ pub fn multiaddr(addr: SocketAddr) -> Multiaddr {
         .unwrap_or_else(|_| Multiaddr::empty())
 }
 
-/// Parses `/ip4/…/tcp/…` or `/ip6/…/tcp/…`, the only forms the swarm uses.
+/// Parses `/ip4/…/tcp/…` or `/ip6/…/tcp/…` as a socket address. These are the only forms that the
+/// node's libp2p transport uses.
 #[must_use]
 pub fn socket_addr(multiaddr: &str) -> Option<SocketAddr> {
     let mut parts = multiaddr.split('/');
     let (before, family, ip, tcp, port) =
         (parts.next()?, parts.next()?, parts.next()?, parts.next()?, parts.next()?);
     let ip: IpAddr = ip.parse().ok()?;
-    let fits =
+    let is_valid =
         before.is_empty() && tcp == "tcp" && family == if ip.is_ipv4() { "ip4" } else { "ip6" };
-    (fits && parts.next().is_none()).then_some(SocketAddr::new(ip, port.parse().ok()?))
+    (is_valid && parts.next().is_none()).then_some(SocketAddr::new(ip, port.parse().ok()?))
 }
 
-/// A host name and port.
+/// The parts of a multiaddr that identifies a machine by its DNS name.
 pub struct Named<'a> {
     /// The name to resolve.
     pub host: &'a str,
@@ -109,7 +116,8 @@ pub struct Named<'a> {
 }
 
 impl Named<'_> {
-    /// Parses `/dns/NAME/tcp/PORT`; `dns4` and `dns6` select one kind of address.
+    /// Parses `/dns/NAME/tcp/PORT`. With `dns4` or `dns6` in place of `dns`, only IPv4 or only IPv6
+    /// addresses are wanted.
     pub fn read(text: &str) -> Option<Named<'_>> {
         let mut parts = text.split('/');
         let (before, kind, host, tcp, port) =
@@ -120,12 +128,13 @@ impl Named<'_> {
             "dns6" => SocketAddr::is_ipv6,
             _ => return None,
         };
-        let is_whole = before.is_empty() && tcp == "tcp" && parts.next().is_none();
-        (is_whole && is_host(host)).then_some(Named { host, port: port.parse().ok()?, fits })
+        let is_well_formed = before.is_empty() && tcp == "tcp" && parts.next().is_none();
+        (is_well_formed && is_host(host)).then_some(Named { host, port: port.parse().ok()?, fits })
     }
 }
 
-/// Whether a text is the multiaddr of a machine, by address or name, with a port to dial.
+/// Returns whether `text` is a multiaddr that a peer could dial: an IP address or a DNS name, with
+/// a TCP port other than 0.
 #[must_use]
 pub fn is_place(text: &str) -> bool {
     socket_addr(text)

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// The upper bounds of the buckets, in seconds. The last bucket takes all longer durations.
+/// The upper bounds of the buckets, in seconds. The last bucket counts all longer durations.
 pub const BOUNDS_S: [f64; 15] = [
     0.0005,
     0.001,

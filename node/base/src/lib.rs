@@ -1,5 +1,5 @@
-//! What every part of the node needs from its machine: files, addresses, time, the log, settings
-//! and output.
+//! Utilities that the node's crates share: durable files, network addresses, the clock, logging,
+//! settings, and the output of commands.
 
 pub mod clock;
 pub mod config;
@@ -15,8 +15,8 @@ pub mod text;
 pub mod usage;
 pub mod version;
 
-/// Locks a mutex, even if another thread has panicked while holding it. Use it only for values that
-/// are valid after every single change.
+/// Locks a mutex, even if another thread has panicked while holding it. Use this function only if a
+/// panic between two changes cannot leave the protected value inconsistent.
 pub fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }

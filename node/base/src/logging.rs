@@ -1,8 +1,10 @@
-//! The log on standard error: text on a terminal, otherwise one JSON object per line. Its filter
-//! can be changed while the process runs.
+//! Sets up the process's diagnostic log, which goes to standard error. The log is plain text on a
+//! terminal, and otherwise has one JSON object per line. Operators can change its filter while the
+//! process runs.
 //!
-//! A node must keep running even if nobody reads its log. So after [`detach`](crate::stderr::detach), a separate thread
-//! writes the lines, and lines that do not fit into its queue are dropped and counted.
+//! A node must keep running even if nobody reads its log, but writing to a full pipe would block.
+//! So once the node has called [`detach`](crate::stderr::detach), a separate thread writes the
+//! lines, and lines that do not fit into its queue are dropped and counted.
 
 use crate::output::{escaped, one_line};
 use crate::stderr::Stderr;
@@ -14,9 +16,10 @@ use tracing_subscriber::fmt::format::debug_fn;
 use tracing_subscriber::reload::{Error, Handle};
 
 /// A function that replaces the filter of the running log.
-type Change = Box<dyn Fn(EnvFilter) -> Result<(), Error> + Send + Sync>;
+type ReloadFilter = Box<dyn Fn(EnvFilter) -> Result<(), Error> + Send + Sync>;
 
-static LOG: OnceLock<(Change, Mutex<String>)> = OnceLock::new();
+/// The function that replaces the filter, and the text of the current filter. `set_up` sets both.
+static LOG: OnceLock<(ReloadFilter, Mutex<String>)> = OnceLock::new();
 
 /// Why the filter cannot be changed.
 #[derive(Debug, thiserror::Error)]
@@ -25,31 +28,34 @@ pub enum FilterError {
     /// The filter is invalid.
     #[error("{0:?} is no valid log filter: {1}")]
     Parse(String, #[source] ParseError),
-    /// This process has no log.
+    /// This process has not called `set_up`.
     #[error("this process has no log")]
     NoLog,
 }
 
-/// Starts the log, once per process.
+/// Starts the log. Call it only once per process. Control characters in logged values are escaped,
+/// so that text from peers or clients cannot control a terminal.
 ///
 /// # Errors
-/// `filter` is invalid. Valid are `info` or `smt_node=debug,info`.
+/// `filter` is invalid. Examples of valid filters are `info` and `smt_node=debug,info`.
 pub fn set_up(filter: &str) -> Result<(), ParseError> {
     let logger = tracing_subscriber::fmt().with_env_filter(parse(filter)?);
     if io::stderr().is_terminal() {
-        // Each value is escaped by itself, so that the log keeps its colours.
+        // Escape each value separately, because escaping the whole line would also escape the
+        // logger's own colour codes.
         let fields = debug_fn(|to, field, value| match field.name() {
             "message" => to.write_str(&one_line(&format!("{value:?}"))),
-            // These fields name the origin of a library's record, which the line already contains.
+            // Libraries that use the `log` crate add these fields to name a record's origin. Skip
+            // them, because the line already shows the origin.
             name if name.starts_with("log.") => Ok(()),
             name => write!(to, " {name}={}", one_line(&format!("{value:?}"))),
         });
         let logger = logger.fmt_fields(fields).with_writer(|| Stderr).with_filter_reloading();
-        keep(logger.reload_handle(), filter);
+        store_reload_handle(logger.reload_handle(), filter);
         logger.init();
     } else {
         let logger = logger.json().with_writer(|| Escaped).with_filter_reloading();
-        keep(logger.reload_handle(), filter);
+        store_reload_handle(logger.reload_handle(), filter);
         logger.init();
     }
     Ok(())
@@ -80,15 +86,19 @@ pub fn change(filter: &str) -> Result<String, FilterError> {
     Ok(std::mem::replace(&mut current, filter.to_owned()))
 }
 
-fn keep<S: 'static>(handle: Handle<EnvFilter, S>, filter: &str)
+/// Stores the logger's reload handle and its initial filter in `LOG`, so that `change` can replace
+/// the filter later.
+fn store_reload_handle<S: 'static>(handle: Handle<EnvFilter, S>, filter: &str)
 where
     Handle<EnvFilter, S>: Send + Sync,
 {
-    let change: Change = Box::new(move |filter| handle.reload(filter));
+    let change: ReloadFilter = Box::new(move |filter| handle.reload(filter));
     // `init` panics if a log is set up twice, so `LOG` cannot be set already.
     drop(LOG.set((change, Mutex::new(filter.to_owned()))));
 }
 
+/// Parses a log filter. Unless the filter mentions `libp2p`, this adds directives that silence the
+/// noisiest networking libraries.
 fn parse(filter: &str) -> Result<EnvFilter, ParseError> {
     // gossipsub warns whenever several replicas publish the same header, which is normal. The other
     // libraries log a line for each excess stream or frame, which would let any peer fill the disk.

@@ -1,4 +1,5 @@
-//! A command's output and exit code: text for people, one JSON line for programs.
+//! Prints the result of an `smt-node` command and determines its exit code. The result is either
+//! human-readable text, or one line of JSON for scripts.
 //!
 //! Commands print texts that come from other users and from endpoints, and a terminal would obey
 //! any control characters in them. So everything is printed through this module, which escapes
@@ -14,17 +15,17 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
 
-/// How a command ended.
+/// A command's exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Exit {
-    /// Done.
+    /// The command has succeeded.
     Done = 0,
-    /// Refused or failed: the same command will fail again.
+    /// The command was refused or has failed, and repeating it will fail again.
     Failed = 1,
     /// The command line is invalid.
     Usage = 2,
-    /// Not finished: repeating the command continues it.
+    /// The command has not finished its work. Running it again resumes the work.
     Unfinished = 3,
 }
 
@@ -34,8 +35,9 @@ impl From<Exit> for ExitCode {
     }
 }
 
-/// An outcome, such as that of a payment, that must be reported to the user once. It is marked as
-/// reported after the output has been written.
+/// An outcome, such as that of a payment, that must be reported to the user once. The wallet
+/// implements this trait to mark the outcome as reported in its journal. That happens only after
+/// the output has been written, so a crash cannot hide an outcome from the user.
 pub trait Reported: fmt::Debug {
     /// Records that the outcome has been reported.
     ///
@@ -47,9 +49,9 @@ pub trait Reported: fmt::Debug {
 /// A successful command's output.
 #[derive(Debug)]
 pub struct Report {
-    /// Text for people, of one or more lines, without a final line feed.
+    /// The human-readable text, of one or more lines, without a final line feed.
     pub human: String,
-    /// The output for programs: a JSON object, to which the field `ok` is added.
+    /// The machine-readable output: a JSON object, to which the field `ok` is added.
     pub json: Value,
     /// The outcome to mark as reported once this output has been written.
     pub reported: Option<Box<dyn Reported>>,
@@ -63,7 +65,7 @@ impl Report {
     }
 }
 
-/// A failed command's output. Boxed, to keep results small: most calls succeed.
+/// A failed command's output. It is boxed, so that a `Result` with this error type stays small.
 #[derive(Debug)]
 pub struct Failure(Box<FailureParts>);
 
@@ -72,11 +74,11 @@ pub struct Failure(Box<FailureParts>);
 pub struct FailureParts {
     /// Exit code.
     pub exit: Exit,
-    /// Stable name for programs.
+    /// A stable, machine-readable name for the kind of failure.
     pub kind: String,
     /// The error and its causes in one line.
     pub message: String,
-    /// More values for programs, by name.
+    /// Additional fields of the JSON output.
     pub fields: Map<String, Value>,
     /// The outcome to mark as reported once this output has been written.
     pub reported: Option<Box<dyn Reported>>,
@@ -96,12 +98,12 @@ impl std::ops::DerefMut for Failure {
 }
 
 impl Failure {
-    /// A failure of `kind`; the message is `error` with its causes.
+    /// Creates a failure of `kind` whose message is `error` followed by its causes.
     pub fn new(exit: Exit, kind: &str, error: &dyn std::error::Error) -> Failure {
         Failure::text(exit, kind, chain(error))
     }
 
-    /// A failure with its own message.
+    /// Creates a failure of `kind` with the given message.
     pub fn text(exit: Exit, kind: &str, message: impl Into<String>) -> Failure {
         Failure(Box::new(FailureParts {
             exit,
@@ -118,12 +120,12 @@ impl Failure {
         Failure::text(exit, kind, one_line(message)).with("message", message)
     }
 
-    /// A file that cannot be read or written.
+    /// Creates the failure for a file that cannot be read or written.
     pub fn file(path: &Path, error: &io::Error) -> Failure {
         Failure::text(Exit::Failed, "file", format!("{}: {error}", path.display()))
     }
 
-    /// Adds a value for programs.
+    /// Adds a field to the JSON output.
     #[must_use]
     pub fn with(mut self, name: &str, value: impl Into<Value>) -> Failure {
         self.fields.insert(name.to_owned(), value.into());
@@ -131,7 +133,8 @@ impl Failure {
     }
 }
 
-/// An error and its causes, without repetitions.
+/// Formats an error and its causes as `error: cause: cause`. A cause is skipped if the text so far
+/// already contains it.
 pub fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
@@ -149,8 +152,8 @@ pub fn chain(error: &dyn std::error::Error) -> String {
 /// Prints a command's outcome and returns the exit code.
 ///
 /// A report goes to standard output. A failure goes to standard error, or to standard output if it
-/// is printed as JSON. If the output contains a payment's outcome, the journal then records it as
-/// reported.
+/// is printed as JSON. If the output contains a payment's outcome, the wallet's journal then
+/// records that outcome as reported.
 pub fn finish(outcome: Result<Report, Failure>, as_json: bool) -> Exit {
     let (exit, reported, written) = match outcome {
         Ok(Report { human, json, reported }) => {
@@ -183,14 +186,15 @@ pub fn finish(outcome: Result<Report, Failure>, as_json: bool) -> Exit {
     exit
 }
 
-/// Prints a remark on standard error. Write errors are ignored, because a closed standard error
-/// must not stop a payment.
+/// Prints a progress message or a warning on standard error. Write errors are ignored, because a
+/// closed standard error must not stop a payment.
 pub fn say(text: &str) {
     if !IS_QUIET.get() {
         drop(write_line(&mut crate::stderr::Stderr, text));
     }
 }
 
+// Whether this thread is inside `quietly`.
 thread_local!(static IS_QUIET: Cell<bool> = const { Cell::new(false) });
 
 /// Runs `work` and discards everything that it prints with [`say`]. Use it only for steps that
@@ -240,7 +244,8 @@ pub fn lines(items: impl IntoIterator<Item = String>) -> String {
 }
 
 /// Escapes control characters except the line feed, and characters that end a line or change the
-/// direction of writing. Joiners stay, because Persian words and emoji need them.
+/// direction of writing. Zero-width joiners and non-joiners are not escaped, because Persian words
+/// and emoji need them.
 pub(crate) fn escaped(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for character in text.chars() {
@@ -262,6 +267,8 @@ pub(crate) fn escaped(text: &str) -> String {
     shown
 }
 
+/// Formats a command's output as one line of JSON, with the field `ok` for its success. The fields
+/// of an object are placed beside `ok`, and any other value goes into the field `result`.
 fn json_line(ok: bool, value: Value) -> String {
     let mut object = Map::new();
     object.insert("ok".into(), ok.into());
@@ -274,6 +281,8 @@ fn json_line(ok: bool, value: Value) -> String {
     json!(object).to_string()
 }
 
+/// Writes `text` with its control characters escaped, adds a final line feed if it has none, and
+/// flushes. Writes nothing for an empty text.
 fn write_line(to: &mut dyn Write, text: &str) -> io::Result<()> {
     if text.is_empty() {
         return to.flush();

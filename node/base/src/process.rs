@@ -7,18 +7,18 @@ use std::future::Future;
 use std::time::Duration;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// Wanted limit for open files; the system's hard limit may be lower.
+/// The limit on open files that the process requests. The system's hard limit may be lower.
 const OPEN_FILES_WANTED: u64 = 65_536;
 /// The time limit for a regular shutdown.
-const STOP: Duration = Duration::from_secs(5);
-/// Extra time before the process is ended by force.
-const LAST_RESORT: Duration = Duration::from_secs(2);
+const STOP_TIMEOUT: Duration = Duration::from_secs(5);
+/// The extra time after `STOP_TIMEOUT` before a watchdog thread aborts the process.
+const ABORT_DELAY: Duration = Duration::from_secs(2);
 
 /// Returns half the number of cores, rounded up. This is the thread count for a runtime that shares
 /// the machine with a replica's other threads.
 ///
-/// More threads would waste CPU time. Nearly every new task of a busy worker wakes an idle worker,
-/// which then only searches for work.
+/// More threads would waste CPU time: nearly every task that a busy tokio worker spawns wakes an
+/// idle worker, which then searches for work and finds none.
 pub fn half_of_cores() -> usize {
     std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(2))
 }
@@ -26,8 +26,8 @@ pub fn half_of_cores() -> usize {
 /// Lowers the priority of this thread and of the threads that it starts. If the CPU is busy, each
 /// of them gets a third of the time that a normal thread gets.
 pub fn lower_priority() {
-    // On Linux, this affects only the calling thread. If the system refuses, all threads keep equal
-    // shares. The new priority is relative to the main thread's, because this thread may have
+    // On Linux, this call affects only the calling thread. If it fails, all threads keep the same
+    // priority. The new priority is relative to the main thread's, because this thread may have
     // inherited a priority that is already lowered.
     let main = rustix::process::getpriority_process(Some(rustix::process::getpid()));
     if let Err(error) =
@@ -82,18 +82,23 @@ pub fn forbid_core_dumps() {
     }
 }
 
-/// Runs `stop` with a time limit. A second interrupt aborts at once, which is as safe as a power
-/// cut.
+/// Runs the graceful shutdown `stop` with a time limit. The caller must exit afterwards, because
+/// the watchdog thread that is started here is never cancelled.
+///
+/// Another stop signal during the shutdown aborts the process at once. That is safe, because a node
+/// recovers from an abort as it does from a power failure.
 pub async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interrupts) {
-    // End the process even if something blocks the regular shutdown.
+    // This watchdog thread aborts the process even if the async runtime is blocked.
     std::thread::spawn(|| {
-        std::thread::sleep(STOP.saturating_add(LAST_RESORT));
+        std::thread::sleep(STOP_TIMEOUT.saturating_add(ABORT_DELAY));
         say("the shutdown took too long and was cut short; all confirmed data is on disk");
         std::process::abort();
     });
     tokio::select! {
         () = stop => {}
-        () = tokio::time::sleep(STOP) => tracing::warn!("the shutdown took too long and was cut short; all confirmed data is on disk"),
+        () = tokio::time::sleep(STOP_TIMEOUT) => tracing::warn!(
+            "the shutdown took too long and was cut short; all confirmed data is on disk"
+        ),
         () = interrupts.next() => {
             say("aborted");
             std::process::abort();
@@ -101,11 +106,12 @@ pub async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interrupts) {
     }
 }
 
-/// The signals that stop a node: Ctrl-C, SIGTERM, and the end of its terminal. They are collected
-/// from the start, so none is lost.
+/// A listener for the signals that stop a node: SIGINT (Ctrl-C), SIGTERM, and SIGHUP (the terminal
+/// was closed). A signal that arrives before `next` is called is not lost.
 ///
-/// Tools that rotate logs send SIGHUP, SIGUSR1 or SIGUSR2. A node has no log file to reopen, so it
-/// ignores those.
+/// Log rotation tools send SIGHUP, SIGUSR1 or SIGUSR2 to make a service reopen its log file. A node
+/// has no log file, so it always ignores SIGUSR1 and SIGUSR2. With `of_service`, it also ignores
+/// SIGHUP unless it has lost its terminal.
 pub struct Interrupts {
     interrupt: Signal,
     terminate: Signal,
@@ -115,8 +121,9 @@ pub struct Interrupts {
     is_service: bool,
 }
 
-/// Whether the process was started with SIGHUP ignored, as under `nohup`. Installing a handler
-/// would undo that. This can be detected only on Linux.
+/// Returns whether the process was started with SIGHUP ignored, as under `nohup`. In that case we
+/// install no handler, because a handler would make the signal stop the process again. Always
+/// returns `false` on systems other than Linux.
 fn ignores_hangup() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));

@@ -1,4 +1,6 @@
-//! Reads the process's resource use from `/proc`, if it exists.
+//! Reads how much CPU time, memory and file descriptors this process uses, for a node's metrics and
+//! for reports on the cost of a proof. The values come from `/proc`, so most of them are available
+//! only on Linux.
 
 use procfs_core::FromRead as _;
 use procfs_core::process::Stat;
@@ -9,12 +11,12 @@ use std::sync::{Mutex, PoisonError};
 /// The unit of CPU time in `/proc` on Linux is a hundredth of a second.
 const TICKS_PER_S: f64 = 100.0;
 
-/// The resource use; unavailable values are `None`.
+/// A reading of this process's resource use. Unavailable values are `None`.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Process {
     /// User and system time of all threads, in seconds.
     pub cpu_s: Option<f64>,
-    /// User and system time of child processes that have ended, in seconds.
+    /// User and system time of child processes that have exited, in seconds.
     pub children_cpu_s: Option<f64>,
     /// Resident memory, bytes.
     pub resident_bytes: Option<u64>,
@@ -26,8 +28,9 @@ pub struct Process {
     pub max_fds: Option<u64>,
 }
 
-/// Reads the size `field` from the text of `/proc/PID/status` or `/proc/meminfo`, in bytes. This is
-/// parsed by hand, because the library's parsers require fields that sandboxes such as gVisor omit.
+/// Reads the size `field`, such as `VmRSS:`, from the text of `/proc/PID/status` or
+/// `/proc/meminfo`, and returns it in bytes. The text is parsed by hand, because the parsers of
+/// `procfs_core` require fields that sandboxes such as gVisor omit.
 #[must_use]
 pub fn size_bytes(text: &str, field: &str) -> Option<u64> {
     let line = text.lines().find_map(|line| line.strip_prefix(field))?;
@@ -58,11 +61,12 @@ impl Process {
 /// Returns the CPU seconds of each thread of this process, by label. A label is the first word of
 /// the thread's name, and further threads of that name get a number: `rpc`, `rpc-2`.
 ///
-/// Thread pools replace their threads, so a new thread takes over the label and count of one that
-/// has ended. That keeps the number of labels small, and no count ever decreases.
+/// Thread pools replace their threads over time. A new thread therefore inherits the label and the
+/// CPU time of an exited thread with the same name. This keeps the number of labels small, and the
+/// time under a label never decreases.
 pub fn thread_cpu_s() -> Vec<(String, f64)> {
     static COUNTS: Mutex<ThreadCounts> = Mutex::new(ThreadCounts(BTreeMap::new()));
-    // The lock comes first, so that an older reading cannot follow a newer one.
+    // Lock before reading `/proc`, so that concurrent callers record their readings in order.
     let mut counts = COUNTS.lock().unwrap_or_else(PoisonError::into_inner);
     let mut running = Running::new();
     for task in fs::read_dir("/proc/self/task").into_iter().flatten().flatten() {
@@ -77,7 +81,7 @@ pub fn thread_cpu_s() -> Vec<(String, f64)> {
     counts.update(running)
 }
 
-/// A thread's start time and id. The id alone may be used again.
+/// A thread's start time and id. The id alone is not unique, because the kernel reuses ids.
 type Thread = (u64, i32);
 
 /// The CPU ticks of each running thread, grouped by thread name.
@@ -87,6 +91,7 @@ type Running = BTreeMap<String, BTreeMap<Thread, u64>>;
 #[derive(Default)]
 struct ThreadCounts(BTreeMap<String, Vec<ThreadCount>>);
 
+/// The CPU time that has been counted under one label.
 struct ThreadCount {
     /// The newest thread that has had this label, and its ticks.
     thread: Thread,
@@ -96,6 +101,9 @@ struct ThreadCount {
 }
 
 impl ThreadCounts {
+    /// Adds a new reading of the running threads to the counters, and returns every label with its
+    /// total CPU seconds. A new thread reuses the counter of an exited thread with the same name,
+    /// if there is one.
     fn update(&mut self, running: Running) -> Vec<(String, f64)> {
         for (name, mut threads) in running {
             let (counts, mut ended) = (self.0.entry(name).or_default(), Vec::new());

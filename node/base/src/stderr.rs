@@ -1,7 +1,8 @@
-//! Standard error, for a process that must keep running even if nobody reads it.
+//! Non-blocking output to standard error, for the log and for messages to the user.
 //!
-//! After [`detach`], a separate thread writes the lines. Lines that do not fit into its queue are
-//! dropped and counted.
+//! A write to standard error blocks if it goes to a pipe that nobody reads, and that must not stall
+//! a node. So after [`detach`] has been called, lines go into a queue, and a separate thread writes
+//! them. If the queue is full, lines are dropped and counted.
 
 use std::io::{self, Write};
 use std::sync::OnceLock;
@@ -12,10 +13,11 @@ use std::time::{Duration, Instant};
 /// The maximum number of lines that may wait to be written to standard error.
 const QUEUE_LINES: usize = 4_096;
 
-/// The longest wait for the queue in [`flush`].
+/// The maximum time that [`flush`] waits for the queue to drain.
 const FLUSH_MAX: Duration = Duration::from_millis(500);
 
 static QUEUE: OnceLock<SyncSender<Vec<u8>>> = OnceLock::new();
+/// The number of lines that have been queued but not yet written.
 static QUEUED: AtomicU64 = AtomicU64::new(0);
 static DROPPED: AtomicU64 = AtomicU64::new(0);
 
@@ -38,7 +40,8 @@ pub fn detach() -> io::Result<()> {
     Ok(())
 }
 
-/// Gives the lines in the queue a moment to be written. Call it before the process ends.
+/// Waits until the queued lines are written, for at most `FLUSH_MAX`. Call this before the process
+/// exits.
 pub fn flush() {
     let began = Instant::now();
     while QUEUED.load(Ordering::Relaxed) > 0 && began.elapsed() < FLUSH_MAX {
@@ -46,12 +49,13 @@ pub fn flush() {
     }
 }
 
-/// The number of lines that have been dropped since the start.
+/// Returns the number of lines that have been dropped since the process started.
 pub fn dropped() -> u64 {
     DROPPED.load(Ordering::Relaxed)
 }
 
-/// Standard error, or the queue for it. Each write has to be a whole line.
+/// A writer that goes directly to standard error until `detach` is called, and to the queue
+/// afterwards. Each write must be a whole line, because any single write can be dropped.
 pub(crate) struct Stderr;
 
 impl Write for Stderr {

@@ -1,10 +1,10 @@
 //! Parses text that people type, paste or edit. It ignores what editors and other tools commonly
 //! add: a byte order mark at the start of a file, and `0x` before hex digits.
 
-/// Why a file is not text that this program reads.
+/// The reason why a file cannot be decoded as UTF-8 text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotText {
-    /// It begins with the byte order mark of UTF-16, which Windows PowerShell writes.
+    /// The file begins with the byte order mark of UTF-16, which Windows PowerShell writes.
     #[error("it is UTF-16 text; save it as UTF-8")]
     Utf16,
     /// The file is not valid UTF-8 for any other reason.
@@ -12,10 +12,10 @@ pub enum NotText {
     Other,
 }
 
-/// The text of a file, without its byte order mark.
+/// Decodes the contents of a file as UTF-8, and strips the byte order mark if there is one.
 ///
 /// # Errors
-/// [`NotText`] unless it is UTF-8.
+/// [`NotText`] if the bytes are not valid UTF-8.
 pub fn decode(bytes: &[u8]) -> Result<&str, NotText> {
     match (str::from_utf8(bytes), bytes) {
         (Ok(text), _) => Ok(without_bom(text)),
@@ -24,21 +24,26 @@ pub fn decode(bytes: &[u8]) -> Result<&str, NotText> {
     }
 }
 
-/// The text without a byte order mark at its start.
+/// Strips a leading byte order mark, if there is one.
 #[must_use]
 pub fn without_bom(text: &str) -> &str {
     text.strip_prefix('\u{feff}').unwrap_or(text)
 }
 
-/// Hex digits without `0x` before them.
+/// Strips a leading `0x` or `0X` from hex digits, if there is one.
 #[must_use]
 pub fn without_0x(text: &str) -> &str {
     text.strip_prefix("0x").or(text.strip_prefix("0X")).unwrap_or(text)
 }
 
-/// Whether a text has the form of a secret key, a viewing key or a recovery phrase, or of a large
-/// part of one. Errors do not repeat such a text, because the user may have pasted it in the wrong
-/// place.
+/// Returns whether `text` looks like a secret, or like a large part of a secret:
+///
+/// - a secret key (32 or more hex digits in a row);
+/// - a viewing key, which reveals a wallet's private payments (`smt…view1…`);
+/// - a recovery phrase (six or more words).
+///
+/// Error messages do not quote such a text, because the user may have pasted a secret into the
+/// wrong argument.
 #[must_use]
 pub fn may_be_secret(text: &str) -> bool {
     let has_key = text
@@ -61,7 +66,7 @@ pub fn unless_secret(text: &str) -> &str {
 /// Parses a number of bytes, which may end in `KiB`, `MiB`, `GiB` or `TiB`.
 ///
 /// # Errors
-/// The rule that the text breaks.
+/// The text is not a valid size. The error describes the expected format.
 pub fn size(text: &str) -> Result<u64, &'static str> {
     let units = [("KiB", 10), ("MiB", 20), ("GiB", 30), ("TiB", 40)];
     let (digits, shift) = units

@@ -1,4 +1,5 @@
-//! Measures a proof's cost: time by stage, CPU time, memory.
+//! Measures what it costs to generate a zero-knowledge proof: the elapsed time of each stage, the
+//! CPU time, and the peak memory. The commands that generate proofs report the result.
 
 use crate::resources::Process;
 use serde::Serialize;
@@ -9,6 +10,7 @@ use std::time::Instant;
 #[derive(Debug)]
 pub struct Usage {
     started: Instant,
+    /// The CPU seconds that had already been used when the measurement started.
     cpu_s: f64,
     stages: Vec<Stage>,
 }
@@ -16,7 +18,7 @@ pub struct Usage {
 /// A stage of the work.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Stage {
-    /// Its name.
+    /// The stage's name.
     pub name: &'static str,
     /// Elapsed seconds.
     pub seconds: f64,
@@ -27,7 +29,7 @@ pub struct Stage {
 pub struct Cost {
     /// Elapsed seconds.
     pub seconds: f64,
-    /// CPU seconds of this process and the witness programs it ran.
+    /// CPU seconds of this process and of its child processes, which compute circuit witnesses.
     pub cpu_s: f64,
     /// The stages, in order.
     pub stages: Vec<Stage>,
@@ -35,6 +37,7 @@ pub struct Cost {
     pub memory_max_bytes: u64,
 }
 
+/// Returns the CPU seconds of the process plus those of its exited child processes.
 fn cpu_s(process: &Process) -> f64 {
     process.cpu_s.unwrap_or_default() + process.children_cpu_s.unwrap_or_default()
 }
@@ -46,13 +49,13 @@ impl Usage {
         Usage { started: Instant::now(), cpu_s: cpu_s(&Process::read()), stages: Vec::new() }
     }
 
-    /// Ends a stage.
+    /// Ends the current stage, records it under `name`, and starts the next stage.
     pub fn stage(&mut self, name: &'static str) {
         let before: f64 = self.stages.iter().map(|stage| stage.seconds).sum();
         self.stages.push(Stage { name, seconds: self.started.elapsed().as_secs_f64() - before });
     }
 
-    /// The cost since the start.
+    /// Ends the measurement and returns the cost since `start`.
     #[must_use]
     pub fn cost(self) -> Cost {
         let process = Process::read();

@@ -1,5 +1,6 @@
-//! Checks the format version of files. Readers check the version before anything else, because a
-//! file of a later version may have other fields, and must not be reported as damaged.
+//! Checks the format version of a TOML or JSON file. Code that loads such a file checks the version
+//! before it parses the rest, because a file from a later release can have different fields and
+//! must not be reported as damaged.
 
 use serde::Deserialize;
 use std::path::{Path, PathBuf};
@@ -10,7 +11,7 @@ use std::path::{Path, PathBuf};
 pub struct Unsupported {
     /// The file or directory.
     pub path: PathBuf,
-    /// Its version.
+    /// The version that the file or directory has.
     pub found: u32,
     /// The version that this release reads.
     pub known: u32,
@@ -28,13 +29,14 @@ impl Unsupported {
     }
 }
 
+/// The `version` field of a file. All other fields are ignored.
 #[derive(Deserialize)]
 struct Versioned {
     version: u32,
 }
 
-/// Checks the field `version` of a TOML file. Any other fault, also a missing field, is left to the
-/// file's parser.
+/// Checks the field `version` of a TOML file. Any other problem, including a missing `version`, is
+/// left for the file's parser to report.
 ///
 /// # Errors
 /// The file names a version other than `known`.
@@ -42,7 +44,8 @@ pub fn check_toml(path: &Path, bytes: &[u8], known: u32) -> Result<(), Unsupport
     check(path, crate::text::decode(bytes).ok().and_then(|text| toml::from_str(text).ok()), known)
 }
 
-/// Checks the field `version` of a JSON file. Any other fault is left to the file's parser.
+/// Checks the field `version` of a JSON file. Any other problem is left for the file's parser to
+/// report.
 ///
 /// # Errors
 /// The file names a version other than `known`.
@@ -50,6 +53,8 @@ pub fn check_json(path: &Path, bytes: &[u8], known: u32) -> Result<(), Unsupport
     check(path, serde_json::from_slice(bytes).ok(), known)
 }
 
+/// Fails if the file's version differs from `known`. Succeeds if the version could not be read
+/// (`found` is `None`), because the file's parser reports that problem.
 fn check(path: &Path, found: Option<Versioned>, known: u32) -> Result<(), Unsupported> {
     match found {
         Some(Versioned { version }) if version != known => {

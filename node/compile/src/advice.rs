@@ -1,43 +1,49 @@
-//! Advice for common build problems. The compiler and the engine report only a symptom, so this
-//! module names the likely cause, which is usually a dependency that needs a clock or randomness.
+//! Advice for developers whose program does not compile, or whose module a network would refuse.
+//!
+//! The compiler and the ledger's WebAssembly engine report only a symptom. The advice adds the
+//! likely cause, which is usually a dependency that needs a clock or randomness.
 
 use smt_ledger::objects::{MAX_MODULE_BYTES, imports};
 
-const INSTEAD: &str = "Every replica has to get the same result, so a program has no clock, \
-                       random numbers or files of its own: use `now()` for the time, and `seed()` \
-                       for bytes that differ in each call.";
+const DETERMINISM_HINT: &str = "Every replica has to get the same result, so a program has no \
+    clock, random numbers or files of its own: use `now()` for the time, and `seed()` \
+    for bytes that differ in each call.";
 
-const FIND: &str =
+const FIND_CRATE_HINT: &str =
     "`cargo tree --target wasm32-unknown-unknown --edges features` shows which crate brings it in.";
 
-const CLOCK: &str = "the module calls `SystemTime::now` or `Instant::now`, which panic in a \
-                     program. Use `now()` instead.";
+const CLOCK_WARNING: &str = "the module calls `SystemTime::now` or `Instant::now`, which panic \
+    in a program. Use `now()` instead.";
 
 /// The panic message that the standard library links into a module that reads the clock.
-const NO_CLOCK: &[u8] = b"time not implemented on this platform";
+const CLOCK_PANIC_MESSAGE: &[u8] = b"time not implemented on this platform";
 
 /// Returns warnings about a module that a network would accept, but that may fail when it runs.
 pub(crate) fn warnings(module: &[u8]) -> impl Iterator<Item = &'static str> {
-    let has_clock = module.windows(NO_CLOCK.len()).any(|bytes| bytes == NO_CLOCK);
-    has_clock.then_some(CLOCK).into_iter()
+    let has_clock =
+        module.windows(CLOCK_PANIC_MESSAGE.len()).any(|bytes| bytes == CLOCK_PANIC_MESSAGE);
+    has_clock.then_some(CLOCK_WARNING).into_iter()
 }
 
-/// Returns the text of `refusal`, followed by the likely causes and how to fix them.
+/// Returns `refusal`, the ledger's reason for refusing `module`, followed by the likely causes and
+/// how to fix them.
 pub(crate) fn refused(module: &[u8], refusal: &str) -> String {
     let mut lines = vec![refusal.to_owned()];
+    // A network provides only the host functions in the import namespace `smt`.
     let foreign: Vec<_> = imports(module).into_iter().filter(|(from, _)| *from != "smt").collect();
     if foreign.iter().any(|(from, name)| from.contains("wbindgen") || name.starts_with("__wb")) {
         lines.push(format!(
             "The module imports functions of JavaScript, because a crate uses wasm-bindgen. Turn \
-             off its feature `js` or `wasmbind`. {FIND}"
+             off its feature `js` or `wasmbind`. {FIND_CRATE_HINT}"
         ));
     } else if let Some((from, name)) = foreign.first() {
         lines.push(format!(
-            "The module imports {name:?} from {from:?}, which the network does not offer. {FIND}"
+            "The module imports {name:?} from {from:?}, which the network does not offer. \
+             {FIND_CRATE_HINT}"
         ));
     }
     if !foreign.is_empty() {
-        lines.push(INSTEAD.to_owned());
+        lines.push(DETERMINISM_HINT.to_owned());
     }
     if module.len() > MAX_MODULE_BYTES {
         lines.push(
@@ -48,12 +54,15 @@ pub(crate) fn refused(module: &[u8], refusal: &str) -> String {
     lines.join("\n")
 }
 
-/// Advice to append if the compiler's messages have a known cause; otherwise empty.
+/// Returns advice to append to the error of a failed build, or an empty string if the compiler's
+/// `messages` point to no known cause.
 pub(crate) fn failed(messages: &str) -> String {
     let wants_randomness =
         ["getrandom", "source of randomness"].iter().any(|words| messages.contains(words));
     if wants_randomness {
-        format!("\nA crate needs the system's random numbers. {FIND}\n{INSTEAD}")
+        format!(
+            "\nA crate needs the system's random numbers. {FIND_CRATE_HINT}\n{DETERMINISM_HINT}"
+        )
     } else {
         String::new()
     }

@@ -1,5 +1,8 @@
-//! Runs cargo for a program, and parses its JSON messages to learn which units it compiled and
-//! which it reused. A *unit* is one compiled library, macro crate or build script.
+//! Runs cargo to compile a shared object's program to a WebAssembly module.
+//!
+//! A *unit* is one compiled library, macro crate or build script. Cargo's JSON messages tell us
+//! which units it compiled, and which it reused from an earlier build. We also collect the source
+//! files of each unit, so that `record.rs` can detect a reused unit that is out of date.
 
 use crate::flags;
 use crate::toolchain::{self, TARGET};
@@ -23,15 +26,17 @@ const PROFILE: [&str; 7] = [
 
 /// Cargo, set up for one program.
 pub(crate) struct Cargo {
+    /// The absolute path of the program's package.
     folder: PathBuf,
     /// The root of the program's workspace.
     root: PathBuf,
+    /// The flags that cargo passes to rustc.
     flags: Vec<String>,
-    /// The output folder. It is inside the project's target folder, and no other use of cargo
-    /// touches it.
+    /// The output folder. It is a separate subfolder of the project's target folder, so the user's
+    /// own cargo builds do not write to it.
     pub(crate) out: PathBuf,
-    /// The configuration files outside the packages that affect how they are compiled. Most of
-    /// these paths do not exist.
+    /// All paths at which a configuration file would affect the build, such as `.cargo/config.toml`
+    /// in each parent folder. Most of these files do not exist.
     pub(crate) settings: Vec<PathBuf>,
 }
 
@@ -63,15 +68,17 @@ pub(crate) struct Unit {
     pub(crate) sources: BTreeSet<PathBuf>,
 }
 
+/// The fields that we need from the output of `cargo metadata`.
 #[derive(Deserialize)]
 struct Metadata {
     target_directory: PathBuf,
     workspace_root: PathBuf,
 }
 
+/// One line of cargo's JSON output during a build.
 #[derive(Deserialize)]
 #[serde(tag = "reason", rename_all = "kebab-case")]
-enum Notice {
+enum CargoMessage {
     CompilerArtifact {
         package_id: String,
         manifest_path: PathBuf,
@@ -89,12 +96,15 @@ enum Notice {
     },
 }
 
+/// An error or a warning from the compiler.
 #[derive(Deserialize)]
 struct Diagnostic {
     rendered: Option<String>,
 }
 
 impl Cargo {
+    /// Prepares to build the program in `folder`: checks the Rust installation, determines the
+    /// compiler flags, and locates the workspace. Notes for the user are passed to `say`.
     pub(crate) fn new(folder: &Path, say: fn(&str)) -> Result<Cargo> {
         let folder =
             folder.canonicalize().with_context(|| format!("cannot open {}", folder.display()))?;
@@ -121,6 +131,8 @@ impl Cargo {
         })
     }
 
+    /// Creates the command `cargo <verb>` with the profile, output folder and compiler flags that
+    /// building and cleaning have in common.
     fn command(&self, verb: &str) -> Command {
         let mut cargo = Command::new("cargo");
         cargo.current_dir(&self.folder).args([verb, "--quiet", "--release"]);
@@ -147,10 +159,12 @@ impl Cargo {
         let lines = output.stdout.split(|byte| *byte == b'\n');
         lines
             .filter_map(|line| serde_json::from_slice(line).ok())
-            .for_each(|notice| run.record_notice(notice));
+            .for_each(|cargo_message| run.record_message(cargo_message));
         run.messages.push_str(&String::from_utf8_lossy(&output.stderr));
         let out = self.out.canonicalize()?;
         for unit in &mut run.units {
+            // If the compiler's list of sources is unreadable, assume that the unit depends on its
+            // whole package.
             let read = compiled_from(&unit.file).unwrap_or_else(|| vec![unit.folder.clone()]);
             unit.sources.extend(read.iter().map(|path| self.root.join(path)));
             // Ignore files that build scripts generate, because the scripts' own inputs determine
@@ -168,24 +182,31 @@ impl Cargo {
     /// Deletes all build output of `packages`.
     pub(crate) fn clean(&self, packages: &BTreeSet<String>) -> Result<()> {
         let packages = || packages.iter().flat_map(|package| ["--package", package]);
-        // Clean both targets, because macros and build scripts are compiled for the host.
+        // Clean the output for the host as well as for WebAssembly, because macros and build
+        // scripts are compiled for the host.
         run_for_output(self.command("clean").args(packages()))?;
         run_for_output(self.command("clean").args(packages()).args(["--target", TARGET])).map(drop)
     }
 }
 
 impl Run {
-    /// The sources of all units. Incomplete if the run has failed.
+    /// Returns the sources of all units. The list is incomplete if the run failed.
     pub(crate) fn sources(&self) -> impl Iterator<Item = &PathBuf> {
         self.units.iter().flat_map(|unit| &unit.sources)
     }
 
-    fn record_notice(&mut self, notice: Notice) {
+    /// Updates the run with one of cargo's messages. The message reports a finished unit, a
+    /// compiler diagnostic, or a build script that has run. For a build script, the paths that it
+    /// printed in `rerun-if-changed` directives are added to its sources.
+    fn record_message(&mut self, cargo_message: CargoMessage) {
         let is_local = |package: &str| package.starts_with("path+");
-        match notice {
-            Notice::CompilerArtifact { package_id: package, manifest_path, filenames, fresh }
-                if is_local(&package) =>
-            {
+        match cargo_message {
+            CargoMessage::CompilerArtifact {
+                package_id: package,
+                manifest_path,
+                filenames,
+                fresh,
+            } if is_local(&package) => {
                 let folder = manifest_path.parent().map(Path::to_owned).unwrap_or_default();
                 self.packages.insert(folder.clone());
                 let file = filenames.into_iter().next();
@@ -197,30 +218,31 @@ impl Run {
                     sources: BTreeSet::new(),
                 }));
             }
-            Notice::CompilerArtifact { .. } => {}
-            Notice::CompilerMessage { package_id, manifest_path, message } => {
+            CargoMessage::CompilerArtifact { .. } => {}
+            CargoMessage::CompilerMessage { package_id, manifest_path, message } => {
                 self.packages.extend(
                     manifest_path.parent().filter(|_| is_local(&package_id)).map(Path::to_owned),
                 );
                 self.messages.extend(message.rendered);
             }
-            Notice::BuildScriptExecuted { package_id, out_dir } => {
+            CargoMessage::BuildScriptExecuted { package_id, out_dir } => {
                 let Some(script) = self.units.iter_mut().find(|unit| unit.package == package_id)
                 else {
                     return;
                 };
                 let printed =
                     std::fs::read_to_string(out_dir.with_file_name("output")).unwrap_or_default();
-                let orders = || {
+                let directives = || {
                     printed
                         .lines()
                         .filter_map(|line| line.trim().strip_prefix("cargo:"))
-                        .map(|order| order.trim_start_matches(':'))
+                        .map(|directive| directive.trim_start_matches(':'))
                 };
-                let named = orders().filter_map(|order| order.strip_prefix("rerun-if-changed="));
+                let named = directives()
+                    .filter_map(|directive| directive.strip_prefix("rerun-if-changed="));
                 script.sources.extend(named.map(|path| script.folder.join(path)));
                 // A script that names no inputs depends on its whole package.
-                if !orders().any(|order| order.starts_with("rerun-if-")) {
+                if !directives().any(|directive| directive.starts_with("rerun-if-")) {
                     script.sources.insert(script.folder.clone());
                 }
             }
@@ -247,8 +269,9 @@ fn is_module(file: &Path) -> bool {
 /// Returns the source files that the compiler read to produce `file`. Paths inside the workspace
 /// are relative to its root.
 ///
-/// This parses the compiler's own dependency list rather than cargo's. Cargo's list resolves
-/// symbolic links, which can be redirected later, and does not record which unit read a file.
+/// This parses the dependency list (`.d` file) that rustc writes, and returns `None` if that list
+/// is unreadable. Cargo writes such a list too, but it is unsuitable. It does not record which unit
+/// read a file, and it resolves symbolic links, so we would miss a link whose target changes.
 fn compiled_from(file: &Path) -> Option<Vec<PathBuf>> {
     let (folder, name) = (file.parent()?, file.file_stem()?.to_str()?);
     let list = if folder.ends_with("deps") {

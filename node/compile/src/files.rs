@@ -1,4 +1,5 @@
-//! Lists the source files of a program, for builds and for `object dev`.
+//! Lists the source files of a program. Builds hash these files to detect stale output, and
+//! `smt-node object dev` watches them for changes.
 
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt as _;

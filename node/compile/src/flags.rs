@@ -1,9 +1,12 @@
-//! The compiler flags for a program.
+//! Determines the rustc flags with which a shared object's program is compiled. The goal is a
+//! reproducible build: a project must compile to the same module for everybody.
 //!
-//! Cargo takes flags from only one source, so passing ours would replace the user's. We therefore
-//! read the project's flags as cargo does, and append ours. Flags from the environment and from
-//! cargo's home folder are ignored, because a project must compile to the same module for
-//! everybody.
+//! We need flags of our own, which remove local paths from the module. But cargo reads flags from
+//! only one source, so passing ours would replace those in the project's `.cargo/config.toml`. We
+//! therefore read the project's flags as cargo does, and append ours.
+//!
+//! Flags from the environment and from cargo's home folder are ignored, because they differ between
+//! users.
 
 use crate::toolchain::{self, TARGET};
 use anyhow::{Context, Result};
@@ -29,11 +32,13 @@ struct Config {
     target: BTreeMap<String, Table>,
 }
 
+/// A `[build]` or `[target.…]` table of cargo's configuration.
 #[derive(Default, Deserialize)]
 struct Table {
     rustflags: Option<Flags>,
 }
 
+/// The value of `rustflags`, which is either a space-separated string or a list.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Flags {
@@ -47,26 +52,26 @@ enum Flags {
 /// # Errors
 /// The compiler fails, or a configuration cannot be read.
 pub(crate) fn of(folder: &Path, say: fn(&str)) -> Result<Vec<String>> {
-    let ask = |question: &[&str]| toolchain::ask(folder, question);
+    let run_rustc = |args: &[&str]| toolchain::run_rustc(folder, args);
     let home = env::var("CARGO_HOME")
         .or_else(|_| env::var("HOME").map(|home| home + "/.cargo"))
         .unwrap_or_default();
-    let cfgs: Vec<Cfg> = ask(&["--print", "cfg", "--target", TARGET])?
+    let cfgs: Vec<Cfg> = run_rustc(&["--print", "cfg", "--target", TARGET])?
         .lines()
         .filter_map(|cfg| cfg.parse().ok())
         .collect();
-    let own = Path::new(&home).canonicalize().ok();
+    let canonical_home = Path::new(&home).canonicalize().ok();
     let places = folder
         .ancestors()
         .map(|above| above.join(".cargo"))
-        .filter(|place| place.canonicalize().ok() != own);
-    let mut flags = chosen(&read(places)?, &cfgs);
+        .filter(|place| place.canonicalize().ok() != canonical_home);
+    let mut flags = select_flags(&read(places)?, &cfgs);
 
     let mut ignored: Vec<&str> = VARIABLES
         .into_iter()
         .filter(|name| env::var_os(name).is_some_and(|set| !set.is_empty()))
         .collect();
-    if !chosen(&read(own)?, &cfgs).is_empty() {
+    if !select_flags(&read(canonical_home)?, &cfgs).is_empty() {
         ignored.push(&home);
     }
     if !ignored.is_empty() {
@@ -79,7 +84,7 @@ pub(crate) fn of(folder: &Path, say: fn(&str)) -> Result<Vec<String>> {
 
     // Panic messages contain the paths of source files. Remap these paths, so that the module
     // depends neither on the user's folders nor on whether Rust's own sources are installed.
-    let (sysroot, version) = (ask(&["--print", "sysroot"])?, ask(&["-vV"])?);
+    let (sysroot, version) = (run_rustc(&["--print", "sysroot"])?, run_rustc(&["-vV"])?);
     let commit =
         version.lines().find_map(|line| line.strip_prefix("commit-hash: ")).unwrap_or_default();
     flags.push(format!("--remap-path-prefix={home}=/cargo"));
@@ -104,7 +109,7 @@ fn read(places: impl IntoIterator<Item = PathBuf>) -> Result<Vec<Config>> {
 /// Selects flags as cargo does: it uses the flags of all matching `target.…` tables, or the flags
 /// of `build` if there are none. `configs` starts with the file nearest to the program. That file's
 /// flags come last, so they take precedence.
-fn chosen(configs: &[Config], cfgs: &[Cfg]) -> Vec<String> {
+fn select_flags(configs: &[Config], cfgs: &[Cfg]) -> Vec<String> {
     let matches = |platform: &str| {
         platform.parse::<Platform>().is_ok_and(|platform| platform.matches(TARGET, cfgs))
     };
@@ -122,6 +127,7 @@ fn chosen(configs: &[Config], cfgs: &[Cfg]) -> Vec<String> {
 }
 
 impl Table {
+    /// Returns the table's `rustflags` as a list, whichever form they were written in.
     fn flags(&self) -> Vec<String> {
         match &self.rustflags {
             Some(Flags::Line(line)) => line.split_whitespace().map(str::to_owned).collect(),
@@ -140,7 +146,7 @@ mod tests {
         let flags = |texts: &[&str]| {
             let configs: Vec<Config> =
                 texts.iter().map(|text| toml::from_str(text).unwrap()).collect();
-            chosen(&configs, &[r#"target_arch="wasm32""#.parse().unwrap()]).join(",")
+            select_flags(&configs, &[r#"target_arch="wasm32""#.parse().unwrap()]).join(",")
         };
         let (list, line) = ("build.rustflags = ['--cfg', 'a b']", "build.rustflags = '--cfg  c'");
         assert_eq!(flags(&[list, line, "alias.b = 'build'"]), "--cfg,c,--cfg,a b");

@@ -1,5 +1,7 @@
-//! Compiles a program to a WebAssembly module, for `smt-node object` and for the tests that need an
-//! example.
+//! Compiles a shared object's program from Rust to a WebAssembly module. It is used by the
+//! `smt-node object` commands, and by tests that need an example program.
+//!
+//! A *unit* is one thing that cargo compiles: a library, a macro crate or a build script.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -31,14 +33,15 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, thiserror::Error)]
 #[error("{text}")]
 pub struct Failure {
-    /// The kind of error: `build` if the program does not compile, or else the kind with which a
-    /// network would refuse the module.
+    /// The machine-readable error kind. It is `build` if the program does not compile. Otherwise it
+    /// is the error kind that a network would return when it refuses the module.
     pub kind: String,
     /// A message for the user that explains the problem and how to fix it.
     pub text: String,
 }
 
 /// Information that accumulates over successive builds of a program, whether or not they succeed.
+/// `smt-node object dev` uses it to decide which files to watch, and to display compile errors.
 #[derive(Default)]
 pub struct Trace {
     /// The files and folders that any build so far has depended on. They accumulate because a
@@ -48,8 +51,9 @@ pub struct Trace {
     pub errors: String,
 }
 
-/// Compiles the program in `folder`, updates `trace`, and returns the module with its description.
-/// The compiler's messages go to standard error, and our own notes and warnings to `say`.
+/// Compiles the program in `folder`, updates `trace`, and returns the module with the description
+/// of its interface. The compiler's messages go to standard error, and our own notes and warnings
+/// to `say`.
 ///
 /// The module is always built from the folder's current sources. With the same compiler, equal
 /// sources give equal modules in any folder.
@@ -68,6 +72,8 @@ pub fn module(
         text: advice::refused(&module, &refusal.text),
     })?;
     advice::warnings(&module).for_each(|warning| say(&format!("warning: {warning}")));
+    // The rewrite for metering enlarges the module. If a network would refuse the rewritten module,
+    // fall back to the original.
     let refined = metering::refine(&module).ok().filter(|refined| describe(refined).is_ok());
     if refined.is_none() {
         say("warning: the module is too close to its limits for finer metering, so code that it \
@@ -76,6 +82,9 @@ pub fn module(
     Ok((refined.unwrap_or(module), description))
 }
 
+/// Runs cargo on the program in `folder`, and returns the module's bytes as the compiler wrote
+/// them. Adds the files that the build depends on to `inputs`, and stores the compiler's messages
+/// in `errors` if the program does not compile.
 fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace, say: fn(&str)) -> Result<Vec<u8>> {
     errors.clear();
     ensure!(
@@ -87,9 +96,9 @@ fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace, say: fn(&str)) -
         say(&format!("Compiling {} …", folder.display()));
     }
     let cargo = Cargo::new(folder, say)?;
-    // Taking the record locks the target folder, and we keep the lock until we have read the
-    // module. All checkouts that share the folder write their module to the same path, so another
-    // build could otherwise overwrite ours.
+    // `Record::take` locks the target folder, and we keep the lock until we have read the module.
+    // All checkouts that share the folder write their module to the same path, so another build
+    // could otherwise overwrite ours.
     let mut record = Record::take(&cargo.out)?;
     let run = without_stale_units(&cargo, &mut record)?;
     inputs.extend(cargo.settings.iter().chain(run.sources()).cloned());
@@ -98,11 +107,11 @@ fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace, say: fn(&str)) -
             .iter()
             .flat_map(|package| ["Cargo.toml", "build.rs", "src"].map(|name| package.join(name))),
     );
-    record.keep(&run, &cargo.settings)?;
+    record.save(&run, &cargo.settings)?;
 
     toolchain::check_linker(&run.messages)?;
-    // Print the compiler's messages with their colours, because they are about the user's own
-    // sources.
+    // Print the compiler's messages unfiltered, including their colour codes. They can be trusted,
+    // because they come from the user's own sources.
     drop(std::io::stderr().write_all(run.messages.as_bytes()));
     if run.module.is_none() {
         *errors = anstream::adapter::strip_str(&run.messages).to_string();

@@ -1,12 +1,15 @@
-//! Rewrites a module so that it does not pay fuel for the code that it skips.
+//! Rewrites a compiled WebAssembly module so that calls do not pay fuel for code that they skip.
+//! This is the last step of building a program.
 //!
-//! The WebAssembly engine charges the fuel for the whole body of a function, `loop` or `if` on
-//! entry. But compilers turn Rust's `if` and `match` into plain blocks and branches, so arms that
-//! never run are charged too. A *stretch* is a long run of instructions that a branch can skip. We
+//! When execution enters a function, `loop` or `if`, the WebAssembly engine charges the fuel for
+//! its whole body. A plain `block` is charged together with the code around it. The compiler turns
+//! Rust's `if` and `match` into plain blocks and branches, so arms that never run are charged too.
+//!
+//! To avoid that, we look for *stretches*: long runs of instructions that a branch can skip. We
 //! wrap each stretch in a `loop` that never repeats, so that it is charged only when it is reached.
 //!
-//! The result is an ordinary module, which a network meters like any other. So the network's bound
-//! on the time that a unit of fuel can take does not depend on this step being correct.
+//! The result is an ordinary module, which a network meters like any other. A bug in this rewrite
+//! therefore cannot let a program run code without paying for it.
 
 use anyhow::{Context as _, Result};
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,8 +19,8 @@ use wasmparser::{
     ValidatorResources,
 };
 
-/// The minimum length of a stretch, in instructions. Wrapping one in a `loop` costs 3 bytes and 3
-/// units of fuel.
+/// The minimum length of a stretch, in instructions. Shorter runs are not worth wrapping, because
+/// each `loop` costs 3 bytes and 3 units of fuel.
 const STRETCH_MIN: usize = 16;
 
 /// Returns a copy of `module` in which each stretch is wrapped in a `loop`.
@@ -55,9 +58,11 @@ pub(crate) fn refine(module: &[u8]) -> Result<Vec<u8>> {
 /// end there.
 #[derive(Clone, Copy, Default)]
 struct Gap {
+    /// The byte offset in the module.
     offset: usize,
     /// The block's [`Block::weight`] up to here.
     weight: usize,
+    /// Whether the position is dead code, for example after an unconditional branch.
     is_unreachable: bool,
 }
 
@@ -68,24 +73,30 @@ struct Block {
     is_plain: bool,
     /// The number of instructions that are charged on entering the block.
     weight: usize,
-    /// How many nested blocks the farthest-jumping branch in this block exits, counting this block.
-    /// It is 0 if no branch leaves this block.
+    /// The maximum number of blocks that any branch inside this block exits, counted from this
+    /// block outwards: 0 if no branch leaves this block, 1 if a branch leaves only this block, and
+    /// so on.
     reach: u32,
     /// Whether a branch since the last gap can skip what follows.
     has_branched: bool,
     /// The first gap after each branch that can skip the rest of the block. A stretch may start at
     /// any of them.
     starts: Vec<Gap>,
+    /// The most recent gap. After the scan, the block's last stretch ends here.
     last: Gap,
 }
 
 impl Block {
-    fn pass(&mut self, weight: usize, reach: u32) {
+    /// Advances the scan past one instruction or one nested block, which adds `weight` instructions
+    /// to this block's charge and can branch out of up to `reach` blocks.
+    fn advance(&mut self, weight: usize, reach: u32) {
         (self.weight, self.reach) = (self.weight.saturating_add(weight), self.reach.max(reach));
         self.has_branched |= reach > 0;
     }
 
-    fn gap(&mut self, offset: usize, is_unreachable: bool) {
+    /// Records a gap at `offset`. If it is the first gap after a branch, it becomes a possible
+    /// start of a stretch. Once the scan has reached dead code, further gaps are ignored.
+    fn record_gap(&mut self, offset: usize, is_unreachable: bool) {
         if !self.last.is_unreachable {
             self.last = Gap { offset, weight: self.weight, is_unreachable };
             self.starts.extend(std::mem::take(&mut self.has_branched).then_some(self.last));
@@ -101,6 +112,8 @@ struct Stretches {
 }
 
 impl Stretches {
+    /// Scans a function's body and chooses the stretches of each of its blocks. `validator` tracks
+    /// the height of the operand stack, which tells us where the gaps are.
     fn find(
         body: &FunctionBody<'_>,
         mut validator: FuncValidator<ValidatorResources>,
@@ -113,15 +126,16 @@ impl Stretches {
             let frame =
                 validator.get_control_frame(0).context("code follows the end of a function")?;
             if frame.height == validator.operand_stack_height() as usize {
-                block.gap(offset, frame.unreachable);
+                block.record_gap(offset, frame.unreachable);
             }
             validator.op(offset, &operator)?;
             if matches!(operator, Operator::Else | Operator::End) {
+                // A block ends. Choose its stretches, and continue with the enclosing block.
                 let inner = std::mem::replace(&mut block, outer.pop().unwrap_or_default());
                 let left = stretches.choose(&inner);
-                block.pass(if inner.is_plain { left } else { 0 }, inner.reach.saturating_sub(1));
+                block.advance(if inner.is_plain { left } else { 0 }, inner.reach.saturating_sub(1));
             } else {
-                block.pass(1, reach(&operator));
+                block.advance(1, reach(&operator));
             }
             if opens_block(&operator) || matches!(operator, Operator::Else) {
                 let is_plain = matches!(operator, Operator::Block { .. });
@@ -134,9 +148,9 @@ impl Stretches {
     /// Chooses the stretches of `block`, and returns the number of instructions that are still
     /// charged on entering the block.
     ///
-    /// It works backwards from the block's end, and starts a stretch after a branch as soon as the
-    /// code behind that branch is long enough. So a branch inside a stretch skips at most
-    /// [`STRETCH_MIN`] instructions that were already paid for.
+    /// The search runs backwards from the block's end, and starts a stretch after a branch as soon
+    /// as the code that follows the branch is long enough. So a branch inside a stretch skips at
+    /// most [`STRETCH_MIN`] instructions that were already paid for.
     fn choose(&mut self, block: &Block) -> usize {
         let (mut end, mut left) = (block.last, block.weight);
         for start in block.starts.iter().rev() {
@@ -207,7 +221,8 @@ fn reach(operator: &Operator<'_>) -> u32 {
 }
 
 /// Adjusts the label depths of a branch for the inserted loops, so that it still targets the same
-/// blocks. Returns `None` if `operator` is not a branch.
+/// blocks. Returns `None` if `operator` is not a branch. `labels` has one entry for each open
+/// block, outermost first, which is `false` for an inserted loop.
 fn renumbered(operator: &Operator<'_>, labels: &[bool]) -> Result<Option<Instruction<'static>>> {
     let label = |old: u32| {
         let mut originals =

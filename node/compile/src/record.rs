@@ -1,10 +1,10 @@
-//! Records which sources each compiled unit (a library, macro crate or build script) in a target
-//! folder was built from.
+//! Keeps a program's build from reusing stale output. For that, it records which sources each
+//! compiled *unit* (a library, macro crate or build script) in a target folder was built from.
 //!
 //! Cargo reuses a unit unless one of its sources is newer than the output. It therefore misses an
 //! older file that was moved into place, and it reuses the units of another checkout that shares
-//! the target folder. We record the hashes of the sources, and let cargo reuse a unit only if they
-//! are unchanged.
+//! the target folder. So we store the hashes of the sources in `sources.json`, the *record*, and
+//! accept a reused unit only if these hashes still match.
 //!
 //! A unit without an entry counts as stale. The record's file is empty while cargo runs, so a build
 //! that is killed leaves no wrong entry.
@@ -27,9 +27,9 @@ pub(crate) struct Record {
     file: File,
     /// The source hashes of each unit, by the unit's output file.
     units: BTreeMap<PathBuf, Hashes>,
-    /// The units that cargo has compiled since the record was taken.
+    /// The output files of the units that cargo has compiled since the call of `take`.
     compiled: BTreeSet<PathBuf>,
-    /// The time at which the record was taken, read from the file system's clock.
+    /// The time of the call of `take` by the file system's clock, in seconds and nanoseconds.
     since: (i64, i64),
 }
 
@@ -56,7 +56,7 @@ impl Record {
     }
 
     /// Returns the packages for which `run` reused a unit that may have been built from different
-    /// sources.
+    /// sources. Also remembers which units `run` compiled, so that `save` can record them.
     pub(crate) fn stale(&mut self, run: &Run) -> BTreeSet<String> {
         for unit in run.units.iter().filter(|unit| !unit.is_reused) {
             self.units.remove(&unit.file);
@@ -72,8 +72,9 @@ impl Record {
     }
 
     /// Writes the record back to its file. If `run` succeeded, the units that were compiled are
-    /// added first. `settings` lists further files that the module depends on.
-    pub(crate) fn keep(&mut self, run: &Run, settings: &[PathBuf]) -> Result<()> {
+    /// added first. `settings` lists the configuration files, such as `Cargo.lock`, that the final
+    /// WebAssembly module also depends on.
+    pub(crate) fn save(&mut self, run: &Run, settings: &[PathBuf]) -> Result<()> {
         for unit in run
             .units
             .iter()
@@ -108,13 +109,14 @@ impl Record {
     }
 }
 
-/// Hashes the file at `path`, or all files below it if it is a folder. A missing path has a hash
-/// too.
+/// Hashes the file at `path`, or all files below it if it is a folder. A relative `path` starts at
+/// the folder `package`. A missing path is hashed like an empty folder.
 fn hash(package: &Path, path: &Path) -> String {
     let mut hasher = blake3::Hasher::new();
     if path.is_absolute() {
         // The source is outside the package, so include the package's location. In another
-        // checkout, the same relative path could lead to a different file.
+        // checkout, a reference such as `../shared.rs` could lead to a different file, so the hash
+        // must not match there.
         hasher.update(package.as_os_str().as_encoded_bytes());
     }
     let top = package.join(path);

@@ -1,4 +1,5 @@
-//! Checks that the installed Rust can compile programs, and explains what to install if it cannot.
+//! Checks that the installed Rust can compile shared objects' programs to WebAssembly, and tells
+//! the user what to install if it cannot. Every build of a program begins with this check.
 
 use anyhow::{Context, Result, ensure};
 use std::path::Path;
@@ -15,6 +16,7 @@ pub fn missing(tool: &str) -> String {
     format!("cannot run {tool}; {}", how_to_install())
 }
 
+/// Returns the installation instructions for errors about a missing or outdated Rust.
 fn how_to_install() -> String {
     format!(
         "install Rust {OLDEST} or later from https://rustup.rs, then run `rustup target add \
@@ -22,11 +24,11 @@ fn how_to_install() -> String {
     )
 }
 
-/// Runs `rustc` with the arguments in `question` and returns its output. It runs in `folder`,
+/// Runs `rustc` with the arguments in `args` and returns its output. It runs in `folder`,
 /// because rustup chooses the toolchain by the working directory.
-pub(crate) fn ask(folder: &Path, question: &[&str]) -> Result<String> {
+pub(crate) fn run_rustc(folder: &Path, args: &[&str]) -> Result<String> {
     let rustc = std::env::var("RUSTC").unwrap_or_else(|_| "rustc".to_owned());
-    let output = Command::new(&rustc).current_dir(folder).args(question).output().ok();
+    let output = Command::new(&rustc).current_dir(folder).args(args).output().ok();
     let output = output.with_context(|| missing(&rustc))?;
     ensure!(output.status.success(), "{rustc} fails: {}", String::from_utf8_lossy(&output.stderr));
     Ok(String::from_utf8(output.stdout)?.trim().to_owned())
@@ -37,11 +39,11 @@ pub(crate) fn ask(folder: &Path, question: &[&str]) -> Result<String> {
 /// # Errors
 /// Either check fails. The message explains what to install.
 pub fn check(folder: &Path) -> Result<()> {
-    let answer = ask(folder, &["--version"])?;
+    let answer = run_rustc(folder, &["--version"])?;
     let version = answer.split(' ').nth(1).unwrap_or_default();
-    let is_old = release(version).is_some_and(|found| Some(found) < release(OLDEST));
+    let is_old = major_minor(version).is_some_and(|found| Some(found) < major_minor(OLDEST));
     ensure!(!is_old, "Rust {version} is too old; {}", how_to_install());
-    let library = ask(folder, &["--print", "target-libdir", "--target", TARGET])?;
+    let library = run_rustc(folder, &["--print", "target-libdir", "--target", TARGET])?;
     ensure!(
         Path::new(&library).exists(),
         "this Rust cannot compile for WebAssembly yet. Run: rustup target add {TARGET}"
@@ -60,7 +62,7 @@ pub(crate) fn check_linker(messages: &str) -> Result<()> {
 }
 
 /// Parses the major and minor numbers of a version.
-fn release(version: &str) -> Option<(u32, u32)> {
+fn major_minor(version: &str) -> Option<(u32, u32)> {
     let mut numbers = version.split('.').map_while(|number| number.parse().ok());
     numbers.next().zip(numbers.next())
 }

@@ -1,12 +1,15 @@
-//! Derives *load accounts*, the funded accounts that a development network has for load tests. They
-//! are derived from the network's seed, so the load generator only needs to know their number.
+//! Derives *load accounts*, the funded accounts that a development network has for load tests.
+//! Their keys are derived from the network's seed, so the load generator needs no key files. It
+//! only needs the seed and the number of accounts.
 //!
-//! An account's shard follows from its address, so a key for a given shard has to be found by
-//! trial. Each account index defines one sequence of candidate keys, which all shards share. A
-//! shard's account is the first candidate whose address belongs to that shard.
+//! Every shard has load accounts with the indices 0, 1, 2, … An account's address determines its
+//! shard, so a key for a given shard has to be found by trial and error. Each index defines one
+//! sequence of candidate keys, which all shards share. A shard's account with that index is the
+//! first candidate whose address belongs to the shard.
 //!
-//! One pass over the sequence finds the accounts of all n shards after about n · (1 + 1/2 + … +
-//! 1/n) keys. A separate search for each shard would take n².
+//! Sharing the sequence saves time. One pass finds the accounts of all n shards after about n · ln
+//! n keys (the coupon collector's problem), whereas a separate search for each shard would try n²
+//! keys in total.
 
 use crate::keys::development_seed;
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
@@ -19,13 +22,13 @@ const CHUNK: u32 = 4096;
 /// Derives the key of the load account number `index` in `shard`. Anybody who knows the seed can do
 /// the same.
 ///
-/// Takes about 3^h keys of some 15 µs each, where h is the shard's level.
+/// In a network of n shards, this tries about n keys, each of which takes about 15 µs.
 #[must_use]
 pub fn load_account(seed: u64, shard: ShardAddress, index: u32) -> SecretKey {
     let mut attempt = 0u32;
     loop {
         let key = candidate(seed, index, attempt);
-        // One address in 3^h falls into the wanted shard.
+        // On average, one in n addresses falls into the wanted shard.
         if shard.contains(&key.public().address()) {
             return key;
         }
@@ -33,8 +36,8 @@ pub fn load_account(seed: u64, shard: ShardAddress, index: u32) -> SecretKey {
     }
 }
 
-/// Derives the key of the load account number `index` in every shard of `level`, in shard order.
-/// The keys are those of [`load_account`], but are found in a single search.
+/// Derives the key of the load account number `index` in each of the 3^`level` shards, in shard
+/// order. The keys are the same as from [`load_account`], but are found in a single search.
 #[must_use]
 pub fn load_accounts(seed: u64, level: u8, index: u32) -> Vec<SecretKey> {
     let keys = (0..u32::MAX).map(|attempt| candidate(seed, index, attempt));
@@ -45,8 +48,8 @@ fn candidate(seed: u64, index: u32, attempt: u32) -> SecretKey {
     SecretKey::from_seed(development_seed(seed, "load account", &(index, attempt)))
 }
 
-/// Computes the addresses of the first `count` load accounts in every shard of `level`, using all
-/// cores. `progress` is called with the number of indices done.
+/// Computes the addresses of the first `count` load accounts in each of the 3^`level` shards, using
+/// all cores. `progress` is called with the number of indices done.
 pub(crate) fn addresses(
     seed: u64,
     level: u8,

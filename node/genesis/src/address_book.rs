@@ -1,11 +1,12 @@
-//! The address book `network.toml`: the addresses and peer ids of a network's replicas.
+//! Reads and writes the address book `network.toml`, which lists the address and peer id of each
+//! replica. It is created together with the genesis, and nodes use it to find their peers.
 //!
-//! It has no secrets and need not be trusted: peers prove their identity, and the genesis has the
-//! committee's keys. It has one entry per replica. In a founded network, an entry also names the
-//! replica's operator and key file, for people to read.
+//! The book has no secrets and need not be trusted, because each peer must prove that it holds a
+//! committee's keys, and those keys come from the genesis.
 //!
-//! Operators' names are here instead of in the genesis, because seats change hands and no rule
-//! depends on a name.
+//! Except in a development network, an entry also names the replica's operator and key file, for
+//! people to read. Operators' names are kept here instead of in the genesis, because a seat can
+//! pass to another operator and the protocol does not depend on names.
 
 use crate::Name;
 use serde::{Deserialize, Serialize};
@@ -22,23 +23,24 @@ use std::{fmt, io};
 /// Version of the format.
 const VERSION: u32 = 1;
 
-/// The largest address book, in bytes. An entry takes about 200.
+/// The maximum size of an address book, in bytes. An entry takes about 200 bytes.
 const BYTES_MAX: usize = 256 << 20;
 
 /// A replica's address for peers, in the human-readable form `MACHINE:PORT`. The replica serves
 /// JSON-RPC on the next higher port.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Host {
-    /// An IP address in its usual form, or a host name in lowercase.
+    /// An IP address in its canonical form, or a host name in lowercase.
     machine: String,
     port: u16,
 }
 
 impl Host {
-    /// An IP address or host name, with a port.
+    /// Validates and normalises an IP address or host name, and combines it with the port for
+    /// peers.
     ///
     /// # Errors
-    /// The violated rule.
+    /// The machine or the port is invalid. The error explains why.
     pub fn new(machine: &str, port: u16) -> Result<Host, &'static str> {
         if !(1..u16::MAX).contains(&port) {
             return Err("the port must be 1 to 65534, because a replica also takes the next one");
@@ -61,7 +63,7 @@ impl Host {
         &self.machine
     }
 
-    /// The IP address, unless the machine is known by name.
+    /// Returns the IP address, or `None` if the machine is given by a host name.
     #[must_use]
     pub fn ip(&self) -> Option<IpAddr> {
         self.machine.parse().ok()
@@ -79,7 +81,7 @@ impl Host {
         self.port.saturating_add(1)
     }
 
-    /// The address for the swarm.
+    /// Returns the address in libp2p's format, such as `/ip4/192.0.2.1/tcp/9400`.
     #[must_use]
     pub fn multiaddr(&self) -> Multiaddr {
         let family = self.ip().map_or("dns", |ip| if ip.is_ipv4() { "ip4" } else { "ip6" });
@@ -93,6 +95,8 @@ impl Host {
 impl FromStr for Host {
     type Err = &'static str;
 
+    /// Parses `HOST:PORT`. Rejects IP addresses that peers cannot dial: the unspecified address,
+    /// and multicast and broadcast addresses.
     fn from_str(text: &str) -> Result<Host, Self::Err> {
         const FORM: &str = "an address is HOST:PORT, such as node.example.org:9400, \
                             192.0.2.1:9400 or [2001:db8::1]:9400";
@@ -135,16 +139,16 @@ pub struct Holder {
 /// A replica's entry in the address book.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
-    /// Its peer id.
+    /// The replica's libp2p peer id.
     pub peer: PeerId,
-    /// Its address for peers, numeric or by name.
+    /// The address that peers dial, with an IP address or a host name.
     pub addr: Multiaddr,
-    /// Its address for clients.
+    /// The address of the replica's JSON-RPC endpoint.
     pub rpc: SocketAddr,
 }
 
 impl Place {
-    /// Address and peer id for the swarm.
+    /// Returns the peer id and address in the form that `smt-gossip` needs to dial the replica.
     #[must_use]
     pub fn peer_addr(&self) -> PeerAddr {
         PeerAddr { peer: self.peer, addr: self.addr.clone() }
@@ -196,6 +200,7 @@ pub enum BookError {
     Stranger(NodeId),
 }
 
+/// The TOML layout of `network.toml`, before its values are validated.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
@@ -205,6 +210,7 @@ struct File {
     replica: Vec<Entry>,
 }
 
+/// One `[[replica]]` table of the file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Entry {
@@ -218,7 +224,7 @@ struct Entry {
 }
 
 impl AddressBook {
-    /// The file's content.
+    /// Serialises the book as the text of `network.toml`.
     #[must_use]
     pub fn to_toml(&self) -> String {
         let entry = |(node, listed): (&NodeId, &Place)| Entry {
@@ -236,11 +242,11 @@ impl AddressBook {
             development: self.development,
             replica: self.places.iter().map(entry).collect(),
         };
-        // Writing numbers and texts as TOML cannot fail.
+        // Serialising numbers and strings as TOML cannot fail.
         toml::to_string(&file).unwrap_or_default()
     }
 
-    /// Reads a file.
+    /// Reads and validates the address book at `file`. Use `check` to compare it with a genesis.
     ///
     /// # Errors
     /// [`BookError`].
@@ -257,6 +263,8 @@ impl AddressBook {
         AddressBook::parse(&parsed).map_err(malformed)
     }
 
+    /// Validates the file's fields and converts them into an address book. No replica and no peer
+    /// id may appear twice. The error is a message for the user.
     fn parse(file: &File) -> Result<AddressBook, String> {
         let genesis_hash =
             Digest::from_hex(&file.genesis_hash).ok_or("genesis_hash is not 64 hex digits")?;
@@ -278,6 +286,7 @@ impl AddressBook {
             let addr = addr.ok_or_else(|| wrong("multiaddr", multiaddr, rule))?;
             let rpc = rpc.parse().map_err(|_| wrong("rpc", rpc, "must be ADDRESS:PORT"))?;
             match (operator.clone(), keys.clone()) {
+                // A key file's name is restricted to the same characters as a host name.
                 (Some(operator), Some(keys)) if is_host(&keys) => {
                     drop(holders.insert(node, Holder { operator, keys }))
                 }
@@ -313,7 +322,7 @@ impl AddressBook {
         strangers.keys().next().map_or(Ok(()), |node| Err(BookError::Stranger(*node)))
     }
 
-    /// All replicas, in shard order.
+    /// Returns the ids of all replicas, in shard order.
     #[must_use]
     pub fn nodes(&self) -> Vec<NodeId> {
         self.places.keys().copied().collect()

@@ -1,7 +1,9 @@
-//! A network's description: the TOML file that its coordinator writes. `docs/operate/network.md`
-//! explains the keys.
+//! Reads and validates a network's *description*, the TOML file from which `smt-node genesis build`
+//! creates a genesis. The file is written by the *coordinator*, the person who organises the
+//! founding of the network. `docs/operate/network.md` explains its fields.
 //!
-//! It holds no secret, and names only public files, by paths relative to itself.
+//! The description contains no secret. It refers to other public files, by paths relative to its
+//! own folder: one file from each node operator, and the keys for zero-knowledge proofs.
 
 use crate::Name;
 use crate::limits::Wanted;
@@ -19,15 +21,15 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The largest description file, in bytes. A file of this size cannot list more accounts than a
-/// genesis can hold.
+/// The maximum size of a description file, in bytes. A file of this size cannot list more accounts
+/// than a genesis can hold.
 const BYTES_MAX: usize = 64 << 20;
 
 /// The default number of replicas per shard. Four is the smallest committee that tolerates a
 /// Byzantine member.
 const REPLICAS_DEFAULT: u8 = 4;
 
-/// A description with the files that it names.
+/// A validated description, including the contents of the files that it refers to.
 #[derive(Clone, Debug)]
 pub struct Description {
     /// The network's name.
@@ -40,11 +42,11 @@ pub struct Description {
     pub replicas: u8,
     /// The length of an epoch, in milliseconds.
     pub epoch_ms: u32,
-    /// The operators with their files, ordered by name.
+    /// The content and the path of each operator's file, ordered by the operator's name.
     pub operators: Vec<(Operator, PathBuf)>,
-    /// The keys for proofs of the network's state.
+    /// The keys that verify proofs of the network's state, or `None` if it has no proofs.
     pub verifying_keys: Option<Box<VerifyingKeys>>,
-    /// All balances, the faucet's included.
+    /// The initial balances of all accounts, including the faucet's.
     pub accounts: BTreeMap<Address, Amount>,
     /// The faucet's account.
     pub faucet: Option<Address>,
@@ -53,14 +55,14 @@ pub struct Description {
     pub fee_accounts: Option<Vec<Address>>,
     /// Limits and prices.
     pub limits: Wanted,
-    /// Whether the network is open or closed.
+    /// Whether the network is open, or closed so that the state of objects is not public.
     pub access: Access,
     /// The name and decimals of the network's currency.
     pub currency: Option<Currency>,
     /// The network's shielded pool, if it has one.
     pub pool: Option<Box<NamedPool>>,
-    /// For a restart, the genesis hash of the old network and the operators' choices for its last
-    /// cut.
+    /// Set if this network continues a stopped network. It holds the old network's genesis hash,
+    /// and the operators' decisions on which headers to continue from and which balances to adjust.
     pub restart: Option<(Digest, Choices)>,
 }
 
@@ -79,6 +81,7 @@ pub enum DescriptionError {
     Operator(#[from] OperatorError),
 }
 
+/// The TOML layout of a description, before its values are validated.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
@@ -103,15 +106,20 @@ struct File {
     restart: Option<Restart>,
 }
 
+/// The `[restart]` table, which makes the new network continue from a stopped network's state.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Restart {
+    /// The old network's genesis hash, in hex.
     continues: String,
+    /// The digests of the headers to continue from, for shards whose last header is uncertain.
     #[serde(default)]
     headers: Vec<String>,
+    /// Signed corrections to balances, by address.
     adjustments: Option<BTreeMap<String, i64>>,
 }
 
+/// The `[faucet]` table: the account from which a test network gives away money.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Faucet {
@@ -119,9 +127,11 @@ struct Faucet {
     balance: Option<u64>,
 }
 
+/// The `[limits]` table. Omitted values get defaults.
 #[derive(Clone, Copy, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Limits {
+    /// Whether the network charges no fees and no prices at all.
     #[serde(default)]
     free: bool,
     fee: Option<u64>,
@@ -162,6 +172,7 @@ impl Description {
 }
 
 impl File {
+    /// Parses the TOML text of a description. The error is a message for the user.
     fn parse(bytes: &[u8]) -> Result<File, String> {
         let text = decode(bytes).map_err(|error| error.to_string())?;
         // Report only the line number and the message. The full error quotes the line, which would
@@ -178,8 +189,8 @@ impl File {
         })
     }
 
-    /// Validates the description's own fields. The caller fills in what comes from the files that
-    /// it names.
+    /// Validates the fields and converts them into a `Description`. The operators, verifying keys
+    /// and pool are left empty, because the caller reads them from separate files.
     fn check(&self) -> Result<Description, String> {
         let kind = self.kind.parse().ok().filter(|kind| *kind != NetworkKind::Development).ok_or(
             "kind must be \"test\" or \"value\"; a development network comes from `smt-node \
@@ -236,10 +247,13 @@ impl File {
             limits: self.limits.wanted(kind)?,
             access: Access::closed_if(self.closed),
             currency: self.currency.as_deref().map(str::parse).transpose()?,
-            fee_accounts: self.collectors(kind, level)?,
+            fee_accounts: self.parse_fee_accounts(kind, level)?,
         })
     }
 
+    /// Collects the initial balances from `[accounts]` and `[faucet]`, and rejects duplicates and
+    /// zero balances. A new network needs at least one balance. A restart needs none, because it
+    /// inherits the old network's balances.
     fn balances(&self, kind: NetworkKind) -> Result<BTreeMap<Address, Amount>, String> {
         if self.restart.is_none()
             && self.faucet.as_ref().is_some_and(|faucet| faucet.balance.is_none())
@@ -269,7 +283,14 @@ impl File {
         Ok(balances)
     }
 
-    fn collectors(&self, kind: NetworkKind, level: u8) -> Result<Option<Vec<Address>>, String> {
+    /// Parses `fee_accounts`, checks that each shard has exactly one, and returns them in shard
+    /// order. Returns `None` if the field is omitted, which is allowed only for a test network or a
+    /// network without fees.
+    fn parse_fee_accounts(
+        &self,
+        kind: NetworkKind,
+        level: u8,
+    ) -> Result<Option<Vec<Address>>, String> {
         let hint = format!("`smt-node wallet new --kind {kind} --shard SHARD` makes one");
         let texts = match (&self.fee_accounts, self.limits.free) {
             (Some(_), true) => {
@@ -304,14 +325,15 @@ impl File {
 }
 
 impl Restart {
+    /// Parses the table, and returns the old network's genesis hash with the operators' decisions.
     fn check(&self, kind: NetworkKind) -> Result<(Digest, Choices), String> {
         let digest = |key: &str, text: &str| {
             Digest::from_hex(text).ok_or(format!("restart.{key}: expected 64 hex digits"))
         };
         let headers =
             self.headers.iter().map(|text| digest("headers", text)).collect::<Result<_, _>>()?;
-        // Only a key's balance may be adjusted. An object's program keeps its own books, which must
-        // continue to match its balance.
+        // Only accounts that belong to keys can be adjusted. An object's program does its own
+        // accounting, which must continue to match the object's balance.
         let adjustment = |(text, amount): (&String, &i64)| {
             Ok::<_, String>((address("restart.adjustments", text, kind)?, *amount))
         };
@@ -328,6 +350,8 @@ impl Restart {
 }
 
 impl Limits {
+    /// Converts the table into the requested limits. Rejects `free` on a test network, and in
+    /// combination with any setting for prices.
     fn wanted(self, kind: NetworkKind) -> Result<Wanted, String> {
         let Limits { free, fee, unit_price, units: units_max, fuel_per_second, bytes_per_second } =
             self;
@@ -350,7 +374,8 @@ impl Limits {
     }
 }
 
-/// Parses the address of a key on a network of this kind.
+/// Parses the address of an account that belongs to a key. Rejects the address of an object, and an
+/// address whose prefix is for another `kind` of network.
 ///
 /// # Errors
 /// A description of the problem. It does not quote `text`, because a string that is not an address
@@ -375,6 +400,9 @@ pub fn key_address(text: &str, kind: NetworkKind) -> Result<Address, String> {
     Ok(address)
 }
 
+/// Parses an address like `key_address`, and prefixes an error with `key`, the name of the TOML
+/// field. The error quotes `text` only if it looks like an address, because it could otherwise be a
+/// secret.
 fn address(key: &str, text: &str, kind: NetworkKind) -> Result<Address, String> {
     key_address(text, kind).map_err(|why| {
         let is_shown = text.starts_with("smt")
@@ -388,6 +416,7 @@ fn address(key: &str, text: &str, kind: NetworkKind) -> Result<Address, String> 
     })
 }
 
+/// Reads a circuit's verifying key from `file`, and checks only its length.
 fn read_key(file: &Path) -> Result<[u8; VERIFYING_KEY_BYTES], DescriptionError> {
     let bytes = durable::read(file, VERIFYING_KEY_BYTES);
     let bytes =

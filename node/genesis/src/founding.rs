@@ -1,4 +1,8 @@
-//! Builds a genesis and an address book from a network's description.
+//! Founds a network for `smt-node genesis build`: creates its genesis and its address book.
+//!
+//! The input is the network's *description*. It lists the settings, the initial balances, and the
+//! replicas that each node operator offers to run. A *restart* is a network that takes its initial
+//! state from the last cut of a stopped network.
 //!
 //! The result depends only on the content of public files, and not on their names or order, the
 //! time or the machine. So every operator can repeat this step and compare the genesis hash.
@@ -15,14 +19,14 @@ use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
-/// A new network.
+/// Everything that founding a network produces.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Founded {
-    /// Its genesis.
+    /// The network's genesis.
     pub genesis: Genesis,
-    /// Its address book, with the genesis hash and the operator of each seat.
+    /// The address book, with the genesis hash and the operator of each seat.
     pub book: AddressBook,
-    /// The start state of each shard if the network continues an old one, and otherwise empty.
+    /// For a restart, the initial state of each shard. Empty otherwise.
     pub starts: Vec<Contents>,
 }
 
@@ -35,9 +39,9 @@ pub enum FoundingError {
     Twice {
         /// The value that is used twice.
         what: String,
-        /// Its first user.
+        /// The replica or operator file that uses the value first.
         first: String,
-        /// Its second user.
+        /// The replica or operator file that uses the value again.
         second: String,
         /// Advice on how to resolve the conflict.
         remedy: &'static str,
@@ -63,7 +67,7 @@ pub enum FoundingError {
     Restart(#[from] RestartError),
 }
 
-/// Builds the network of a description.
+/// Builds the genesis and the address book of a network that is not a restart.
 ///
 /// # Errors
 /// [`FoundingError`].
@@ -71,8 +75,8 @@ pub fn found(description: &Description) -> Result<Founded, FoundingError> {
     found_after(description, None)
 }
 
-/// Builds the network of a description. If `old` is given, the new network continues the old one
-/// from that last cut.
+/// Assigns the operators' replicas to seats, and builds the genesis and the address book. For a
+/// restart, `old` is the stopped network's last cut, from which the new network continues.
 ///
 /// # Errors
 /// [`FoundingError`].
@@ -107,15 +111,16 @@ pub fn found_after(
     }
     let committees = Bounded::truncated(committees.into_values().map(Bounded::truncated).collect());
     let accounts = Bounded::truncated(description.accounts.clone().into_iter().collect());
+    // `Genesis::development` only supplies defaults here, which `with_settings` then overrides.
     let bare = Genesis::development(NetworkId(0), *level, committees, accounts);
     // If the supply overflows, `network_of` refuses the genesis below.
     let supply = old.map_or(&bare, LastCut::old_genesis).supply().unwrap_or(Amount(u64::MAX));
-    let genesis = with_terms(bare, description, supply);
+    let genesis = with_settings(bare, description, supply);
     let (mut genesis, starts) = match old {
         Some(old) => old.continue_in(genesis)?,
         None => (genesis, Vec::new()),
     };
-    genesis.network = number(description, &genesis);
+    genesis.network = derive_network_id(description, &genesis);
     let (_, genesis_hash) = network_of(&genesis)?;
     Ok(Founded {
         genesis,
@@ -125,8 +130,8 @@ pub fn found_after(
 }
 
 /// Copies the description's remaining settings into a genesis that so far has only committees and
-/// balances.
-fn with_terms(genesis: Genesis, description: &Description, supply: Amount) -> Genesis {
+/// balances. `supply` is the sum of all balances, from which default prices are derived.
+fn with_settings(genesis: Genesis, description: &Description, supply: Amount) -> Genesis {
     let genesis = genesis.with_limits(description.limits.limits(supply, false));
     Genesis {
         purpose: match (description.kind, description.verifying_keys.clone()) {
@@ -148,13 +153,13 @@ fn with_terms(genesis: Genesis, description: &Description, supply: Amount) -> Ge
     }
 }
 
-/// Derives the network's number from its description. If the network is a restart, the numbers of
-/// the earlier networks that it continues are skipped.
+/// Derives the network's number (its `NetworkId`) by hashing the description and the genesis. A
+/// restart never gets the number of an earlier network that it continues.
 ///
 /// Signatures identify a network by its number, so different descriptions should get different
 /// numbers. The number also makes the genesis hash depend on the operators' names and addresses,
 /// which the genesis itself does not contain.
-fn number(description: &Description, unnumbered: &Genesis) -> NetworkId {
+fn derive_network_id(description: &Description, unnumbered: &Genesis) -> NetworkId {
     let operators: Vec<_> =
         description.operators.iter().map(|(operator, _)| operator.digest()).collect();
     let all = ("network number", description.name.to_string(), operators, unnumbered.file_digest());
@@ -168,7 +173,8 @@ fn number(description: &Description, unnumbered: &Genesis) -> NetworkId {
     numbers.find(is_new).expect("a network has fewer ancestors than its kind has numbers")
 }
 
-/// Checks that no key, peer id, port or name occurs twice, in any shard or among spare replicas.
+/// Checks that no key, peer id, port of a machine, or operator's name occurs twice in the
+/// operators' files. The check includes offered replicas that will not get a seat.
 ///
 /// # Errors
 /// [`FoundingError::Twice`].

@@ -1,12 +1,15 @@
-//! A replica's secrets: `keys/NAME-N.key` of an operator, or `keys/SHARD-REPLICA.key` of a
-//! development network.
+//! Reads and writes a replica's *key file*, which holds the seeds of its three secret keys: the
+//! libp2p identity key, and the ed25519 and BabyJubJub keys for consensus. A node reads the file
+//! when it starts.
 //!
 //! The file is TOML with hex seeds. Only the owner may read it (mode 0600). It is not encrypted: a
 //! replica starts unattended, so a passphrase would have to be stored beside it. The three seeds
-//! are independent, so losing one key does not compromise the others.
+//! are independent, so a leak of one key does not compromise the others.
 //!
-//! An operator's key file names no seat. The keys exist before the seats are dealt, so founding
-//! takes only one message from each operator.
+//! In a development network, the file is `keys/SHARD-REPLICA.key` and names the replica's seat. An
+//! operator who helps to found a real network has files `keys/NAME-N.key`, which name no seat. That
+//! lets the operator create the keys before the seats are assigned, so founding needs only one
+//! message from each operator.
 
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use serde::Deserialize;
@@ -22,10 +25,10 @@ use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 /// Version of the format.
 const VERSION: u32 = 1;
 
-/// The largest key file, in bytes.
+/// The maximum size of a key file, in bytes.
 const BYTES_MAX: usize = 4096;
 
-/// A replica's secrets.
+/// The content of a key file.
 #[derive(Clone)]
 pub struct KeyFile {
     /// The seat that the keys belong to. It is `None` for an operator's founding keys, which are
@@ -36,9 +39,9 @@ pub struct KeyFile {
     /// The network's genesis hash, if these keys were created after the genesis to replace a seat's
     /// keys.
     pub joins: Option<Digest>,
-    /// Its seeds.
+    /// The seeds of the replica's three keys.
     pub seeds: ReplicaSeeds,
-    /// The seed of its faucet account, in a development network.
+    /// In a development network, the seed of the account from which this replica's faucet pays.
     pub faucet: Option<Zeroizing<[u8; 32]>>,
 }
 
@@ -76,7 +79,7 @@ pub enum KeyFileError {
     Version(#[from] smt_base::version::Unsupported),
 }
 
-/// The file's fields.
+/// The TOML layout of a key file. The strings are wiped from memory when this is dropped.
 #[derive(Deserialize, Zeroize, ZeroizeOnDrop)]
 #[serde(deny_unknown_fields)]
 struct Fields {
@@ -99,22 +102,22 @@ impl KeyFile {
         format!("{}-{}.key", node.shard, node.replica)
     }
 
-    /// The secrets.
+    /// Derives the replica's secret keys from the seeds.
     #[must_use]
     pub fn secrets(&self) -> ReplicaSecrets {
         ReplicaSecrets::new(&self.seeds)
     }
 
-    /// The faucet account's key.
+    /// Derives the key of the replica's faucet account, if it has one.
     #[must_use]
     pub fn faucet_key(&self) -> Option<SecretKey> {
         self.faucet.as_ref().map(|seed| SecretKey::from_seed(**seed))
     }
 
-    /// Writes a new file.
+    /// Writes the keys to a new file that only its owner can read.
     ///
     /// # Errors
-    /// [`KeyFileError::Io`], also if the file exists.
+    /// [`KeyFileError::Io`] if the file already exists or cannot be written.
     pub fn create(&self, file: &Path) -> Result<(), KeyFileError> {
         let failed =
             |source| KeyFileError::Io { operation: "writing", file: file.to_owned(), source };
@@ -125,6 +128,7 @@ impl KeyFile {
         create(file, self.text().as_bytes()).map_err(failed)
     }
 
+    /// Formats the file's TOML text, in a string that is wiped from memory when it is dropped.
     fn text(&self) -> Zeroizing<String> {
         let KeyFile { node, development, joins, seeds, faucet } = self;
         // Reserve the full size up front, because reallocating would leave copies of the secrets in
@@ -160,7 +164,7 @@ impl KeyFile {
         text
     }
 
-    /// Reads a file.
+    /// Reads and validates a key file. Refuses a file to which other users have access.
     ///
     /// # Errors
     /// [`KeyFileError`].

@@ -1,7 +1,9 @@
-//! A replica's secrets.
+//! A replica's secret keys in memory, and the seeds from which they are derived.
 //!
-//! The identity authenticates connections, and the consensus keys sign votes. They are independent:
-//! losing one does not compromise the other.
+//! A replica has three keys. The libp2p *identity* key authenticates its connections. The other two
+//! are its *consensus keys*: an ed25519 key for votes and other records, and a BabyJubJub key for
+//! signatures that are verified inside zero-knowledge proofs. The keys are independent, so a leak
+//! of one key does not compromise the others.
 
 use smt_gossip::{PeerId, SpawnError, keypair_from_seed};
 use smt_types::committee::ReplicaKeys;
@@ -23,7 +25,8 @@ pub struct ReplicaSeeds {
 }
 
 impl ReplicaSeeds {
-    /// Seeds of a development network. Anybody who knows the network's seed can derive them.
+    /// Derives the seeds of replica `node` in a development network. Anybody who knows the
+    /// network's `seed` can do the same.
     #[must_use]
     pub fn development(seed: u64, node: NodeId) -> ReplicaSeeds {
         let derive = |what| Zeroizing::new(development_seed(seed, what, &node));
@@ -34,10 +37,10 @@ impl ReplicaSeeds {
         }
     }
 
-    /// Random seeds.
+    /// Generates new seeds with the operating system's random number generator.
     ///
     /// # Errors
-    /// The system has no randomness.
+    /// The random number generator fails.
     pub fn generate() -> Result<ReplicaSeeds, getrandom::Error> {
         let draw = || {
             let mut bytes = Zeroizing::new([0u8; 32]);
@@ -56,7 +59,7 @@ pub struct ReplicaSecrets {
 }
 
 impl ReplicaSecrets {
-    /// The secrets of these seeds.
+    /// Derives the secret keys from their seeds.
     #[must_use]
     pub fn new(seeds: &ReplicaSeeds) -> ReplicaSecrets {
         ReplicaSecrets {
@@ -66,7 +69,8 @@ impl ReplicaSecrets {
         }
     }
 
-    /// Secrets of a development network. Anybody who knows the network's seed can derive them.
+    /// Derives the secrets of replica `node` in a development network. Anybody who knows the
+    /// network's `seed` can do the same.
     #[must_use]
     pub fn development(seed: u64, node: NodeId) -> ReplicaSecrets {
         ReplicaSecrets::new(&ReplicaSeeds::development(seed, node))
@@ -78,13 +82,14 @@ impl ReplicaSecrets {
         ReplicaSecrets { identity, ..self }
     }
 
-    /// The public keys, with proof of possession.
+    /// Returns the public consensus keys, with a proof that the replica possesses their secret
+    /// keys.
     #[must_use]
     pub fn public(&self) -> ReplicaKeys {
         ReplicaKeys::prove(&self.ed25519, &self.jub)
     }
 
-    /// The replica's peer id.
+    /// Derives the replica's libp2p peer id from its identity key.
     ///
     /// # Errors
     /// [`SpawnError`] if libp2p refuses the key.
@@ -113,7 +118,8 @@ impl Signer for ReplicaSecrets {
     }
 }
 
-/// Derives a 32-byte secret of a development network.
+/// Derives a 32-byte secret from the `seed` of a development network. `what` names the secret's
+/// purpose, such as `"faucet"`, and `index` distinguishes secrets with the same purpose.
 #[must_use]
 pub fn development_seed<T: borsh::BorshSerialize>(seed: u64, what: &str, index: &T) -> [u8; 32] {
     hash::hash_of(Domain::DevelopmentSeed, &(seed, what, index)).0

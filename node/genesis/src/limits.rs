@@ -1,5 +1,9 @@
-//! Chooses a network's limits and prices, bounds the memory and disk that a replica needs, and
-//! explains all of them to the operator.
+//! Limits and prices for a new network. The commands that create or show a genesis use this module
+//! to:
+//!
+//! - choose defaults for the limits and prices that the user has not set (`Wanted`);
+//! - compute upper bounds on the memory and disk that a replica needs (`Bounds`);
+//! - explain both to the operator (`explain`, `explain_bounds`).
 //!
 //! Objects buy storage in *units* of 64 KiB, whose price rises as a shard fills up. The *supply* is
 //! the sum of all balances.
@@ -16,8 +20,8 @@ const ACCOUNT_BYTES: u64 = 225;
 /// The storage units of the two built-in objects together.
 const BUILT_IN_UNITS: u64 = 512;
 
-/// The bound on the memory that callers' lanes take, in seconds. Multiplied by the shard's budget
-/// of bytes per second, it gives the bound in bytes.
+/// A bound on the memory for callers' lanes, expressed in seconds of the shard's byte budget: the
+/// lanes take at most `LANE_SECONDS * bytes_per_second` bytes.
 const LANE_SECONDS: u64 = 180;
 
 /// The memory taken by the longest message that awaits delivery to an object, in bytes.
@@ -26,23 +30,22 @@ const ARRIVAL_BYTES: u64 = 3_072;
 /// The disk space that a payment takes until it is pruned, in bytes.
 const PAYMENT_DISK_BYTES: u64 = 900;
 
-/// The disk space that a batch takes, in bytes. `MEMBER_DISK_BYTES` below is added for each
-/// committee member, whose records about the batch are stored too. At a low rate, every payment has
-/// a batch of its own.
+/// The fixed disk space that a batch takes in addition to its payments, in bytes.
 const BATCH_DISK_BYTES: u64 = 700;
+/// The disk space for one committee member's records about a batch, in bytes.
 const MEMBER_DISK_BYTES: u64 = 300;
 
 /// The number of payments per second that the printed figures assume.
 const USUAL_PAYMENTS: u64 = 1_000;
 
-/// The memory for clients, mempools, caches and recent cuts, in bytes. `OTHER_DISK` below is the
-/// disk space for logs and for files that RocksDB has not deleted yet.
+/// The memory for clients, mempools, caches and recent cuts, in bytes.
 const OTHER_MEMORY: u64 = 3 << 30;
+/// The disk space for logs and for files that RocksDB has not deleted yet, in bytes.
 const OTHER_DISK: u64 = 1 << 30;
 
-/// The cap on the default price of a storage unit in a development network. At this price, a funded
-/// account can buy 500 units.
-const AFFORDABLE: u64 = 2_000_000;
+/// The cap on the default price of a storage unit in a development network. At this price, one of
+/// the network's prefunded accounts can buy 500 units.
+const DEVELOPMENT_UNIT_PRICE_MAX: u64 = 2_000_000;
 
 /// The limits that a user has asked for. Unset values come from [`Limits::PUBLIC`] or
 /// [`Limits::DEVELOPMENT`], or are derived from the supply.
@@ -57,16 +60,17 @@ pub struct Wanted {
     /// The fee for a payment. It defaults to a hundredth of the price of a storage unit, because an
     /// account takes less than a hundredth of a unit's memory.
     pub fee: Option<u64>,
-    /// The initial price of a storage unit. It defaults to the lowest round price at which the
-    /// whole supply cannot buy all units of a shard.
+    /// The initial price of a storage unit. It defaults to the lowest price in the series 1, 2, 5,
+    /// 10, 20, … at which the whole supply cannot buy all units of a shard.
     pub unit_price: Option<u64>,
     /// See [`Prices::units_max`].
     pub units_max: Option<u32>,
 }
 
 impl Wanted {
-    /// Returns the limits for a network with this supply. On a development network the default
-    /// price of storage is capped, so that it stays affordable however large the supply is.
+    /// Fills in the unset values, and returns the limits for a network with this supply. On a
+    /// development network the default price of storage is capped, so that it stays affordable
+    /// however large the supply is.
     #[must_use]
     pub fn limits(&self, supply: Amount, is_development: bool) -> Limits {
         let usual = if self.is_public { Limits::PUBLIC } else { Limits::DEVELOPMENT };
@@ -80,7 +84,7 @@ impl Wanted {
                 [1u64, 2, 5].map(|first| first.saturating_mul(10u64.pow(digits)))
             });
             let safe = round.filter(exceeds).min().unwrap_or(u64::MAX);
-            let affordable = if is_development { AFFORDABLE } else { u64::MAX };
+            let affordable = if is_development { DEVELOPMENT_UNIT_PRICE_MAX } else { u64::MAX };
             let unit_price = self.unit_price.unwrap_or(safe.min(affordable));
             Prices {
                 fee: Amount(self.fee.unwrap_or(unit_price.div_ceil(100))),
@@ -97,12 +101,14 @@ impl Wanted {
     }
 }
 
-/// The most memory and disk that a replica needs. `docs/operate/limits.md` derives the formulas.
+/// Upper bounds on the memory and disk that a replica needs. `docs/operate/limits.md` derives the
+/// formulas.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
     /// The memory taken by the largest possible state of a shard, in bytes, counting only the
     /// accounts in the genesis.
     state: u64,
+    /// The shard's budget of bytes that objects can store per second.
     bytes_per_second: u64,
     epoch_ms: u32,
     /// The disk space that a batch takes in addition to its payments, in bytes.
@@ -131,22 +137,26 @@ impl Bounds {
         Some(Bounds { state, bytes_per_second, epoch_ms: genesis.epoch_ms, batch_bytes })
     }
 
-    /// Returns the most memory that a replica needs, in bytes. This is three times the size of the
-    /// state plus a fixed overhead, because serving the state to a syncing replica can take twice
-    /// its size in addition.
+    /// Returns the maximum memory that a replica needs, in bytes: three times the state plus a
+    /// fixed overhead. The factor is three because serving the state to a syncing replica can take
+    /// twice the state's size in addition to the state itself.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
         sum([(self.state, 3), (OTHER_MEMORY, 1)])
     }
 
-    /// Returns the bytes of recent history that a store may have to retain at this rate of
-    /// payments, however low `--retain-bytes` is.
-    fn window_bytes(&self, payments_per_second: u64) -> u64 {
-        // A peer that syncs its state from this replica gets a lease on that state, and the replica
-        // keeps all later epochs meanwhile. That can last up to 3.4 lease periods. One period is
-        // 120 s plus the time to send the state at 2 MB/s.
+    /// Returns the bytes of recent epochs that a store can be forced to keep at this rate of
+    /// payments, even if the operator's pruning target, `--retain-bytes`, is lower. The result is
+    /// the bytes written per second times the seconds for which they cannot be pruned.
+    fn unprunable_bytes(&self, payments_per_second: u64) -> u64 {
+        // A peer that syncs its state from this replica gets a lease on that state. Meanwhile the
+        // replica keeps all later epochs, which the peer needs to catch up. That can last up to 3.4
+        // lease periods. One period is 120 s plus the time to send the state at 2 MB/s.
         let served_s = (self.state / 2_000_000).saturating_add(120).saturating_mul(34) / 10;
+        // A store also always keeps the last 64 epochs.
         let kept_s = served_s.max(u64::from(self.epoch_ms).saturating_mul(64) / 1_000);
+        // In the worst case each payment has a batch of its own, up to the number of batches that
+        // fit into one epoch's report.
         let batches_max = (MAX_REPORT_BATCHES as u64)
             .saturating_mul(1_000)
             .checked_div(self.epoch_ms.into())
@@ -157,21 +167,23 @@ impl Bounds {
         written.saturating_mul(kept_s)
     }
 
-    /// Returns the highest round value of `--retain-bytes` that costs no extra disk space, because
-    /// the store may have to retain that much recent history anyway.
+    /// Returns the value of `--retain-bytes` to suggest to the operator, in whole GiB or MiB. It is
+    /// the highest value that does not raise the bound on disk space, because the store can be
+    /// forced to keep that much anyway.
     #[must_use]
     pub fn retention(&self) -> String {
-        match self.window_bytes(USUAL_PAYMENTS) {
+        match self.unprunable_bytes(USUAL_PAYMENTS) {
             bytes if bytes >> 30 > 0 => format!("{}GiB", bytes >> 30),
             bytes => format!("{}MiB", bytes >> 20),
         }
     }
 
-    /// Returns the most disk space that a replica needs, in bytes, for this `--retain-bytes` and
-    /// rate of payments.
+    /// Returns the maximum disk space that a replica needs, in bytes, for this `--retain-bytes` and
+    /// rate of payments: three times the state, 1.5 times the retained epochs, and a fixed
+    /// overhead.
     #[must_use]
     pub fn disk_bytes(&self, retain_bytes: u64, payments_per_second: u64) -> u64 {
-        let retained = retain_bytes.max(self.window_bytes(payments_per_second));
+        let retained = retain_bytes.max(self.unprunable_bytes(payments_per_second));
         sum([(self.state, 3), (retained / 2, 3), (OTHER_DISK, 1)])
     }
 }
@@ -181,11 +193,12 @@ fn sum<const N: usize>(terms: [(u64, u64); N]) -> u64 {
     terms.into_iter().fold(0, |sum, (count, each)| sum.saturating_add(count.saturating_mul(each)))
 }
 
-/// Describes the most memory and disk that a replica needs, as indented lines for the operator. The
-/// text is empty if there is no bound.
+/// Describes the maximum memory and disk that a replica needs, as indented lines for the operator.
+/// The text is empty for a network without prices, which has no such bound.
 #[must_use]
 pub fn explain_bounds(genesis: &Genesis) -> String {
     let line = |bounds: Bounds| {
+        // The memory for a million accounts, with the factor of three from `memory_bytes`.
         let million = ACCOUNT_BYTES.saturating_mul(3_000_000);
         let [memory, million, disk] =
             [bounds.memory_bytes(), million, bounds.disk_bytes(0, USUAL_PAYMENTS)]
@@ -219,12 +232,14 @@ pub fn explain(limits: &Limits, supply: Amount) -> String {
     let cost = prices.cost_of_all();
     let reach =
         if cost > supply.0.into() { "more than the supply" } else { "WHICH THE SUPPLY CAN PAY" };
+    // As an example, suppose that strangers get a millionth of the supply each day, and spend it
+    // all on fees to create accounts.
     let daily = supply.0.div_ceil(1_000_000).max(fee.0);
     let growth = size(
         u128::from(daily.checked_div(fee.0).unwrap_or(0)).saturating_mul(ACCOUNT_BYTES.into()),
     );
     let accounts = supply.0.checked_div(fee.0).unwrap_or(0);
-    let most = size(u128::from(accounts).saturating_mul(ACCOUNT_BYTES.into()));
+    let accounts_size = size(u128::from(accounts).saturating_mul(ACCOUNT_BYTES.into()));
     let full_second = sum([(fuel, 1), (limits.bytes_per_second, BYTE_GAS)]);
     let full_second = prices.price_of_gas(full_second).unwrap_or(Amount(u64::MAX));
     format!(
@@ -236,8 +251,8 @@ pub fn explain(limits: &Limits, supply: Amount) -> String {
          fee of {fee}, which goes to the fee account of the payer's shard\n  accounts  take \
          {ACCOUNT_BYTES} bytes for ever, and each has cost a fee. So they grow by at most \
          {growth} a day\n            for each {daily} base units a day that strangers get. At \
-         this fee, the supply pays for\n            {accounts} accounts, which take {most}. A \
-         higher fee allows fewer\n"
+         this fee, the supply pays for\n            {accounts} accounts, which take \
+         {accounts_size}. A higher fee allows fewer\n"
     )
 }
 
@@ -296,7 +311,7 @@ mod tests {
             "{text}"
         );
         let rich = public.limits(Amount(1 << 60), true);
-        assert_eq!(rich.prices.unwrap().unit_price, Amount(AFFORDABLE));
+        assert_eq!(rich.prices.unwrap().unit_price, Amount(DEVELOPMENT_UNIT_PRICE_MAX));
         assert!(explain(&rich, Amount(1 << 60)).contains("THE SUPPLY CAN PAY"));
         assert_eq!(Wanted::default().limits(Amount(5), true), Limits::DEVELOPMENT);
     }

@@ -1,10 +1,11 @@
-//! Names of operators and networks.
+//! The validated name of a node operator or a network, as used in the files that found a network.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
 
-/// The name of an operator or a network. It is safe in file names and on terminals.
+/// The name of an operator or a network. It consists of lowercase letters, digits and hyphens, so
+/// it is safe to use in a file name and to print on a terminal.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String")]
 pub struct Name(String);

@@ -1,5 +1,5 @@
-//! Derives a network's committees, initial headers and genesis hash from its genesis. Every replica
-//! computes the same result.
+//! Validates a genesis, and derives from it the network's committees, initial headers and genesis
+//! hash. Every replica does this when it starts, and gets the same result.
 
 use crate::{LightKey, NetworkKeyError};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
@@ -25,13 +25,14 @@ pub enum NetworkError {
     Key(#[from] NetworkKeyError),
 }
 
-/// Computes the network and the genesis hash from the genesis.
+/// Validates `genesis`, and returns the protocol's parameters (`Network`) and the genesis hash.
 ///
 /// This takes about a millisecond per shard and one hash per account.
 ///
 /// The genesis includes each replica's proof that it possesses its secret keys. In a network of
-/// more than 27 shards, these proofs are not verified here but by [`check_possession`]. They take a
-/// millisecond per replica, and an invalid one could harm only its own shard.
+/// more than 27 shards, this function skips these proofs, because each takes a millisecond to
+/// verify and an invalid proof could harm only that replica's shard. Call [`check_possession`] to
+/// verify them.
 ///
 /// # Errors
 /// [`NetworkError`].
@@ -54,7 +55,7 @@ pub fn network_of(genesis: &Genesis) -> Result<(Network, Digest), NetworkError> 
     Ok((network, genesis_hash))
 }
 
-/// Checks that every replica has proven possession of its keys, on all cores.
+/// Verifies every replica's proof that it possesses its secret keys, whatever the network's size.
 ///
 /// # Errors
 /// [`NetworkError::Genesis`].
@@ -62,7 +63,8 @@ pub fn check_possession(genesis: &Genesis) -> Result<(), NetworkError> {
     Ok(build_committees(genesis, true).map(drop)?)
 }
 
-/// The committees in shard order, checked as by [`network_of`].
+/// Validates the committees of `genesis`, and returns them in shard order. Like [`network_of`], it
+/// skips the proofs of possession in a network of more than 27 shards.
 ///
 /// # Errors
 /// [`GenesisError`].
@@ -70,6 +72,9 @@ pub fn committees(genesis: &Genesis) -> Result<Vec<Committee>, GenesisError> {
     build_committees(genesis, false)
 }
 
+/// Validates the structure of `genesis`, and builds its committees in shard order. Up to 27 shards,
+/// the proofs of possession are always verified. In a larger network, they are verified only if
+/// `checks_possession` is set, and the work is spread over all cores.
 fn build_committees(
     genesis: &Genesis,
     checks_possession: bool,
@@ -88,7 +93,8 @@ fn build_committees(
     built.collect()
 }
 
-/// The genesis hash. It covers the initial state and the verifying key for proofs.
+/// Computes the genesis hash, which identifies the network. It covers the initial state and, if the
+/// network has recursive proofs, their verifying keys.
 ///
 /// # Errors
 /// [`NetworkKeyError`] for an invalid key.

@@ -1,6 +1,9 @@
-//! The verifying keys for a network's proofs. The circuit `Step` proves up to 27 shards. A network
-//! that one `Step` cannot cover also needs `Join`, which combines three proofs. The genesis hash
-//! covers the hash of these keys.
+//! Validates the verifying keys in a genesis, and verifies the network's recursive proofs with
+//! them. Light clients use `LightKey`, and nodes and provers use `NetworkKey`.
+//!
+//! There is one key per circuit. `Step` proves up to 27 shards. A network that one `Step` cannot
+//! cover also needs `Join`, which combines three proofs. The genesis hash covers the hash of these
+//! keys.
 //!
 //! Anyone who knows the secrets from which a key was made can forge proofs. So the allowed keys
 //! depend on the kind of network:
@@ -23,8 +26,8 @@ use smt_verify::{Circuit, JOIN, MaxGap, Refused, Verified, VerifyingKey};
 use smt_zk::{Keys, recursion};
 use std::fmt;
 
-/// A network's validated keys in the form that light clients need. It verifies only the proof of
-/// the whole network, of any shape.
+/// A network's validated keys in the form that light clients need. They can verify the proof of the
+/// whole network, whatever its size, but not the proofs of smaller triangles.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LightKey {
     /// The hash of the keys, to which the genesis hash and each proof's claim commit.
@@ -33,6 +36,8 @@ pub struct LightKey {
     pub trust: Trust,
     /// The keys themselves.
     pub bytes: Box<VerifyingKeys>,
+    /// The parsed key for the proof of the whole network: the `Join` key if there is one, and
+    /// otherwise the `Step` key.
     top: VerifyingKey,
 }
 
@@ -58,7 +63,7 @@ pub struct CircuitKey {
 }
 
 impl CircuitKey {
-    /// The key's hash, unless it is a built-in key.
+    /// Returns the key's hash if the network has its own key, or `None` for a built-in key.
     #[must_use]
     pub fn own_hash(&self) -> Option<&Field> {
         (!self.is_built_in).then_some(&self.vk_hash)
@@ -144,7 +149,7 @@ pub enum NetworkKeyError {
         "verifying_key and join_verifying_key are the same key, but each circuit needs its own"
     )]
     SameKey,
-    /// No circuit fits the network's shape.
+    /// No circuit supports this number of shards and committee size.
     #[error("there is no circuit for {shards} shards with {replicas} replicas each")]
     Shape {
         /// Number of shards.
@@ -159,7 +164,8 @@ impl LightKey {
     /// built-in keys, whose hashes are precomputed.
     ///
     /// # Errors
-    /// [`NetworkKeyError`] if the genesis has invalid keys, or not those that its shape needs.
+    /// [`NetworkKeyError`] if the genesis has invalid keys, or keys that do not suit the network's
+    /// size or kind.
     pub fn of(genesis: &Genesis) -> Result<Option<LightKey>, NetworkKeyError> {
         let circuits = Circuits::of(genesis);
         let Some(bytes) = genesis.verifying_keys() else {
@@ -192,7 +198,7 @@ impl LightKey {
         LightKey::new(bytes.clone(), [step, join], step_trust.min(join_trust))
     }
 
-    /// Checks a proof file for the network with this genesis hash.
+    /// Verifies `file`, an encoded proof of the whole network, against the genesis hash `genesis`.
     ///
     /// # Errors
     /// [`Refused`].
@@ -200,8 +206,9 @@ impl LightKey {
         self.verify_within(file, genesis, MaxGap::DEFAULT)
     }
 
-    /// Verifies a proof file like [`LightKey::verify`], but with `max_gap` as the limit on the gap
-    /// between the file's dates.
+    /// Verifies a proof file like [`LightKey::verify`], but with a custom `max_gap`. The file
+    /// contains the header of the shard that the client is interested in. `max_gap` limits how much
+    /// newer that header can be than the oldest header that the proof covers.
     ///
     /// # Errors
     /// [`Refused`].
@@ -214,6 +221,8 @@ impl LightKey {
         smt_verify::verify_under_within(&self.top, self.hash.as_bytes(), file, &genesis.0, max_gap)
     }
 
+    /// Builds a `LightKey` from keys whose trust is already known. `hashes` holds the hashes of the
+    /// `Step` key and of the `Join` key. The second is zero if there is no `Join` key.
     fn new(
         bytes: VerifyingKeys,
         hashes: [Field; 2],
@@ -240,7 +249,8 @@ impl NetworkKey {
             .transpose()
     }
 
-    /// The built-in development keys for this shape, if there are circuits for it.
+    /// Returns the built-in development keys for 3^`level` shards with `replicas` seats each, or
+    /// `None` if no circuit supports such a network.
     #[must_use]
     pub fn development(level: u8, replicas: usize) -> Option<NetworkKey> {
         let circuits = Circuits::new(level, replicas).ok()?;
@@ -260,7 +270,8 @@ impl NetworkKey {
         NetworkKey::new(circuits, circuits.own(bytes)?)
     }
 
-    /// The circuit that proves a triangle.
+    /// Returns the circuit that proves `triangle`: `Join` if the triangle is too large for one
+    /// `Step`, and otherwise `Step`.
     #[must_use]
     pub fn circuit(&self, triangle: ShardAddress) -> CircuitKey {
         self.join
@@ -279,7 +290,7 @@ impl NetworkKey {
         self.light.trust
     }
 
-    /// Checks a proof file for the network with this genesis hash.
+    /// Verifies `file`, an encoded proof of the whole network, against the genesis hash `genesis`.
     ///
     /// # Errors
     /// [`Refused`].
@@ -287,6 +298,8 @@ impl NetworkKey {
         self.light.verify(file, genesis)
     }
 
+    /// Extends a validated `LightKey` with the parsed key, name and hash of each circuit, which
+    /// nodes and provers need.
     fn new(circuits: Circuits, light: LightKey) -> Result<NetworkKey, NetworkKeyError> {
         let keys = Keys::new(
             circuits.tiling,
@@ -312,6 +325,8 @@ struct Circuits {
 }
 
 impl Circuits {
+    /// Selects the circuits for a genesis. All committees must have the same size, because a `Step`
+    /// circuit is built for one committee size.
     fn of(genesis: &Genesis) -> Result<Circuits, NetworkKeyError> {
         let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
         if genesis.committees.iter().any(|committee| committee.len() != replicas) {
@@ -320,6 +335,7 @@ impl Circuits {
         Circuits::new(genesis.level, replicas)
     }
 
+    /// Selects the circuits for 3^`level` shards with `replicas` seats each.
     fn new(level: u8, replicas: usize) -> Result<Circuits, NetworkKeyError> {
         let shape =
             NetworkKeyError::Shape { shards: 3usize.saturating_pow(u32::from(level)), replicas };
@@ -328,6 +344,7 @@ impl Circuits {
         Ok(Circuits { tiling, step })
     }
 
+    /// Returns the development keys of these circuits, which are compiled into this program.
     fn built_in(self) -> Option<LightKey> {
         let join = self.tiling.has_joins().then_some(&JOIN);
         let bytes = VerifyingKeys { step: *self.step.key, join: join.map(|join| *join.key) };
@@ -337,8 +354,8 @@ impl Circuits {
     }
 
     /// Validates keys that are not built in. The `Join` key must be present if and only if the
-    /// proof of the whole network is a `Join` proof, because light clients verify under that key
-    /// whenever there is one.
+    /// proof of the whole network is a `Join` proof, because light clients use the `Join` key
+    /// whenever the genesis has one.
     fn own(self, bytes: &VerifyingKeys) -> Result<LightKey, NetworkKeyError> {
         let shards_of_step = ShardAddress::count(self.tiling.span());
         match (self.tiling.has_joins(), bytes.join.is_some()) {
@@ -349,6 +366,10 @@ impl Circuits {
     }
 }
 
+/// Validates one verifying key, and returns its hash and whom it requires a verifier to trust.
+///
+/// A key that was made from publicly known secrets is refused. A key that one person has made is
+/// recognised by a mark that `smt-node zk setup` leaves in its curve points.
 fn hash_and_trust(bytes: &[u8; VERIFYING_KEY_BYTES]) -> Result<(Field, Trust), NetworkKeyError> {
     VerifyingKey::read(bytes)?;
     let points = ark_groth16::VerifyingKey::<Bn254>::deserialize_compressed(bytes.as_slice());

@@ -1,5 +1,6 @@
-//! The operator file `NAME.operator`, which a node operator sends to the coordinator of a new
-//! network.
+//! Creates and verifies the operator file `NAME.operator`, in which a node operator offers replicas
+//! for a new network. The operator sends the file to the *coordinator*, the person who builds the
+//! genesis from the files of all operators.
 //!
 //! The file is TOML and holds no secret. It has the operator's name and, for each replica, an
 //! address, a peer id and the public keys with their proof of possession.
@@ -24,20 +25,20 @@ use zeroize::Zeroizing;
 /// Version of the format.
 const VERSION: u32 = 1;
 
-/// The most replicas in one file, which is enough for 27 shards of 27 seats.
+/// The maximum number of replicas in one file, which is enough for 27 shards of 27 seats.
 pub const SEATS_MAX: usize = 27 * 27;
 
-/// The largest operator file, in bytes.
+/// The maximum size of an operator file, in bytes.
 const BYTES_MAX: usize = 1 << 20;
 
 /// A replica that an operator offers to run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Offer {
-    /// Where its peers reach it.
+    /// The address at which peers reach the replica.
     pub host: Host,
-    /// Its peer id.
+    /// The replica's libp2p peer id.
     pub peer: PeerId,
-    /// Its public keys.
+    /// The replica's public keys.
     pub keys: ReplicaKeys,
 }
 
@@ -46,6 +47,7 @@ pub struct Offer {
 pub struct Operator {
     name: Name,
     offers: Vec<Offer>,
+    /// Each replica's signature over `digest()`, in the order of `offers`.
     signatures: Vec<Signature>,
 }
 
@@ -68,6 +70,7 @@ pub enum OperatorError {
     Changed(PathBuf),
 }
 
+/// The TOML layout of an operator file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
@@ -76,6 +79,7 @@ struct File {
     replica: Vec<Entry>,
 }
 
+/// One `[[replica]]` table of the file. The keys and the signature are in hex.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Entry {
@@ -86,7 +90,8 @@ struct Entry {
 }
 
 impl Operator {
-    /// Signs an offer of these replicas.
+    /// Creates the content of an operator file that offers `replicas`, and signs it with the key of
+    /// each replica.
     ///
     /// # Errors
     /// [`SpawnError`] if libp2p refuses an identity key.
@@ -109,7 +114,7 @@ impl Operator {
         &self.name
     }
 
-    /// Its replicas, in the order of their key files.
+    /// Returns the offered replicas, in the order of their key files `NAME-1.key`, `NAME-2.key`, …
     #[must_use]
     pub fn offers(&self) -> &[Offer] {
         &self.offers
@@ -132,7 +137,7 @@ impl Operator {
         )
     }
 
-    /// The file's content.
+    /// Serialises the offers and signatures as the text of an operator file.
     #[must_use]
     pub fn to_toml(&self) -> String {
         let entry = |(offer, signature): (&Offer, &Signature)| Entry {
@@ -142,7 +147,7 @@ impl Operator {
             signature: hex::encode(signature.to_bytes()),
         };
         let replica = self.offers.iter().zip(&self.signatures).map(entry).collect();
-        // Writing numbers and texts as TOML cannot fail.
+        // Serialising numbers and strings as TOML cannot fail.
         let text = toml::to_string(&File { version: VERSION, name: self.name.clone(), replica })
             .unwrap_or_default();
         format!(
@@ -151,7 +156,8 @@ impl Operator {
         )
     }
 
-    /// Reads a file and verifies its signatures, about a millisecond for each replica.
+    /// Reads an operator file, and verifies its signatures and proofs of possession. This takes
+    /// about a millisecond per replica.
     ///
     /// # Errors
     /// [`OperatorError`].
@@ -172,6 +178,8 @@ impl Operator {
         Ok(operator)
     }
 
+    /// Parses an operator file without verifying its signatures. The error is a message for the
+    /// user, and points out if a secret key file was passed by mistake.
     fn parse(bytes: &[u8]) -> Result<Operator, String> {
         let text = decode(bytes).map_err(|error| error.to_string())?;
         // Report only the message, because the full error quotes a line of the file. Strip control
@@ -207,6 +215,7 @@ impl Operator {
 }
 
 impl Entry {
+    /// Decodes the entry into the offered replica and its signature, which is not verified here.
     fn parse(&self) -> Result<(Offer, Signature), &'static str> {
         let bytes = |text: &str| hex::decode(text).unwrap_or_default();
         let offer = Offer {

@@ -1,4 +1,9 @@
-//! Derives the genesis and all secrets of a multi-process development network from a seed.
+//! Derives the genesis and all secrets of a development network from a seed, for
+//! `smt-node genesis --seed`. The replicas of such a network run as separate processes.
+//!
+//! Besides the accounts that the user lists, the genesis funds a *faucet account* for each replica,
+//! from which the replica gives away test money, and *load accounts* for load tests. If the network
+//! has prices, each shard also gets a *fee account*, which collects its fees.
 
 use crate::keys::{ReplicaSecrets, ReplicaSeeds};
 use crate::limits::Wanted;
@@ -21,7 +26,7 @@ use zeroize::Zeroizing;
 /// Maximum number of load accounts per shard.
 pub const LOAD_ACCOUNTS_MAX: u32 = 1_000_000;
 
-/// The lowest network number of a development network.
+/// The lowest `NetworkId` of a development network. They use the upper half of the range.
 pub const DEVELOPMENT_NUMBERS: u32 = 0x8000_0000;
 
 /// Number of replicas between two progress reports.
@@ -46,7 +51,7 @@ pub struct Plan {
     pub balance: Amount,
     /// The requested limits and prices.
     pub limits: Wanted,
-    /// Whether the network is open or closed.
+    /// Whether the network is open, or closed so that the state of objects is not public.
     pub access: Access,
     /// The name and decimals of the network's currency.
     pub currency: Option<Currency>,
@@ -54,17 +59,17 @@ pub struct Plan {
 
 /// The secrets of a replica.
 pub struct MemberKeys {
-    /// Its seeds.
+    /// The seeds of the replica's keys.
     pub seeds: ReplicaSeeds,
-    /// The seed of its faucet account.
+    /// The seed of the replica's faucet account.
     pub faucet: Zeroizing<[u8; 32]>,
 }
 
-/// A created network.
+/// The genesis and the secrets that `Plan::make` has derived.
 pub struct Made {
-    /// Its genesis.
+    /// The network's genesis.
     pub genesis: Genesis,
-    /// Its genesis hash.
+    /// The hash that identifies the genesis.
     pub genesis_hash: Digest,
     /// The secrets of all replicas.
     pub members: BTreeMap<NodeId, MemberKeys>,
@@ -110,14 +115,14 @@ impl Plan {
         Shape::new(self.shards, self.replicas, self.seed, self.epoch_ms)
     }
 
-    /// All replicas, in shard order.
+    /// Returns the ids of all replicas, in shard order.
     #[must_use]
     pub fn nodes(&self) -> Vec<NodeId> {
         self.shape().nodes()
     }
 
-    /// Creates the network. `progress` is called with the name of the current phase, the number of
-    /// finished items, and their total.
+    /// Derives the genesis and all secrets. `progress` is called with the name of the current
+    /// phase, the number of finished items, and the total number of items in that phase.
     ///
     /// Each load account takes one to three key derivations of about 20 µs, spread over all cores,
     /// and each replica takes a few milliseconds. Only one shard's state is in memory at a time.
@@ -179,6 +184,7 @@ impl Plan {
         Ok(Made { genesis, genesis_hash, members, fee_seeds })
     }
 
+    /// Derives the key seeds and the faucet account of every replica, in parallel.
     fn members(&self) -> BTreeMap<NodeId, MemberKeys> {
         let with_index = |replica: ReplicaIndex| {
             self.shape().faucets(replica).into_iter().map(move |account| {
@@ -190,6 +196,8 @@ impl Plan {
         (0..self.replicas).into_par_iter().map(ReplicaIndex).flat_map_iter(with_index).collect()
     }
 
+    /// Checks that the load accounts, the user's accounts and the `faucets` faucet accounts
+    /// together fit into a genesis. This runs before the slow derivation of their keys.
     fn check_count(&self, faucets: usize) -> Result<(), PlanError> {
         let load = u64::from(self.accounts).saturating_mul(u64::from(self.shards));
         let others = u64::try_from(faucets.saturating_add(self.named.len())).unwrap_or(u64::MAX);
@@ -200,8 +208,8 @@ impl Plan {
         Ok(())
     }
 
-    /// Derives the network's number by hashing all its parameters, so that a payment for one
-    /// development network is invalid in others.
+    /// Derives the network's id by hashing all its parameters. Signatures cover the id, so a
+    /// payment for one development network is invalid in others.
     fn network(&self, limits: Limits) -> NetworkId {
         let Plan { seed, accounts, balance, .. } = *self;
         let size = (self.shards, self.replicas, self.epoch_ms);

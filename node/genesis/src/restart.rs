@@ -1,14 +1,16 @@
-//! The files for restarting a stopped network under a new genesis. The inputs are *exports* of the
-//! old replicas' stores, and the outputs are the shards' *start states*. `smt-restart` computes the
-//! outputs from the inputs.
+//! Reads and writes the files for restarting a stopped network under a new genesis.
+//!
+//! The inputs are *exports*, which operators extract from the old replicas' stores, and optionally
+//! receipts of recent payments. From these, `smt-restart` computes one last cut of the old network.
+//! The outputs are the *start states*: the state with which each shard of the new network begins.
 //!
 //! | file | mark | body |
 //! | --- | --- | --- |
 //! | `SHARD-SEAT-HASH.export` | `smt-export 1` | the old genesis file as a byte string, and an [`Export`] |
 //! | `start/SHARD.state` | `smt-start 1` | the shard's [`Contents`] |
 //!
-//! Each file consists of its mark with a line feed, its body in canonical bytes, and the BLAKE3
-//! hash of both.
+//! Each file consists of its *mark* (a first line with the file's type and version), its body in
+//! canonical bytes, and the BLAKE3 hash of both.
 
 use crate::{NetworkError, network_of};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -28,13 +30,14 @@ pub const REPORT_FILE: &str = "restart.json";
 /// The version of both formats.
 const VERSION: u32 = 1;
 
-/// The first word of an export.
+/// The file type in the first line of an export.
 const EXPORT: &str = "smt-export";
 
-/// The first word of a start state.
+/// The file type in the first line of a start state.
 const START: &str = "smt-start";
 
-/// The largest export or start state, in bytes. A shard's state has to fit into memory anyway.
+/// The maximum size of an export or start state, in bytes. The limit is generous, because a shard's
+/// state has to fit into memory anyway.
 const BYTES_MAX: usize = 1 << 38;
 
 /// Why the files of a restart cannot be used.
@@ -64,6 +67,7 @@ pub enum FileError {
     Ledger(#[from] LedgerError),
 }
 
+/// Encodes a file: a line with `mark` and the version, then `body`, then the checksum of both.
 fn pack(mark: &str, body: &impl BorshSerialize) -> Vec<u8> {
     let mut bytes = format!("{mark} {VERSION}\n").into_bytes();
     body.serialize(&mut bytes).expect("a vector takes any bytes");
@@ -118,7 +122,8 @@ pub fn start_path(shard: ShardAddress) -> PathBuf {
     Path::new("start").join(format!("{shard}.state"))
 }
 
-/// The paths and the contents of all files that a restart adds to those of a genesis.
+/// Returns the relative path and the bytes of each file that a restart needs beside its genesis:
+/// every shard's start state, and the report on the last cut.
 #[must_use]
 pub fn output_files(
     genesis: &Genesis,
@@ -131,7 +136,8 @@ pub fn output_files(
     starts.chain([(REPORT_FILE.into(), cut.report.to_json().into_bytes())]).collect()
 }
 
-/// Reads the start state of a shard, and verifies it against the genesis.
+/// Reads the start state of a shard, verifies it against the genesis, and returns the shard's
+/// initial ledger.
 ///
 /// # Errors
 /// [`FileError`] if the file is missing or damaged, or if it belongs to another shard or genesis.
@@ -154,13 +160,15 @@ pub fn read_start(
 
 /// The exports and receipts of an old network.
 pub struct Remains {
-    /// Its genesis.
+    /// The old network's genesis.
     pub genesis: Genesis,
     /// The hash of the old genesis. All exports agree on it, but only the operator can tell whether
     /// it is the intended network.
     pub genesis_hash: Digest,
     network: smt_consensus::Network,
+    /// The exports, each with the path of its file for use in messages.
     exports: Vec<(String, Export)>,
+    /// The payment receipts, each with the path of its file.
     receipts: Vec<(String, Receipt)>,
 }
 
@@ -203,7 +211,9 @@ impl Remains {
         Ok(Remains { genesis, genesis_hash, network, exports, receipts })
     }
 
-    /// Executes the old network's last cut.
+    /// Computes and executes the old network's last cut from the exports and receipts. `choices`
+    /// holds the operators' decisions on what these files leave open, such as a shard's last
+    /// header.
     ///
     /// # Errors
     /// As for [`LastCut::execute`].
@@ -221,7 +231,8 @@ impl Remains {
     }
 }
 
-/// The given files, and those in the given directories, in the order of their names.
+/// Expands each directory in `paths` to its entries, except hidden ones, and returns all paths
+/// sorted.
 fn files_in(paths: &[PathBuf]) -> Result<Vec<PathBuf>, FileError> {
     let (dirs, mut files): (Vec<PathBuf>, Vec<PathBuf>) =
         paths.iter().cloned().partition(|path| path.is_dir());

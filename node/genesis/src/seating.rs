@@ -1,5 +1,7 @@
-//! Spreads the operators' replicas over the shards, and finds the operators who could stop or fork
-//! a shard alone.
+//! Assigns the node operators' replicas to seats when a network is founded. The replicas are spread
+//! over the shards, so that each operator holds as few seats of one committee as possible.
+//!
+//! This module also finds the operators who still hold enough seats to stop or fork a shard alone:
 //!
 //! | replicas | seats that one operator may safely hold | seats that stop it | seats that fork it |
 //! | --- | --- | --- | --- |
@@ -9,8 +11,8 @@
 //! | 9 | 2 | 3 | 5 |
 //! | 27 | 8 | 9 | 11 |
 //!
-//! A concentration of seats is reported instead of refused, because in a triad every single seat
-//! could fork the shard.
+//! Such an operator is reported, but the network is not refused. Otherwise triads would be
+//! impossible, because any single seat of a triad could fork its shard.
 
 use crate::Name;
 use smt_types::committee::quorum;
@@ -18,22 +20,25 @@ use smt_types::message::NodeId;
 use smt_types::{ReplicaIndex, ShardAddress};
 use std::collections::BTreeMap;
 
-/// Assigns a replica to each seat. `offered` holds each operator's number of replicas. In the
-/// result, a replica is a pair of its operator's index and its index among that operator's
-/// replicas. Returns `None` if too few replicas are offered.
+/// Assigns a replica to each seat of 3^`level` shards with `replicas` seats each. `offered` holds
+/// each operator's number of replicas. The result maps each seat to
+/// `(operator's index, index among that operator's replicas)`. Returns `None` if too few replicas
+/// are offered.
 ///
-/// First, the operators take seats in turns until none is left. This keeps the largest operator's
-/// total as small as possible. Then each operator's seats are dealt to the shards round-robin, so
-/// its numbers of seats in any two committees differ by at most one. Hence no other seating gives
-/// the largest operator a smaller share of a committee.
+/// First, the operators take turns contributing one replica each, until there are enough for all
+/// seats. This keeps the largest operator's total as small as possible. Then each operator's
+/// replicas are assigned to the shards round-robin, so the operator's seat counts in any two
+/// committees differ by at most one. Hence no other assignment gives the largest operator a smaller
+/// share of a committee.
 #[must_use]
 pub fn deal(
     level: u8,
     replicas: u8,
     offered: &[usize],
 ) -> Option<BTreeMap<NodeId, (usize, usize)>> {
-    // Rotate the replica index from shard to shard. Replica 0 is the first sequencer, and one
-    // operator should not get that role everywhere.
+    // List the seats in rows, each with one seat of every shard. Within a row, rotate the replica
+    // index from shard to shard: replica 0 is the first sequencer, and one operator should not get
+    // that role everywhere.
     let row = |row: u8| {
         let places = (0..replicas).cycle().skip(row.into());
         ShardAddress::all(level)
@@ -65,7 +70,7 @@ pub enum Power {
 }
 
 impl Power {
-    /// The fewest seats that have this power in a committee of `size`.
+    /// Returns the minimum number of seats that give this power in a committee of `size`.
     #[must_use]
     pub fn seats(self, size: usize) -> usize {
         match self {

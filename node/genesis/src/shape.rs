@@ -1,4 +1,9 @@
-//! The parameters (the *shape*) of a development network, and the genesis derived from them.
+//! The parameters (the *shape*) of a development network, and the genesis that `smt-node dev`
+//! derives from them.
+//!
+//! All keys are derived from one seed. The genesis funds some accounts for the developer, a *faucet
+//! account* for each replica, from which the replica gives away test money, and optionally *load
+//! accounts* for load tests.
 
 use crate::accounts::addresses as load_addresses;
 use crate::keys::{ReplicaSecrets, development_seed};
@@ -53,9 +58,9 @@ pub struct Shape {
     /// A random number that distinguishes networks of the same shape and keys; 0 for a reproducible
     /// network.
     pub nonce: u32,
-    /// Whether it has the limits and prices of a public network.
+    /// Whether the network has the limits and prices of a public network.
     pub public_limits: bool,
-    /// Whether it is a closed network.
+    /// Whether the network is closed, so that the state of objects is not public.
     pub closed: bool,
     /// The name and decimals of the network's currency.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -111,16 +116,16 @@ impl fmt::Display for Shape {
 
 /// A funded account of a development network.
 pub struct DevAccount {
-    /// Its secret seed, which anybody can derive from the network's seed.
+    /// The seed of the account's key, which anybody can derive from the network's seed.
     pub seed: [u8; 32],
-    /// Its key.
+    /// The account's secret key.
     pub key: SecretKey,
-    /// Its home shard.
+    /// The shard that the account lives in.
     pub shard: ShardAddress,
 }
 
 impl Shape {
-    /// A shape without load accounts.
+    /// Creates the shape of an open, reproducible network without load accounts or prices.
     #[must_use]
     pub fn new(shards: u16, replicas: u8, seed: u64, epoch_ms: u32) -> Shape {
         Shape {
@@ -148,7 +153,7 @@ impl Shape {
         self.shards.checked_ilog(3).and_then(|level| u8::try_from(level).ok()).unwrap_or(0)
     }
 
-    /// All replicas, in shard order.
+    /// Returns the ids of all replicas, in shard order.
     #[must_use]
     pub fn nodes(&self) -> Vec<NodeId> {
         let replicas = self.replicas;
@@ -159,8 +164,9 @@ impl Shape {
             .collect()
     }
 
-    /// The network's number, derived from its shape, so that a payment for one development network
-    /// is invalid in others.
+    /// Derives the network's id by hashing its shape. Optional settings are hashed only if they are
+    /// in use. Signatures cover the id, so a payment for one development network is invalid in
+    /// others.
     #[must_use]
     pub fn network(&self) -> NetworkId {
         let size = ("network", self.shards, self.replicas, self.seed, self.epoch_ms);
@@ -187,7 +193,7 @@ impl Shape {
             .currency
             .map_or(digest, |it| hash::hash_of(Domain::DevelopmentSeed, &(digest, it.0)));
         let [a, b, c, d, ..] = digest.0;
-        // Development networks have numbers in the upper half of the range.
+        // Development networks have ids in the upper half of the range.
         NetworkId(u32::from_le_bytes([a, b, c, d]) | 0x8000_0000)
     }
 
@@ -201,27 +207,33 @@ impl Shape {
         homes.enumerate().map(|(number, shard)| self.account_in("account", number, shard)).collect()
     }
 
-    /// A replica's faucet account, in the replica's shard.
+    /// Derives a replica's faucet account, which lives in the replica's shard.
     #[must_use]
     pub fn faucet(&self, node: NodeId) -> DevAccount {
         self.account_in("faucet", usize::from(node.replica.0), node.shard)
     }
 
+    /// Derives an account that lives in `shard`. An address determines its shard, so this tries
+    /// keys until one fits. `what` names the account's purpose, such as `"faucet"`, and `number`
+    /// distinguishes accounts with the same purpose.
     fn account_in(&self, what: &str, number: usize, shard: ShardAddress) -> DevAccount {
         let found = self.candidates(what, number, shard).find(|account| account.shard == shard);
         found.expect("one address in 3^h falls into the wanted shard")
     }
 
-    /// The faucet accounts of the replicas with this index, in shard order.
+    /// Derives the faucet account of the replica with this index in every shard, in shard order.
     pub(crate) fn faucets(&self, replica: ReplicaIndex) -> Vec<DevAccount> {
         self.account_in_each("faucet", usize::from(replica.0))
     }
 
-    /// The fee accounts, in shard order.
+    /// Derives the account that collects each shard's fees, in shard order.
     pub(crate) fn fee_accounts(&self) -> Vec<DevAccount> {
         self.account_in_each("fees", 0)
     }
 
+    /// Returns the result of `account_in` for every shard, in shard order. Above 27 shards, one
+    /// pass over a shared stream of keys finds them all, which is much faster than a search per
+    /// shard.
     fn account_in_each(&self, what: &str, number: usize) -> Vec<DevAccount> {
         if self.level() <= DISTRICT_LEVELS {
             return ShardAddress::all(self.level())
@@ -235,9 +247,9 @@ impl Shape {
         )
     }
 
-    /// Returns a deterministic stream of keys. A shard's account is the first key in it whose
-    /// address belongs to that shard. In a network larger than one district (27 shards), all shards
-    /// search the same stream.
+    /// Returns the deterministic stream of keys in which `account_in` searches for an account of
+    /// `shard`. In a network of up to 27 shards, each shard has its own stream. In a larger
+    /// network, all shards search the same stream.
     fn candidates(
         &self,
         what: &str,
@@ -253,7 +265,7 @@ impl Shape {
         })
     }
 
-    /// The genesis.
+    /// Builds the genesis of this shape, with its committees, funded accounts and limits.
     #[must_use]
     pub fn genesis(&self) -> Genesis {
         let nodes = self.nodes();
@@ -300,10 +312,10 @@ impl Shape {
     }
 }
 
-/// Checks a network's size.
+/// Checks that a network's number of shards, committee size and epoch length are supported.
 ///
 /// # Errors
-/// The first violated rule.
+/// The error names the first invalid setting and its allowed values.
 pub fn check_size(shards: u16, replicas: u8, epoch_ms: u32) -> Result<(), Broken> {
     if (0..=ShardAddress::MAX_LEVEL).all(|level| ShardAddress::count(level) != u32::from(shards)) {
         return Err(Broken::new("shards", shards, "must be a power of three from 1 to 19683"));

@@ -1,4 +1,5 @@
-//! File and lock helpers whose errors include the path.
+//! File and lock helpers for the private wallet's journals and cached data. They turn I/O errors
+//! into a `Failure`, the error that a command prints, and include the path in it.
 
 use smt_base::durable;
 use smt_base::output::{Exit, Failure};
@@ -6,7 +7,7 @@ use std::fs::{File, TryLockError};
 use std::io::ErrorKind;
 use std::path::Path;
 
-/// A file's bytes, or `None` if it does not exist.
+/// Reads a whole file. Returns `None` if the file does not exist.
 pub(crate) fn read(path: &Path) -> Result<Option<Vec<u8>>, Failure> {
     match std::fs::read(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
@@ -29,7 +30,8 @@ pub(crate) fn remove(path: &Path) -> Result<(), Failure> {
     }
 }
 
-/// Locks a directory until the file is closed. Fails with `busy` if another command holds the lock.
+/// Locks a directory exclusively until the returned handle is dropped. Fails with `busy` if another
+/// command holds the lock.
 pub(crate) fn try_lock(dir: &Path) -> Result<File, Failure> {
     lock_with(dir, File::try_lock)
 }
@@ -40,6 +42,8 @@ pub(crate) fn try_lock_shared(dir: &Path) -> Result<File, Failure> {
     lock_with(dir, File::try_lock_shared)
 }
 
+/// Creates `dir` if necessary, and tries once to lock it with `lock`. If another command holds the
+/// lock, the error is `busy` with `Exit::Unfinished`, which tells the caller that it can retry.
 fn lock_with(dir: &Path, lock: fn(&File) -> Result<(), TryLockError>) -> Result<File, Failure> {
     let file = durable::make_dir(dir)
         .and_then(|()| File::open(dir))
@@ -55,6 +59,7 @@ fn lock_with(dir: &Path, lock: fn(&File) -> Result<(), TryLockError>) -> Result<
     }
 }
 
+/// Builds the error for a corrupt file, with `advice` on how to recover.
 pub(crate) fn damaged(path: &Path, advice: &str) -> Failure {
     Failure::text(Exit::Failed, "damaged", format!("{} is damaged; {advice}", path.display()))
 }

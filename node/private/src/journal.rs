@@ -1,21 +1,26 @@
-//! The journal of an account's private payments in one network.
+//! The wallet's durable record of one account's private payments in one network. It lets a repeated
+//! command continue an interrupted payment instead of paying twice.
 //!
 //! A payment is *open* until a command has printed its outcome. It consists of one or more
-//! *transfers*, which are proven calls to the shielded pool.
+//! *transfers*: calls to the shielded pool that spend notes and carry a zero-knowledge proof. A
+//! *withdrawal* is a payment from the pool to a public address.
+//!
+//! The journal is a directory with these files:
 //!
 //! | file | content |
 //! | --- | --- |
 //! | `open` | the open payments, oldest first. The file exists only if there are any |
 //! | `keys/<keyed hash of an idempotency key>` | the payment that was made with that key |
 //!
-//! Each file holds a nonce and an XChaCha20-Poly1305 ciphertext. The encryption key is derived from
-//! the account's private secret, so a stolen disk reveals neither payees nor amounts. A command
+//! An account has two secret seeds, one for its public payments and one for its private payments.
+//! Each file holds a nonce and an XChaCha20-Poly1305 ciphertext, whose key is derived from the seed
+//! for private payments. So a stolen disk reveals neither payees nor amounts. A paying command
 //! holds the directory's lock until it has printed its outcome.
 //!
-//! An idempotency key identifies one payment, whether public or private. Each kind of payment
-//! therefore looks for the key in the other kind's journal, and holds this directory's lock while
-//! it pays. Public payments take the lock in shared mode. They do not have the private secret, so
-//! file names are derived from the secret of the public account.
+//! Public payments have a separate journal, but an idempotency key must identify one payment across
+//! both journals. So before it pays, a command also looks for its key in the other journal. A
+//! public payment holds this directory's lock in shared mode meanwhile, so that no private payment
+//! can take the key.
 
 use crate::files;
 use crate::node::{journals_dir, retry};
@@ -32,6 +37,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+/// The name of the file with the open payments.
 const OPEN: &str = "open";
 
 const NONCE_BYTES: usize = 24;
@@ -58,26 +64,34 @@ pub(crate) struct Payment {
     /// For a request to pay everything, the amount that was available at the first transfer. Money
     /// that arrives later is not included.
     pub(crate) all: Option<Amount>,
-    /// The number of transfers that have run. The next two fields are their total amount and fees.
+    /// The number of transfers that have run.
     pub(crate) transfers: u32,
+    /// The total amount that those transfers have paid to the payee.
     pub(crate) paid: Amount,
+    /// The total fees of those transfers.
     pub(crate) fees: Amount,
     /// The sequence numbers of the public payments that the pool has made to the payee.
     pub(crate) withdrawals: Vec<Seq>,
     /// The transfer that may already have been sent, and whose outcome is not known yet.
     pub(crate) pending: Option<Pending>,
+    /// Whether the payment needs no further transfer.
     pub(crate) is_complete: bool,
 }
 
+/// A transfer that is stored before it is sent, and kept until its outcome is known.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Pending {
+    /// The encoded `Transfer`, including its proof.
     pub(crate) transfer: Vec<u8>,
+    /// The amount that this transfer pays to the payee.
     pub(crate) amount: Amount,
     pub(crate) fees: Amount,
+    /// Whether the payment is complete once this transfer has run.
     pub(crate) is_last: bool,
 }
 
 impl Pending {
+    /// Decodes the stored transfer, so that it can be resent or its outcome looked up.
     pub(crate) fn transfer(&self) -> Result<Transfer, Failure> {
         let damaged = |_| {
             Failure::text(
@@ -134,18 +148,21 @@ pub fn has_open_payments(network: &Network, owner: &Address) -> bool {
     dir_of(&journals_dir(network), owner).join(OPEN).exists()
 }
 
+/// Returns the directory of `owner`'s journal inside `parent`, the directory of all journals.
 fn dir_of(parent: &Path, owner: &Address) -> PathBuf {
     parent.join(hex::encode(owner.0))
 }
 
 /// Returns the path of the file for an idempotency key. The name is a keyed hash, so that it does
-/// not reveal the idempotency key.
+/// not reveal the idempotency key. The hash is keyed with the seed for public payments, because a
+/// public payment must find the file without having the other seed.
 fn key_file(dir: &Path, public: &Seed, idempotency_key: &str) -> PathBuf {
     let secret = Seed::new(blake3::derive_key("smt-node private journal: name", public.as_bytes()));
     dir.join("keys")
         .join(blake3::keyed_hash(secret.as_bytes(), idempotency_key.as_bytes()).to_string())
 }
 
+/// Fails if `key_file` exists, which means that a private payment has used its idempotency key.
 fn check_unused(key_file: &Path) -> Result<(), Failure> {
     files::read(key_file)?
         .map_or(Ok(()), |_| Err(key_mismatch("a payment from the private balance")))
@@ -167,6 +184,8 @@ pub(crate) struct Journal {
 }
 
 impl Journal {
+    /// Opens the account's journal and locks it exclusively. Fails with `busy` if another command
+    /// holds the lock.
     pub(crate) fn try_lock(parent: &Path, seeds: &Seeds) -> Result<Journal, Failure> {
         let journal = Journal::unlocked(parent, seeds);
         Ok(Journal { _lock: Some(files::try_lock(&journal.dir)?), ..journal })
@@ -182,12 +201,14 @@ impl Journal {
         }
     }
 
+    /// Reads the open payments, oldest first.
     pub(crate) fn open_payments(&self) -> Result<Vec<Payment>, Failure> {
         Ok(self.read(&self.dir.join(OPEN))?.unwrap_or_default())
     }
 
-    /// Finds the earlier payment that `request` continues. It is looked up by idempotency key or,
-    /// if the request has none, among the open payments with an equal request.
+    /// Finds the earlier payment that `request` continues: the payment with the same idempotency
+    /// key or, if the request has no key, an open payment with an equal request. Fails if the key
+    /// was used for a different request.
     pub(crate) fn earlier(&self, request: &Request) -> Result<Option<Payment>, Failure> {
         let Some(key) = &request.idempotency_key else {
             return Ok(self
@@ -208,6 +229,7 @@ impl Journal {
         check_unused(&self.file_of(key))
     }
 
+    /// Finds the open or complete payment with this idempotency key.
     fn by_key(&self, key: &str) -> Result<Option<Payment>, Failure> {
         let has_key = |payment: &Payment| payment.request.idempotency_key.as_deref() == Some(key);
         let open = self.open_payments()?.into_iter().find(has_key);
@@ -217,7 +239,8 @@ impl Journal {
         Ok(open.or(self.read::<Payment>(&self.file_of(key))?.filter(|payment| payment.is_complete)))
     }
 
-    /// Stores a payment as open, durably.
+    /// Durably adds `payment` to the open payments, or updates it there. If it has an idempotency
+    /// key, it is also written to that key's file.
     pub(crate) fn store(&self, payment: &Payment) -> Result<(), Failure> {
         if let Some(key) = &payment.request.idempotency_key {
             self.write(&self.file_of(key), payment)?;
@@ -231,14 +254,15 @@ impl Journal {
     }
 
     /// Returns a handle that marks `payments` as no longer open once their outcome has been
-    /// printed. The handle keeps the journal locked until then. None of the payments may have a
-    /// pending transfer.
+    /// printed. The handle keeps the journal locked until then. The caller must not pass a payment
+    /// that has a pending transfer.
     pub(crate) fn closing(self, payments: Vec<Payment>) -> Box<dyn Reported> {
         Box::new(Closing(self, payments))
     }
 
-    /// Removes a payment from the open ones. A complete payment stays in the file of its
-    /// idempotency key. An incomplete one is deleted there too, so that the key can be used again.
+    /// Removes a payment from the `open` file. A complete payment stays in the file of its
+    /// idempotency key. For an incomplete payment that file is deleted, so that the key can be used
+    /// again.
     fn close(&self, payment: &Payment) -> Result<(), Failure> {
         if let Some(file) = payment.request.idempotency_key.as_ref().map(|key| self.file_of(key)) {
             if payment.is_complete { self.write(&file, payment)? } else { files::remove(&file)? }
@@ -252,6 +276,7 @@ impl Journal {
         key_file(&self.dir, &self.seeds.public, idempotency_key)
     }
 
+    /// Returns the cipher for the journal's files, keyed from the seed for private payments.
     fn cipher(&self) -> XChaCha20Poly1305 {
         let key = Seed::new(blake3::derive_key(
             "smt-node private journal: key",
@@ -260,6 +285,8 @@ impl Journal {
         XChaCha20Poly1305::new(key.as_bytes().into())
     }
 
+    /// Reads, decrypts and decodes a file of the journal. Returns `None` if the file does not
+    /// exist.
     fn read<T: Canonical>(&self, path: &Path) -> Result<Option<T>, Failure> {
         let Some(bytes) = files::read(path)? else { return Ok(None) };
         let plain = bytes
@@ -272,6 +299,7 @@ impl Journal {
             .ok_or_else(|| files::damaged(path, advice))
     }
 
+    /// Encrypts `value` with a new random nonce, and replaces the file atomically and durably.
     fn write(&self, path: &Path, value: &impl Canonical) -> Result<(), Failure> {
         let nonce = random::<NONCE_BYTES>()?;
         let sealed = self.cipher().encrypt(&XNonce::from(nonce), value.to_bytes().as_slice());
@@ -280,6 +308,7 @@ impl Journal {
     }
 }
 
+/// A locked journal, with the payments to close after the command has printed their outcomes.
 #[derive(Debug)]
 struct Closing(Journal, Vec<Payment>);
 

@@ -1,5 +1,9 @@
-//! The wallet for private payments. [`smt_pool`] has the notes and proofs; this crate adds the
-//! network and the disk.
+//! The wallet for private payments, which `smt-node wallet` uses. [`smt_pool`] implements the
+//! shielded pool's notes and proofs. This crate adds network access and local storage.
+//!
+//! A *deposit* moves public money into the pool. A *transfer* is a call to the pool that spends
+//! notes, and a payment consists of one or more transfers. The pool lists all deposits and
+//! transfers in its *log*.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -12,15 +16,16 @@
 //!
 //! Invariants:
 //!
-//! - **Only the pool's log decides the outcome of a transfer.** The log is verified against a head
-//!   that the pool's committee has signed. An endpoint's answer is never taken as the outcome.
+//! - **Only the pool's log decides the outcome of a transfer.** The log is verified against its
+//!   length and digest in state that the pool's committee has signed. An endpoint's answer is never
+//!   accepted as the outcome.
 //! - **No query depends on the user's notes.** Every wallet fetches the whole log. Each call is
 //!   signed with a new key, and the pool pays for its gas.
 //! - **A payment has at most one transfer that can still run**, and that transfer expires within
 //!   minutes.
 //!
-//! A network's directory holds `pool/log`, `pool/proving.key`, and one journal per account under
-//! `pool`.
+//! The wallet's directory for a network holds `pool/log`, `pool/proving.key`, and one journal per
+//! account under `pool`.
 
 mod files;
 mod journal;

@@ -1,5 +1,11 @@
-//! The connection to an untrusted endpoint. The wallet believes only *signed state*: values that
-//! are proven against a recent snapshot header, which the shard's committee has signed.
+//! The connection through which the wallet for private payments reads the shielded pool and submits
+//! *transfers*, the calls that spend notes.
+//!
+//! The endpoint is not trusted. The wallet relies only on *signed state*: values that are proven
+//! against a recent snapshot header, which the shard's committee has signed.
+//!
+//! A failure with `Exit::Unfinished` is not final: a retry can still succeed, and a payment can
+//! still go through.
 
 use smt_api::error::ErrorKind;
 use smt_api::methods;
@@ -40,20 +46,22 @@ pub struct Node {
     newest_epochs: RefCell<BTreeMap<ShardAddress, Epoch>>,
 }
 
-/// An entry of an object's state, verified against a header that the object's committee has signed.
+/// A value in an object's state, verified against a header that the object's committee has signed.
 pub(crate) struct Signed {
+    /// The value, or `None` if the key is proven to be absent.
     pub(crate) value: Option<Vec<u8>>,
     /// The time of the signed state, in microseconds since 1970.
     pub(crate) time_us: u64,
 }
 
 impl Node {
-    /// Wraps a connection, and prints a warning if the network's money has value.
+    /// Wraps a connection. If the network's money is real, prints a warning that the pool is
+    /// unaudited.
     ///
     /// `timeout` limits each wait for the network. Time spent on proving does not count.
     ///
     /// # Errors
-    /// The network is closed.
+    /// The network is closed, which means that it restricts who can read its state.
     pub fn new(remote: Remote, network: Network, timeout: Duration) -> Result<Node, Failure> {
         if network.genesis().is_closed() {
             let text = "private payments need an open network: a closed one gives users no proofs \
@@ -79,7 +87,7 @@ impl Node {
         &self.network
     }
 
-    /// The wallet's directory for the pool of this network.
+    /// Returns the wallet's directory for the pool of this network.
     #[must_use]
     pub fn dir(&self) -> PathBuf {
         pool_dir(&self.network)
@@ -107,8 +115,8 @@ impl Node {
         retry(self.timeout, || attempt().inspect_err(leave_if_stale))
     }
 
-    /// Reads an entry of an object from recent signed state. Successive reads of a shard never go
-    /// back to an older epoch.
+    /// Reads the value under `key` in an object's signed state. Fails with `stale_state` if the
+    /// state is too old, or older than the state of an earlier read from the same shard.
     pub(crate) fn signed(&self, object: &Address, key: &[u8]) -> Result<Signed, Failure> {
         let (value, header) = self.remote.object_value(&self.network, object, key)?;
         let time_us = header.dense.time_us;
@@ -129,14 +137,16 @@ impl Node {
         Ok(Signed { value, time_us })
     }
 
-    /// Reads, from signed state, a number that the first shard stores under the all-zero address. A
-    /// missing row counts as 0.
-    pub(crate) fn shard_row<T: Canonical + Default>(&self, key: u8) -> Result<T, Failure> {
+    /// Reads one of the first shard's own counters from signed state, such as the storage units in
+    /// use. That is the pool's shard, and it stores its counters under the all-zero address. A
+    /// missing counter counts as 0.
+    pub(crate) fn shard_counter<T: Canonical + Default>(&self, key: u8) -> Result<T, Failure> {
         let value = self.signed(&Address::default(), &[key])?.value;
         Ok(value.and_then(|bytes| T::from_bytes(&bytes, bytes.len()).ok()).unwrap_or_default())
     }
 
-    /// Calls a getter that takes one number. The answer is not verified.
+    /// Calls the getter `method` of `object` with the single argument `number`, and returns its
+    /// encoded answer. `read` selects how fresh the state must be. The answer is not verified.
     pub(crate) fn read(
         &self,
         object: &Address,
@@ -150,7 +160,8 @@ impl Node {
         Ok(self.retry(|| self.remote.call::<methods::ReadObject>(&request))?.answer.0)
     }
 
-    /// Submits a transfer in a call that is signed with a new key.
+    /// Submits a transfer to the pool. The call is signed with a new random key, so that the
+    /// signature does not identify the user.
     ///
     /// The call's expiry is computed from `time_us`, the time of signed state, because the local
     /// clock could identify this machine. The pool pays for the gas, because buying gas for the key
@@ -190,9 +201,10 @@ fn pool_dir(network: &Network) -> PathBuf {
 
 /// Returns the directory of the private journals.
 ///
-/// A transfer stays valid across a restart of the network, so the journals remain in the directory
-/// of the network that founded the pool. The wallet's copy of the log is not shared in this way,
-/// because a restart can lose the log's last entries.
+/// A stopped network can be restarted under a new genesis, for which the wallet has a new
+/// directory. Pending transfers stay valid across such a restart, so the journals remain in the
+/// directory of the network that founded the pool. In contrast, each network has its own cached
+/// copy of the pool's log, because a restart can lose the log's last entries.
 pub(crate) fn journals_dir(network: &Network) -> PathBuf {
     let founder = network.genesis().pool_origin(network.hash()).network.network;
     if founder == network.id() {
@@ -227,11 +239,14 @@ pub(crate) fn before_payment(mut failure: Failure) -> Failure {
     failure
 }
 
+/// Builds the retryable error for outdated signed state. `how` completes the sentence "the node's
+/// signed state …".
 pub(crate) fn stale(how: &str) -> Failure {
     let text = format!("the node's signed state {how}; try again, or use another node (--rpc URL)");
     Failure::text(Exit::Unfinished, STALE, text)
 }
 
+/// Builds the retryable error for something, described by `what`, that is not in signed state yet.
 pub(crate) fn not_shown(what: &str) -> Failure {
     Failure::text(Exit::Unfinished, "not_shown", format!("no signed state shows {what} yet"))
 }

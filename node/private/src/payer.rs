@@ -1,21 +1,30 @@
-//! The rules for payments from the shielded pool.
+//! Makes payments from the shielded pool for the wallet's commands, in such a way that a crash, a
+//! retry or a lying endpoint never causes a double payment.
 //!
 //! A *payment* is what the user asks for. It consists of one or more *transfers*, each of which
-//! spends notes and carries a proof. A payment is *open* until a command has printed its outcome.
+//! spends up to two notes and carries a proof. A payment to a public address is a *withdrawal*. A
+//! payment is *open* until a command has printed its outcome.
+//!
+//! The pool lists the transfers that have run in its *log*. The wallet verifies that log against
+//! *signed state*, the state under a header that the pool's committee has signed.
+//!
+//! The rules are:
 //!
 //! 1. A request continues the payment with the same idempotency key or, if it has no key, an equal
 //!    open payment.
-//! 2. A transfer is stored before it leaves the process. It is resent until signed state proves
-//!    that it has run, that another transfer has spent one of its notes, or that it has expired.
-//! 3. Only then is the payment's next transfer made. A payment needs several transfers if notes
-//!    have to be merged, or if all notes are withdrawn.
-//! 4. A command sends only the transfers of its own payment, because the user may have paid an
-//!    earlier bill in another way.
+//! 2. A transfer is stored in the journal before it is sent. It is resent until signed state proves
+//!    that it has run, that another transfer has spent one of its notes (it is *superseded*), or
+//!    that it has expired.
+//! 3. Only then is the payment's next transfer made. A payment needs several transfers if small
+//!    notes have to be merged first, or if all notes are withdrawn.
+//! 4. A command that pays does not resend the transfers of other open payments, because the user
+//!    may have paid those payees in another way since.
 //!
 //! An endpoint could claim that a transfer has failed, and submit it later. So a refusal leaves the
-//! payment open, even if the reason is a lack of gas or a failed trial run at the gateway. Each
-//! attempt is signed with a new key, so it does not matter whether an earlier attempt has used up
-//! its sequence number.
+//! payment open, even if the reason is a lack of gas or a failed trial run at the gateway.
+//!
+//! Each resend wraps the transfer in a new operation that is signed with a new key. So it does not
+//! matter whether an earlier operation has used up its seq.
 
 use crate::journal::{Journal, Payment, Pending, Request, key_mismatch};
 use crate::node::{Node, not_shown};
@@ -53,19 +62,24 @@ const EXPIRED: &str = "expired";
 enum IfExpired {
     /// Make a new transfer, because the user has requested this same payment again.
     Renew,
+    /// End the payment without making another transfer.
     GiveUp,
 }
 
 /// Makes an account's private payments for one command, while holding the account's lock.
 pub struct Payer<'a> {
     node: &'a Node,
+    /// The pool with its current fees.
     pool: Pool,
+    /// The pool as the genesis names it, which provides the proving key.
     named: &'a NetworkPool,
     key: SpendingKey,
     /// The address of the public account that belongs to the same wallet key.
     owner: Address,
     journal: Journal,
+    /// The verified copy of the pool's log.
     reader: Reader<'a>,
+    /// The prover, which is loaded when the first proof is needed.
     prover: Option<Prover>,
 }
 
@@ -122,7 +136,7 @@ impl<'a> Payer<'a> {
     /// Continues all open payments that have not expired, and reports the outcome of each.
     ///
     /// # Errors
-    /// `outcome_unknown` if one is still open.
+    /// `outcome_unknown` if any payment is still open afterwards.
     pub fn finish(mut self) -> Result<Report, Failure> {
         let mut outcomes = Vec::new();
         for mut payment in self.journal.open_payments()? {
@@ -205,8 +219,8 @@ impl<'a> Payer<'a> {
                     format!("{why}, so it will never happen; sending it again makes a new payment");
                 return Err(Failure::text(Exit::Failed, kind, text));
             }
-            // Only a withdrawal of everything pays in parts. Mark it as complete, so that reusing
-            // its idempotency key cannot pay again.
+            // The payment is partly paid, which happens only when the whole balance is withdrawn.
+            // Mark it as complete, so that reusing its idempotency key cannot pay again.
             say(&format!("{why}, so it ends with what it has paid"));
             payment.is_complete = true;
         }
@@ -244,7 +258,7 @@ impl<'a> Payer<'a> {
                 {
                     return Ok(None);
                 }
-                draft => draft.map_err(refused)?,
+                draft => draft.map_err(draft_failure)?,
             };
         let prover = self.prover.take().map_or_else(|| self.named.prover(self.node), Ok)?;
         say(if draft.is_merge { "proving a merge of two notes" } else { "proving the transfer" });
@@ -255,8 +269,9 @@ impl<'a> Payer<'a> {
         Ok(Some(Pending { transfer, amount: draft.amount, fees: draft.fees, is_last }))
     }
 
-    /// Translates the payment's request into an order for its next transfer: a private payment, a
-    /// withdrawal of an amount, or a withdrawal of whole notes.
+    /// Translates the payment's request into an `Order`, the instruction from which its next
+    /// transfer is built: a private payment (`Send`), a withdrawal of an amount (`Withdraw`), or a
+    /// withdrawal of whole notes (`Exit`).
     fn order(&self, payment: &mut Payment, account: &Account) -> Result<Order, Failure> {
         let Request { payee, amount, memo, .. } = payment.request.clone();
         if let Ok((_, payee)) = PrivateAddress::parse(&payee) {
@@ -285,6 +300,7 @@ impl<'a> Payer<'a> {
             .get_or_insert(account.balance())
             .after_paying(payment.paid, payment.fees)
             .unwrap_or_default();
+        // `at_hand` is the value of the two largest notes, which the next exit would spend.
         (account.at_hand() > left)
             .then(|| left.after_paying(self.pool.transfer_fee(), self.pool.fee).unwrap_or_default())
     }
@@ -296,8 +312,9 @@ impl<'a> Payer<'a> {
         account.spendable(fee).checked_sub(fee).unwrap_or_default().max(Amount(1))
     }
 
-    /// Delivers the pending transfer, if there is one, and applies its outcome to `payment`. The
-    /// journal need not be updated, because the pool's log records the outcome.
+    /// Delivers the pending transfer, applies its outcome to `payment`, and returns that outcome.
+    /// Returns `Status::Done` if no transfer is pending. The journal need not be updated, because
+    /// after a crash the outcome can be read from the pool's log again.
     fn settle(&mut self, payment: &mut Payment) -> Result<Status, Failure> {
         let status = payment
             .pending
@@ -326,7 +343,7 @@ impl<'a> Payer<'a> {
             if acknowledged.is_none_or(|at| at.elapsed() > patience) {
                 self.node
                     .submit(self.pool.address, &transfer, self.reader.state.time_us)
-                    .or_else(explain)?;
+                    .or_else(explain_submit_error)?;
                 acknowledged = Some(Instant::now());
             }
             Err(not_shown("the transfer"))
@@ -336,7 +353,7 @@ impl<'a> Payer<'a> {
 
 /// Adds advice for the user to a failed submission. Returns `Ok` if the caller should just wait for
 /// signed state.
-fn explain(failure: Failure) -> Result<(), Failure> {
+fn explain_submit_error(failure: Failure) -> Result<(), Failure> {
     // The gas errors can arise when the call is admitted or when it runs. The node's message
     // advises callers to pay with their own gas, which would identify the user, so replace the
     // message.
@@ -352,7 +369,7 @@ fn explain(failure: Failure) -> Result<(), Failure> {
         // The call expires no later than its transfer, and signed state will soon show whether the
         // transfer has run.
         "operation_expired" | "outcome_unknown" => return Ok(()),
-        _ if failure.fields.contains_key("refused") => return unless_decided(&failure),
+        _ if failure.fields.contains_key("refused") => return explain_refusal(&failure),
         _ => return Err(failure),
     };
     Err(Failure::text(
@@ -366,7 +383,7 @@ fn explain(failure: Failure) -> Result<(), Failure> {
 ///
 /// The refusals `spent` and `expired` return `Ok`, because an earlier copy of the same transfer may
 /// have run. Signed state will soon show whether it has.
-fn unless_decided(failure: &Failure) -> Result<(), Failure> {
+fn explain_refusal(failure: &Failure) -> Result<(), Failure> {
     let advice = match failure.kind.as_str() {
         "spent" | "expired" => return Ok(()),
         "fee_too_low" => "Once this transfer has expired, the same command pays the new fee",
@@ -382,7 +399,9 @@ fn unless_decided(failure: &Failure) -> Result<(), Failure> {
     Err(Failure::text(Exit::Failed, &failure.kind, text))
 }
 
-fn refused(error: DraftError) -> Failure {
+/// Converts the reason why a transfer cannot be built, such as insufficient funds, into the error
+/// that the command prints.
+fn draft_failure(error: DraftError) -> Failure {
     let kind = match error {
         DraftError::Insufficient { .. } => {
             let text = format!(

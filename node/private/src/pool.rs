@@ -1,7 +1,12 @@
-//! The network's shielded pool.
+//! Locates a network's shielded pool for the wallet, and fetches its current fees and its proving
+//! key.
 //!
-//! The pool's address is derived from its program and its terms, which the genesis determines. So
-//! the object at that address is the right one, no matter who has created it.
+//! The pool is a shared object. Its address is derived from its program and its *terms*: fixed
+//! parameters such as its verifying key and its base price of storage. The genesis determines both,
+//! so the object at that address is the right one, no matter who has created it.
+//!
+//! The node is not trusted. *Signed state* means values that are proven against a header that the
+//! shard's committee has signed.
 
 use crate::files;
 use crate::node::{Node, before_payment, not_shown};
@@ -34,8 +39,9 @@ impl NetworkPool {
     /// Derives the pool from the network's genesis, without any request to the node.
     ///
     /// # Errors
-    /// `no_pool` if the genesis names none, `other_program` if this release cannot use it, or
-    /// `bad_proving_key` if its key is too weak.
+    /// `no_pool` if the genesis names no pool, `other_program` if the pool runs a program that this
+    /// release does not know, or `bad_proving_key` if the pool's key is not secure enough for this
+    /// kind of network.
     pub fn of(node: &Node) -> Result<NetworkPool, Failure> {
         let (genesis, program) = (node.network.genesis(), smt_pool::program_hash());
         if genesis.pool.is_none() && !genesis.is_development() {
@@ -69,7 +75,8 @@ impl NetworkPool {
         }
     }
 
-    /// Returns the head of the pool's log in the newest signed state, and the time of that state in
+    /// Reads the pool's `Head` from the newest signed state. The head holds the length and digest
+    /// of the pool's log of deposits and transfers. Also returns the time of that state, in
     /// microseconds. Fails until the pool exists and its whole proving key has been uploaded.
     pub(crate) fn head(&self, node: &Node) -> Result<(Head, u64), Failure> {
         let signed = node.signed(&self.address, HEAD_KEY)?;
@@ -83,11 +90,12 @@ impl NetworkPool {
     pub(crate) fn priced(&self, node: &Node) -> Result<Pool, Failure> {
         let mut doublings = 0;
         if let Some(prices) = node.network.genesis().limits.prices {
-            let in_use: u32 = node.retry(|| node.shard_row(UNITS_KEY))?;
+            let in_use: u32 = node.retry(|| node.shard_counter(UNITS_KEY))?;
             let ahead = in_use.saturating_add(UNITS_AHEAD).min(prices.units_max.saturating_sub(1));
-            // The pool's fee is the unit price in its terms, doubled some number of times. A
-            // restart can change the network's prices but not those terms, so count the doublings
-            // that reach the network's current price.
+            // The pool's storage fee is based on the unit price in its terms, doubled `doublings`
+            // times. Find the fewest doublings that reach the network's current price. We compare
+            // the prices themselves, because restarting a network under a new genesis can change
+            // its prices, but not the pool's terms.
             let factor = price_of(&prices, ahead, 1)
                 .map(|price| price.0.div_ceil(self.terms.unit_price.max(1)));
             let power =
@@ -107,6 +115,7 @@ impl NetworkPool {
     }
 
     /// Returns a prover with the pool's proving key. The key is fetched once and then kept on disk.
+    /// A development network whose genesis names no pool uses the development key instead.
     pub(crate) fn prover(&self, node: &Node) -> Result<Prover, Failure> {
         if node.network.genesis().pool.is_none() {
             return Prover::development().map_err(bad_key);
@@ -118,6 +127,8 @@ impl NetworkPool {
         Prover::open(&path).map_err(bad_key)
     }
 
+    /// Downloads the proving key part by part from the pool's object, and verifies it against the
+    /// hash in the pool's terms. A part that is not of full length ends the download.
     fn fetch_key(&self, node: &Node) -> Result<KeyFile, Failure> {
         say("fetching the pool's proving key, which has about 5 MB; that happens once");
         let mut file = KeyFile::default();

@@ -1,5 +1,12 @@
-//! Fetches the shielded pool's log, and verifies it against a *head*: the length and digest of the
-//! log in state that the pool's committee has signed.
+//! Keeps the wallet's verified copy of the shielded pool's log.
+//!
+//! The *pool's log* has one entry for each deposit and for each *transfer*, a call that spends
+//! notes. It is data in the pool's object, and is distinct from the shard's log of operations. The
+//! wallet reads all of it to find the user's notes and the outcomes of the user's transfers.
+//!
+//! The endpoint is not trusted, so the entries are verified against the log's *head*: its length
+//! and digest. The head is read from *signed state*, the state under a header that the pool's
+//! committee has signed.
 
 use crate::files;
 use crate::node::{Node, before_payment, not_shown, stale};
@@ -15,7 +22,7 @@ use std::time::{Duration, Instant};
 const PROGRESS: Duration = Duration::from_secs(2);
 
 /// The minimum number of recent entries that a command fetches, even if the wallet already has
-/// them.
+/// them. `first_to_fetch` explains why.
 const FETCHED_MIN: usize = 512;
 
 const OLDER: &str = "is older than one that this wallet has seen";
@@ -31,9 +38,10 @@ pub(crate) fn open_for_payment<'a>(
 
 /// Returns the index from which to fetch, when the wallet has `stored` of the log's `all` entries.
 ///
-/// The wallet's copy often ends with the user's own entry, so requesting the next one would
-/// identify the user. The request starts one or two whole blocks earlier instead. The block length
-/// is a power of two, so the endpoint learns only roughly how long the wallet has been away.
+/// The wallet's copy often ends with the user's own entry, so requesting exactly the next entry
+/// would identify the user. Instead, the log is divided into blocks whose length is a power of two
+/// and at least the number of missing entries. The request starts at the last complete block. So
+/// the endpoint learns only roughly how far behind the wallet is.
 fn first_to_fetch(stored: usize, all: usize) -> usize {
     let block = all.saturating_sub(stored).max(FETCHED_MIN).next_power_of_two();
     all.saturating_sub(all.checked_rem(block).unwrap_or(0)).saturating_sub(block)
@@ -45,8 +53,9 @@ pub(crate) struct State {
     pub(crate) head: Head,
     /// The time of the signed state, in microseconds since 1970.
     pub(crate) time_us: u64,
-    /// The time of the shard's log, in microseconds. A call that the head does not cover yet can
-    /// only run at this time or later. The log's time does not advance while the shard is idle.
+    /// The time of the shard's log of operations, in microseconds. A call that the head does not
+    /// cover yet can only run at this time or later, so this time decides whether a transfer has
+    /// expired. It does not advance while the shard is idle.
     log_time_us: u64,
 }
 
@@ -79,8 +88,9 @@ impl<'a> Reader<'a> {
             }
             log => log?,
         };
-        // Ask for entries beyond the signed head. This is a confirmed read, which also advances the
-        // time of the shard's log, so the next signed state shows which transfers have expired.
+        // Request the entries beyond the signed head. `ReadMode::Confirmed` is a linearizable read,
+        // which also advances the time of the shard's log. So the next signed state shows which
+        // transfers have expired, even if the shard is otherwise idle.
         let unsigned = source.page(state.head.entries, Some(ReadMode::Confirmed))?;
         let (known, mut reader) = (
             log.entries().len().saturating_add(unsigned.len()),
@@ -121,6 +131,7 @@ impl<'a> Reader<'a> {
     }
 }
 
+/// Fetches the pool's head and entries from the endpoint, and saves the verified log to disk.
 struct Source<'a> {
     node: &'a Node,
     pool: &'a NetworkPool,
@@ -136,7 +147,7 @@ impl Source<'_> {
     fn state(&self, seen: usize) -> Result<State, Failure> {
         // Read the time before the head. Otherwise a transfer could run between the two reads and
         // be mistaken for an expired one.
-        let log_time_us = self.node.shard_row(TIME_KEY)?;
+        let log_time_us = self.node.shard_counter(TIME_KEY)?;
         let (head, time_us) = self.pool.head(self.node)?;
         if (head.entries as usize) < seen {
             return Err(stale(OLDER));
@@ -169,12 +180,14 @@ impl Source<'_> {
         Ok(log)
     }
 
+    /// Fetches one page of unverified entries, starting at index `from`.
     fn page(&self, from: u32, read: Option<ReadMode>) -> Result<Vec<Entry>, Failure> {
         Vec::<Entry>::from_bytes(&self.node.read(&self.pool.address, ENTRIES, from, read)?)
             .map_err(|_| false_log())
     }
 }
 
+/// Builds the error for entries that cannot be decoded or do not match the signed head.
 fn false_log() -> Failure {
     let text = "the node has sent other entries of the pool than its committee has signed; use \
                 another node (--rpc URL)";

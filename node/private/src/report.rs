@@ -1,4 +1,10 @@
-//! The text and JSON that the commands for private payments print.
+//! Builds the output of the wallet's commands for private payments. Each `Report` has a text for
+//! people and a JSON form for scripts.
+//!
+//! To *shield* is to deposit public money into the shielded pool, and to *unshield* is to withdraw
+//! it. A payment from the pool consists of *transfers*, calls that spend notes, which the pool
+//! lists in its *log*. A payment is *open* until a command has printed its outcome. *Signed state*
+//! is state that is proven against a header that the pool's committee has signed.
 
 use crate::journal::{Journal, Payment, Pending, Request};
 use crate::node::{Node, journals_dir};
@@ -19,7 +25,8 @@ const VERIFIED: &str = "final; verified in the pool's signed state";
 /// The last second that RFC 3339 can represent.
 const TIME_MAX: Duration = Duration::from_secs(253_402_300_799);
 
-/// Reports the pool's terms and usage.
+/// Reports the pool's address, program, fees and usage, and how its key for proofs was made: from
+/// public secrets (`insecure`), by one person (`solo`), or in a multi-party `ceremony`.
 ///
 /// # Errors
 /// The pool does not appear in signed state.
@@ -101,6 +108,7 @@ pub fn open_payments(network: &Network, seeds: &Seeds) -> Result<Vec<(String, Va
         .collect())
 }
 
+/// Formats an open payment and its deadline as a line of text and as a JSON object.
 fn open_payment(payment: &Payment) -> (String, Value) {
     let (Request { payee, amount, memo, idempotency_key }, expiry) =
         (&payment.request, expiry(payment));
@@ -110,7 +118,7 @@ fn open_payment(payment: &Payment) -> (String, Value) {
         "payee": payee, "amount": amount.or(payment.all).map(|amount| amount.to_string()), "memo": hex::encode(memo),
         "idempotency_key": idempotency_key, "expires": expiry,
     });
-    (format!("a private payment of {}{until}", terms(&payment.request)), json)
+    (format!("a private payment of {}{until}", describe_request(&payment.request)), json)
 }
 
 /// Formats the time at which a payment's pending transfer expires.
@@ -125,12 +133,14 @@ pub(crate) fn expiry(payment: &Payment) -> Option<String> {
 pub fn history(node: &Node, pool: &NetworkPool, key: &ViewingKey) -> Result<Report, Failure> {
     let history = Reader::open(node, pool)?.log.scan(key).history;
     let (texts, entries): (Vec<_>, Vec<_>) =
-        history.iter().rev().map(|entry| event(node, pool, entry)).unzip();
+        history.iter().rev().map(|entry| format_event(node, pool, entry)).unzip();
     let human = if texts.is_empty() { "no private payments".to_owned() } else { lines(texts) };
     Ok(Report::new(human, json!({ "pool": node.network.show(&pool.address), "entries": entries })))
 }
 
-fn event(
+/// Formats one event of an account's history as a line of text and as a JSON object. A withdrawal
+/// includes the id of the public payment that the pool has made for it.
+fn format_event(
     node: &Node,
     pool: &NetworkPool,
     Event { entry, time_ms, amount, fees, kind }: &Event,
@@ -164,6 +174,7 @@ fn event(
     (text, json)
 }
 
+/// Formats a time as RFC 3339. The time is capped at `TIME_MAX`, so that formatting cannot fail.
 fn time(since_1970: Duration) -> String {
     humantime::format_rfc3339_seconds(
         UNIX_EPOCH.checked_add(since_1970.min(TIME_MAX)).unwrap_or(UNIX_EPOCH),
@@ -171,7 +182,8 @@ fn time(since_1970: Duration) -> String {
     .to_string()
 }
 
-/// Tells the user the fees, before anything is signed or proven.
+/// Prints the fees, unless the network has none. Commands call this before they sign or prove
+/// anything.
 pub(crate) fn announce_fees(pool @ Pool { fee, .. }: &Pool) {
     if *fee > Amount::ZERO {
         say(&format!(
@@ -183,6 +195,8 @@ pub(crate) fn announce_fees(pool @ Pool { fee, .. }: &Pool) {
     }
 }
 
+/// Reports a completed deposit. `sent` is the public payment to the pool, and `note` is the value
+/// of the new note, after the storage fee.
 pub(crate) fn shielded(node: &Node, pool: &Pool, sent: &Sent, note: Amount) -> Report {
     let (id, fee, storage_fee) = (sent.entry.id(), pool.fee, pool.storage_fee().0);
     let mut human = format!("shielded {note}\n{VERIFIED}");
@@ -249,8 +263,9 @@ pub(crate) fn paid(
     Report::new(human, json)
 }
 
-/// Reports the outcomes of the open payments. Payments that have ended are closed in the journal
-/// once the report is printed.
+/// Reports the outcomes of the open payments, for `smt-node wallet private finish`. Payments that
+/// are paid or have failed for good are closed in the journal once the report is printed. If any
+/// outcome is still unknown, the report is returned as the error `outcome_unknown`.
 pub(crate) fn finished(
     pool: &Pool,
     outcomes: Vec<(Payment, Result<(), Failure>)>,
@@ -265,7 +280,7 @@ pub(crate) fn finished(
             Err(failure) => ("void", format!("not paid: {}", failure.message)),
         };
         let Request { payee, amount, memo, idempotency_key } = &payment.request;
-        texts.push(format!("{}\n  {text}", terms(&payment.request)));
+        texts.push(format!("{}\n  {text}", describe_request(&payment.request)));
         payments.push(json!({
             "payee": payee, "amount": amount.unwrap_or(payment.paid).to_string(), "memo": hex::encode(memo),
             "idempotency_key": idempotency_key, "outcome": word, "ids": ids(pool, &payment),
@@ -288,7 +303,8 @@ pub(crate) fn finished(
     Err(failure)
 }
 
-fn terms(request: &Request) -> String {
+/// Formats a request as "AMOUNT to PAYEE", or as "everything to PAYEE" if it has no amount.
+fn describe_request(request: &Request) -> String {
     format!(
         "{} to {}",
         request.amount.map_or("everything".to_owned(), |amount| amount.to_string()),

@@ -1,7 +1,11 @@
-//! Deposits into the shielded pool.
+//! Deposits public money into the shielded pool, for `smt-node wallet shield`.
 //!
-//! A deposit is a public payment to the pool, whose memo hides the owner of the new note. It
-//! follows the rules of the public wallet and is recorded in the public journal.
+//! A deposit is an ordinary public payment to the pool. Its memo specifies the owner of the new
+//! note, in a form that others cannot read.
+//!
+//! An account has two journals, one for public payments and one for private payments. A deposit is
+//! recorded in the public journal and is retried like any public payment. The private journal is
+//! used only for its lock, and to check that no private payment has the same idempotency key.
 
 use crate::journal::Journal;
 use crate::node::{Node, before_payment};
@@ -33,11 +37,12 @@ pub struct Deposit {
     pub again: bool,
 }
 
-/// Makes or continues a deposit, and waits for the pool's verified answer.
+/// Makes a deposit, or continues one that an earlier command began, and waits for proof that the
+/// pool has accepted or refused it. `named` is the pool that the network's genesis names.
 ///
 /// # Errors
 /// `deposit_too_small`, a refusal by the pool, or any error of a public payment. It also fails if
-/// the pool does not appear in signed state.
+/// the endpoint cannot prove that the pool exists and is ready for deposits.
 pub fn shield(
     node: &Node,
     named: &NetworkPool,
@@ -61,7 +66,8 @@ pub fn shield(
         node.retry(|| named.head(node)).and_then(|_| named.priced(node)).map_err(before_payment)?;
     let key = SecretKey::from_seed(*seeds.public.as_bytes());
     let request = deposit.request(node, &pool, seeds)?;
-    // A resumed deposit pays the fee that is recorded in its memo, not the current one.
+    // A resumed deposit pays the storage fee that is recorded in its memo, not the current fee. The
+    // memo records the fee as `doublings`, the number of times that the base fee is doubled.
     let named_in_memo = smt_pool::Deposit::from_memo(&String::from_utf8_lossy(&request.memo));
     let pool =
         Pool { doublings: named_in_memo.map_or(pool.doublings, |memo| memo.doublings), ..pool };
@@ -81,7 +87,7 @@ pub fn shield(
 
     let sender = Sender::new(&node.remote, &node.network, key.public().address());
     let shown = |seq| {
-        Box::new(Shown {
+        Box::new(ReportedDeposit {
             payments: ReportedPayments(sender.journal.clone(), vec![seq]),
             _lock: lock,
         }) as _
@@ -134,7 +140,8 @@ impl Deposit {
     }
 
     /// Finds the earlier public payment that this deposit continues. That is the payment with the
-    /// same idempotency key or, without a key, an equal deposit that is still open.
+    /// same idempotency key or, without a key, an equal deposit whose outcome has not been printed
+    /// yet.
     fn earlier(
         &self,
         node: &Node,
@@ -155,14 +162,15 @@ impl Deposit {
     }
 }
 
-/// Holds the account's lock until the outcome is printed.
+/// A handle that marks the deposit as reported in the public journal once the command has printed
+/// its outcome. It holds the account's lock until then.
 #[derive(Debug)]
-struct Shown {
+struct ReportedDeposit {
     payments: ReportedPayments,
     _lock: Journal,
 }
 
-impl Reported for Shown {
+impl Reported for ReportedDeposit {
     fn note(&self) -> Result<(), Failure> {
         self.payments.note()
     }

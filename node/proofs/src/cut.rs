@@ -1,4 +1,6 @@
-//! Decides whether a triangle of shards needs a new `Step` proof in a proof round, and plans it.
+//! Decides whether a triangle of shards needs a new `Step` proof, and plans that proof. A *worker*,
+//! a prover process, does this in each *proof round*: a round of the global cut that is to be
+//! proven. Workers submit their proofs to the triangle's nodes, which hold them.
 //!
 //! A `Step` advances each shard of its triangle from the header in the previous proof, the *proven*
 //! header, to a later one. A [`Cut`] holds the headers that this round's proof should reach. A
@@ -22,12 +24,13 @@ use std::time::Duration;
 pub(crate) struct Cut {
     triangle: ShardAddress,
     round: u64,
+    /// The shards' headers at genesis, in shard order.
     genesis: Vec<SnapshotHeader>,
     /// The shards' headers in this round, in shard order. A shard with `None` keeps its proven
     /// header.
     headers: Vec<Option<CertifiedHeader>>,
-    /// The root of the proof that nodes held when this cut was fetched. It is `None` if they held
-    /// no proof, or if a shard has changed since that proof.
+    /// The root of the nodes' proof, if `fetch` found that no shard has changed since that proof.
+    /// It is `None` if a shard has changed, or if the nodes held no proof.
     unchanged: Option<Field>,
 }
 
@@ -62,9 +65,10 @@ impl Cut {
     /// cut's. A proof with older headers qualifies only if `fetch` has compared that very proof
     /// with the cut, and found that no shard has changed.
     ///
-    /// An attacker may keep replacing the nodes' proof with others that have older headers. These
-    /// do not qualify, so the worker proves the cut itself. No other proof of the round can replace
-    /// the worker's result.
+    /// The reason is that an attacker could keep replacing the nodes' proof with other valid proofs
+    /// whose headers are older than the cut's. Those proofs do not qualify, so the worker proves
+    /// the cut itself. Its proof has the round's newest headers, so no other proof of the round can
+    /// replace it.
     pub(crate) fn is_covered_by(&self, proof: &RoundProof) -> bool {
         proof.proof.claim.balanced
             && (self.unchanged == Some(proof.root())
@@ -74,9 +78,10 @@ impl Cut {
     /// Plans the next `Step` towards this cut. The `Step` starts from `previous`, or from genesis
     /// if `previous` is `None`.
     ///
-    /// Only a committee's closing header names the next committee, so no `Step` can skip that
-    /// header. If closing headers lie on the way, this job proves only those, and does not check
-    /// the sums.
+    /// When a shard's committee changes, only the old committee's last (*closing*) header names the
+    /// next committee, so no `Step` can skip that header. If any shard has a closing header before
+    /// its header in this cut, the job advances only to the closing headers and is not balanced. A
+    /// further `Step` then continues from there.
     pub(crate) fn job(
         &self,
         source: &dyn Source,
@@ -138,10 +143,11 @@ impl Cut {
             if is_due || (old.committee, old.rules) != (new.next, new.rules) {
                 return Ok(true);
             }
-            // Replicas that have forgotten the proven state cannot serve Merkle paths into that
-            // state. Clients then need a newer proof, so such a shard counts as changed too.
-            let before = content(source, old)?;
-            if before.is_none() || before != content(source, new)? {
+            // `None` means that the replicas no longer have the proven state, so they cannot serve
+            // Merkle paths into it. Clients then need a newer proof, so such a shard counts as
+            // changed too.
+            let before = comparable_state(source, old)?;
+            if before.is_none() || before != comparable_state(source, new)? {
                 return Ok(true);
             }
         }
@@ -152,7 +158,10 @@ impl Cut {
 /// Fetches the parts that make up a header's state root, so that two states can be compared. The
 /// history's digest is set to zero, because it changes even in an epoch in which nothing happens.
 /// Returns `None` if the source lacks the parts, or if they do not match the header.
-fn content(source: &dyn Source, header: &SnapshotHeader) -> Result<Option<StateParts>, WorkError> {
+fn comparable_state(
+    source: &dyn Source,
+    header: &SnapshotHeader,
+) -> Result<Option<StateParts>, WorkError> {
     let parts =
         source.parts(header.shard, header.epoch)?.filter(|parts| parts.digest() == header.state);
     Ok(parts.map(|parts| StateParts { history: Digest::ZERO, ..parts }))

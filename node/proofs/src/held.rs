@@ -1,18 +1,20 @@
-//! The proofs that a node keeps: for each triangle that contains its shard, one for each recent
-//! proof round.
+//! Decides which recursive proofs a node keeps, so that it can serve them to clients and to
+//! *workers*, the prover processes that make them.
 //!
-//! A proof round is a round of the global cut that workers prove. The smallest of these triangles
-//! is proven by a `Step`, and each larger one by a `Join` of its three parts. The proof of the
-//! whole network is the *global proof*.
+//! A *proof round* is a round of the global cut that workers prove. For each recent proof round, a
+//! node keeps one proof of each proven triangle that contains its shard. The smallest of these
+//! triangles is proven by a `Step`, and each larger triangle by a `Join` of its three parts. The
+//! proof of the whole network is the *global proof*.
 //!
 //! Anybody can make valid proofs, so validity is not enough. The node keeps a proof only if:
 //!
 //! - The proof starts from the triangle's genesis, and shows that no money was made or lost.
-//! - The proof is the same as, or newer than, the one that the node has for that round or an
-//!   earlier one.
+//! - The proof is newer than the node's latest proof up to that round, or is that same proof,
+//!   resubmitted for a later round because the triangle has not changed.
 //! - For a `Step`: no header is stamped after the end of the round, except in shards whose time
-//!   runs ahead of the node's clock.
-//! - For a `Join`: the node has every proof between it and the node's own `Step` of that round.
+//!   runs far ahead of the node's clock.
+//! - For a `Join`: the node has, for that round, the chain of joined proofs from the `Join` down to
+//!   the `Step` of its own shard. It needs them to serve Merkle paths.
 //!
 //! Three checks are left to the caller. It verifies the proof, compares the headers with its store,
 //! and asks the replicas of a `Join`'s other two parts whether they have the joined proofs.
@@ -26,8 +28,9 @@ use smt_types::{ShardAddress, SnapshotHeader};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The most rounds for which a node keeps a triangle's proof. A global proof may therefore arrive
-/// this many proof rounds late.
+/// The maximum number of rounds for which a node keeps a triangle's proof. A global proof is
+/// accepted only while the proofs below it are kept, so it can be up to this many proof rounds
+/// late.
 pub const ROUNDS_MAX: usize = 64;
 
 /// The reason why a node refuses to keep a valid proof.
@@ -79,14 +82,16 @@ pub struct Held {
     tiling: Tiling,
     rounds: Rounds,
     triangles: BTreeMap<ShardAddress, Triangle>,
+    /// The newest global proof, if the node has one.
     top: Option<Arc<Top>>,
 }
 
+/// The kept proofs of one triangle, and the genesis values against which new proofs are checked.
 #[derive(Clone, Debug)]
 struct Triangle {
-    /// The Merkle root over the triangle's headers at genesis. The next field, `supply`, is the
-    /// money in the triangle at genesis.
+    /// The Merkle root over the triangle's headers at genesis.
     origin: Field,
+    /// The money in the triangle at genesis.
     supply: u128,
     /// The triangle's proofs, keyed by round.
     proofs: BTreeMap<u64, RoundProof>,
@@ -166,8 +171,9 @@ impl Held {
         round >= self.first_round() && !self.all(triangle).any(is_same_proof)
     }
 
-    /// Returns whether [`Held::take`] would store `offered`, without changing anything. `now_us` is
-    /// in microseconds since 1970.
+    /// Checks `offered` against the rules in this module's header, without changing anything.
+    /// Returns `true` if [`Held::take`] would store it, and `false` if it is no newer than the
+    /// proof that the node has. `now_us` is in microseconds since 1970.
     ///
     /// # Errors
     /// [`Refusal`].
@@ -207,6 +213,7 @@ impl Held {
         }
         let (triangle, round) = (offered.triangle(), self.round_of(offered));
         if triangle == ShardAddress::ROOT {
+            // A new global proof makes all proofs of earlier rounds obsolete.
             let top = Top::new(self.shard, offered.in_round(round), self.below(offered)?);
             self.top = Some(Arc::new(top.ok_or(Refusal::Path(triangle))?));
             self.triangles
@@ -304,6 +311,9 @@ impl Held {
 }
 
 impl Top {
+    /// Builds the Merkle path from the header of `shard` to the root of `global`. The lower
+    /// siblings come from the headers in the `Step`, and each `Join` above it adds the roots of its
+    /// other two parts. Returns `None` if the proofs do not contain the shard.
     fn new(shard: ShardAddress, global: RoundProof, lower: Vec<RoundProof>) -> Option<Top> {
         let mut upwards = lower.iter().chain([&global]);
         let step = upwards.next()?;

@@ -1,4 +1,5 @@
-//! The description of one proof that a worker has to make, with the inputs of its circuit.
+//! A *job* describes one proof that a *worker*, a prover process, has to make. `Worker` plans the
+//! job, and the prover computes the proof from the circuit inputs in it.
 
 use crate::round_proof::{Below, RoundProof};
 use smt_types::ShardAddress;
@@ -9,7 +10,7 @@ use std::sync::Arc;
 /// A proof that a worker has to make.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Job {
-    /// The proof round.
+    /// The round of the global cut that is being proven.
     pub round: u64,
     /// The triangle to prove.
     pub triangle: ShardAddress,
@@ -40,6 +41,9 @@ impl Job {
         }
     }
 
+    /// Combines the job with its finished `proof` into the form that is submitted to nodes. That
+    /// form also carries the headers that a `Step` has proven, or the three proofs that a `Join`
+    /// has combined.
     pub(crate) fn with_proof(self, proof: [u8; PROOF_BYTES]) -> RoundProof {
         let Job { round, triangle, claim, circuit } = self;
         let below = match circuit {

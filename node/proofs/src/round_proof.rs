@@ -1,4 +1,5 @@
-//! A triangle's proof with the data that workers and nodes exchange along with it.
+//! A triangle's proof, with the data that is sent along with it between nodes and *workers* (prover
+//! processes). This module also decides which of two proofs is newer.
 //!
 //! A `Step` proves the headers of a triangle's shards, and a `Join` combines the proofs of a
 //! triangle's three *parts*. A *proof round* is a round of the global cut that workers prove.
@@ -69,18 +70,19 @@ impl RoundProof {
 
     /// Returns whether this proof should replace `old`, a proof of the same triangle.
     ///
-    /// In general, the sum of the shards' epochs must grow, and no header or part may be older than
-    /// in `old`. Nodes refuse headers from after the proof's round. So the proof with the round's
-    /// newest headers replaces every other proof.
+    /// In general, the sum of the shards' epochs must grow, and no header or part can be older than
+    /// in `old`. Nodes refuse headers from after the proof's round, so each round has a fixed set
+    /// of newest headers. The proof with those headers replaces every other proof.
     ///
-    /// If a single `Step` covers the whole network, nodes set no such limit. Under the general
-    /// rule, an attacker could then block all other proofs by always proving a newer header of one
-    /// shard. Such proofs are therefore compared by the time of their oldest header, then of their
-    /// second oldest, and so on.
+    /// If a single `Step` covers the whole network, nodes accept headers of any time. An attacker
+    /// could then keep proving a very new header of one shard with old headers of the rest. Under
+    /// the general rule, every honest proof would be refused for being older in that one shard.
+    /// Such proofs are therefore compared by the time of their oldest header, then of their second
+    /// oldest, and so on.
     pub(crate) fn is_newer_than(&self, old: &RoundProof) -> bool {
         let mut headers = self.headers().iter().zip(old.headers());
         if self.triangle() == ShardAddress::ROOT && self.parts().is_empty() {
-            return self.age() > old.age()
+            return self.recency() > old.recency()
                 && headers.all(|(new, old)| new.epoch != old.epoch || new == old);
         }
         self.proof.claim.epochs > old.proof.claim.epochs
@@ -94,7 +96,7 @@ impl RoundProof {
 
     /// Returns the key for comparing `Step`s that cover the whole network: the times of the
     /// headers, oldest first, and the sum of their epochs. The newer proof has the greater key.
-    fn age(&self) -> (Vec<u64>, u128) {
+    fn recency(&self) -> (Vec<u64>, u128) {
         let mut times: Vec<u64> =
             self.headers().iter().map(|header| header.dense.time_us).collect();
         times.sort_unstable();

@@ -1,4 +1,5 @@
-//! Selects the *proof rounds*, which are the rounds of the global cut that workers prove.
+//! Selects the *proof rounds*: the rounds of the global cut that *workers* (prover processes)
+//! prove. Workers and nodes compute the same schedule independently.
 
 use smt_types::claim::Tiling;
 
@@ -7,12 +8,13 @@ const PERIOD_US: u64 = 60_000_000;
 
 /// The schedule that determines which rounds of the global cut are proof rounds.
 ///
-/// Only proofs of one cut can be joined, so workers that never talk to each other must choose the
-/// same round. A network that one `Step` covers needs no such agreement, and each of its rounds is
-/// a proof round.
+/// Only proofs of the same global cut can be joined, so workers that never talk to each other must
+/// choose the same round. They choose the multiples of `period`, about one round per minute. A
+/// network that one `Step` covers needs no such agreement, and each of its rounds is a proof round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rounds {
     round_us: u64,
+    /// The number of rounds from one proof round to the next.
     period: u64,
 }
 

@@ -1,4 +1,7 @@
-//! The interface through which a worker reads headers and proofs from the network.
+//! The interface through which a *worker*, a prover process, reads headers and proofs from the
+//! network. The prover implements it with RPC calls, and tests with a simulated network.
+//!
+//! A *proof round* is a round of the global cut that workers prove.
 
 use crate::round_proof::RoundProof;
 use smt_types::claim::ClaimError;
@@ -33,8 +36,9 @@ pub trait Source {
     /// Returns the newest proof round whose cut is complete.
     fn round(&self) -> Result<u64, WorkError>;
 
-    /// Asks a node of the triangle for its proof of `round`, which the node selects with
-    /// [`crate::Held::get`]. Fails with [`WorkError::Silent`] if no node of the triangle answers.
+    /// Requests the triangle's proof from one of its nodes. The node returns its latest proof up to
+    /// `round` or, if it has none, its earliest later proof (see [`crate::Held::get`]). Fails with
+    /// [`WorkError::Silent`] if no node of the triangle answers.
     fn proof(&self, triangle: ShardAddress, round: u64) -> Result<Option<RoundProof>, WorkError>;
 
     /// Returns the genesis headers of the shards in a `Step`'s triangle.
@@ -54,8 +58,8 @@ pub trait Source {
         shards.iter().map(|shard| self.header(*shard, round)).collect()
     }
 
-    /// Returns the parts that make up a shard's state root in `epoch`, or `None` if its replicas no
-    /// longer remember them.
+    /// Returns the components of a shard's state root in `epoch`, or `None` if its replicas no
+    /// longer store them.
     fn parts(&self, shard: ShardAddress, epoch: Epoch) -> Result<Option<StateParts>, WorkError>;
 
     /// Returns a shard's committees and the hand-overs between them.

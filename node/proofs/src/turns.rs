@@ -1,12 +1,15 @@
-//! Assigns each proof to a worker, and decides how long other workers wait before they take over.
+//! Assigns each proof to a *worker* (a prover process), and decides how long other workers wait
+//! before they take over. Workers do not talk to each other, so each computes this from triangle
+//! addresses alone.
 //!
-//! A worker's *home* is the triangle in which it makes all proofs. Waiting is measured in *turns*,
-//! whose length the worker chooses. The `Join` of triangle T belongs to the worker whose home has
-//! T's address followed by the trits 1, 0, …, 0. So the worker of one `Step` owns at most one
-//! `Join`.
+//! A worker's *home* is the triangle in which it makes all proofs. The `Join` of a larger triangle
+//! T belongs to the worker whose home has T's address followed by the trits 1, 0, …, 0. For
+//! example, if homes have three trits, worker `210` joins triangle `2`, and worker `100` joins the
+//! whole network. So each worker owns at most one `Join` outside its home.
 //!
-//! If a proof is missing, other workers take over in *waves* that double in size: the next worker
-//! after one turn, the two after it after two turns, the next four after three, and so on.
+//! Waiting is measured in *turns*, whose length the worker chooses. If a proof is missing, other
+//! workers take over in the order of their addresses, in *waves* that double in size: one worker
+//! after one turn, two more after two turns, four more after three turns, and so on.
 
 use smt_types::ShardAddress;
 use smt_types::claim::Tiling;
@@ -19,6 +22,7 @@ const TURNS_PER_LEVEL: u32 = 3;
 /// which contains `home`. The result is 0 if that `Join` is the worker's own job.
 pub(crate) fn before_joining(home: ShardAddress, triangle: ShardAddress) -> u32 {
     let workers = workers_in(triangle, home);
+    // The owner, with the trits 1, 0, …, 0, is a third of the way through the triangle's workers.
     wave(home, workers / 3, workers)
 }
 
@@ -26,6 +30,8 @@ pub(crate) fn before_joining(home: ShardAddress, triangle: ShardAddress) -> u32 
 /// sibling of a triangle that contains `home`. The result is at least 1.
 pub(crate) fn before_taking_over(tiling: Tiling, home: ShardAddress, part: ShardAddress) -> u32 {
     let inside = workers_in(part, home);
+    // Count the waves from the last worker in `part`, so that the first worker after `part` is the
+    // first to take over. Positions are relative to the parent triangle of `part`.
     let last = (part.index() % 3).saturating_add(1).saturating_mul(inside).saturating_sub(1);
     let levels = u32::from(tiling.step_level().saturating_sub(part.level()));
     wave(home, last, inside.saturating_mul(3))

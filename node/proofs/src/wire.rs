@@ -1,7 +1,7 @@
-//! Converts a proof to and from its JSON form.
+//! Converts a triangle's proof to and from the JSON form in which provers and nodes exchange it.
 //!
-//! The claim is not sent. Each reader computes it from a `Step`'s headers or from a `Join`'s three
-//! parts, so it cannot contradict them.
+//! The proof's claim is not sent. The receiver computes the claim from a `Step`'s headers or from a
+//! `Join`'s three parts, so the claim always matches that data.
 
 use crate::round_proof::{Below, RoundProof};
 use smt_api::schema;
@@ -107,6 +107,7 @@ impl RoundProof {
     }
 }
 
+/// Decodes each of `items` from its canonical bytes. `field` names the JSON field in an error.
 fn decode<T: Canonical>(field: &'static str, items: &[HexBytes]) -> Result<Vec<T>, Malformed> {
     let items = items.iter().map(|item| T::from_bytes(&item.0, ITEM_BYTES_MAX));
     items.collect::<Result<_, _>>().map_err(|error| Malformed::Item(field, error.to_string()))

@@ -1,13 +1,17 @@
-//! Decides what a worker, a process that makes recursive proofs, does next.
+//! Decides what a *worker*, a process that makes recursive proofs, does next. Workers do not talk
+//! to each other. They submit their proofs to nodes, and fetch other workers' proofs from nodes.
 //!
-//! A worker picks the newest *proof round*, a round of the global cut that is to be proven, and
-//! stays with it until the round has a global proof. It proves its own triangle, its *home*, and
-//! then climbs towards the root. At each level it waits for the proofs of the two siblings and for
-//! their `Join`, and makes any overdue proof itself. Waiting is measured in *turns* (see
-//! `Settings::patience`).
+//! A worker picks the newest *proof round*, a round of the global cut that is to be proven. It
+//! normally stays with that round until there is a *global proof*, a proof of the whole network.
 //!
-//! So one surviving worker finishes the round, however slow it is. The worker needs no storage,
-//! because all of its state can be fetched or computed again.
+//! The worker first proves its own triangle, its *home*, and then climbs towards the root. At each
+//! level it waits for the proofs of the two sibling triangles, and then for the `Join` of all
+//! three. If a proof is overdue, the worker makes it itself, so a single surviving worker can
+//! finish the round, however slow it is. Waiting is measured in *turns* (see `Settings::patience`).
+//!
+//! To find its next action, the worker runs a *search*: a walk through the tree of proofs, which
+//! stops at the first proof that the nodes lack. The worker needs no storage, because all of its
+//! state can be fetched or computed again.
 
 use crate::cut::Cut;
 use crate::job::{Circuit, Job};
@@ -20,8 +24,9 @@ use smt_zk::Join;
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::time::Duration;
 
-/// How many times in a row a worker leaves an unfinished round to follow other workers to a later
-/// one. Without this limit, an attacker could keep it from ever finishing a round.
+/// The maximum number of times in a row that a worker leaves an unfinished round to follow other
+/// workers to a later round. Without this limit, an attacker could keep the worker from ever
+/// finishing a round.
 const MOVES_MAX: u8 = 2;
 
 /// The configuration of a worker.
@@ -66,9 +71,12 @@ pub struct Worker {
 #[derive(Debug, Default)]
 struct Round {
     number: u64,
+    /// Whether the worker is still working on this round, and has neither finished nor abandoned
+    /// it.
     is_open: bool,
     /// The number of unfinished rounds that the worker has left in a row to reach this one.
     moves: u8,
+    /// The headers that have been fetched for each `Step`'s triangle in this round.
     cuts: BTreeMap<ShardAddress, Cut>,
     /// The last proof that this worker has made for each triangle.
     made: BTreeMap<ShardAddress, RoundProof>,
@@ -103,6 +111,9 @@ impl Worker {
     }
 
     /// Returns the worker's next action. `now` is the time elapsed since any fixed moment.
+    ///
+    /// If the worker has finished its round, or has been stuck for more than one turn per level of
+    /// proofs, it first moves to the newest round. It then searches for the first missing proof.
     ///
     /// # Errors
     /// [`WorkError`]. Try again after a pause.
@@ -145,6 +156,8 @@ impl Worker {
                     // header that may be available by then.
                     self.round.cuts.clear();
                 }
+                // Without `Join`s, no other worker depends on this round. So unless a proof has
+                // already been made, retry with the newest round.
                 let has_no_work_to_lose =
                     !self.settings.tiling.has_joins() && self.round.made.is_empty();
                 if has_no_work_to_lose {
@@ -168,7 +181,8 @@ impl Worker {
         self.round = Round { number: self.round.number, ..Round::default() };
     }
 
-    /// Starts on round `number` if it is later than the current round.
+    /// Starts on round `number` if it is later than the current round. `moves` becomes the new
+    /// `Round::moves`.
     fn move_to(&mut self, number: u64, moves: u8) {
         if number > self.round.number {
             self.round = Round { number, is_open: true, moves, ..Round::default() };
@@ -271,8 +285,8 @@ impl Search<'_> {
                 }
                 found => found?,
             });
-            // The proof was found, so reset its timer. A later search may ask a replica that lacks
-            // the proof. With the old timer, the worker would then take over at once.
+            // The proof was found, so reset its timer. A later search could reach a replica that
+            // lacks the proof. With the old timer, the worker would then take over at once.
             self.round.waiting.remove(&part);
         }
         parts.sort_by_key(|part| part.triangle.index());
@@ -372,7 +386,8 @@ impl Search<'_> {
         }
     }
 
-    /// Fetches the proof that the nodes hold for `triangle` in this round or an earlier one.
+    /// Fetches the proof that the nodes hold for `triangle` in this round or an earlier round.
+    /// Fails with `Overtaken` if they only have proofs of later rounds.
     fn held(&self, triangle: ShardAddress) -> Result<Option<RoundProof>, WorkError> {
         match self.source.proof(triangle, self.round.number)? {
             Some(held) if held.round > self.round.number => Err(WorkError::Overtaken),

@@ -1,14 +1,18 @@
-//! Keeps a node's archive complete. The archive holds the shard's history in immutable files called
-//! *segments*. To *seal* an epoch is to copy it from the store into a segment.
+//! The background tasks that keep a node's archive complete.
+//!
+//! The archive is a directory that holds the shard's past epochs in immutable files called
+//! *segments*. It lets the node answer queries about epochs that its RocksDB store no longer has.
+//! To *seal* an epoch is to copy it from the store into a segment.
 //!
 //! | module | does |
 //! | --- | --- |
 //! | `seal` | writes the store's epochs to segments, merges small segments, and writes checkpoints of the accounts |
-//! | `index` | writes the rows by which queries search the segments, and deletes the rows of pruned segments |
+//! | `index` | maintains the index in the store by which queries search the segments |
 //! | `fill` | fetches the epochs that neither the store nor the archive has, from peers and from web servers |
 //!
-//! Each round derives its work from the files and the store, so neither a crash nor an operator's
-//! command can lose any work.
+//! The tasks keep no list of pending work. On every pass they compare the files with the store to
+//! find what is left to do, so they recover from a crash, or from an operator's changes to the
+//! files.
 
 mod fill;
 mod index;
@@ -23,15 +27,15 @@ use tokio::task::JoinHandle;
 
 pub use seal::{first_needed, seal_the_rest};
 
-/// Where a node keeps its archive.
+/// Where a node keeps its archive, and how it fills it.
 #[derive(Clone, Debug)]
 pub struct ArchiveSettings {
-    /// The directory.
+    /// The archive's directory.
     pub dir: PathBuf,
-    /// Whether epochs are sealed within seconds. Otherwise they are sealed only when the store is
-    /// about to forget their headers.
+    /// Whether epochs are sealed within seconds. Otherwise they are sealed much later, but still
+    /// before the store prunes their headers.
     pub is_prompt: bool,
-    /// Published archives that may have what the peers lack.
+    /// Web servers with a copy of the archive, which are a source of missing epochs besides peers.
     pub mirrors: Vec<Mirror>,
 }
 
@@ -39,8 +43,9 @@ impl ArchiveSettings {
     /// Chooses the archive settings for a node with the state directory `state`. `named` is the
     /// archive directory that the operator has configured, if any.
     ///
-    /// A node that keeps its whole history always has an archive, because that is where it puts the
-    /// epochs that it has missed.
+    /// A node that keeps its whole history (`keeps_all`) always has an archive, by default in
+    /// `state/archive`, because that is where it puts the epochs that it has missed and fetches
+    /// later. Any other node has no archive (`None`) unless the operator names a directory.
     #[must_use]
     pub fn choose(
         named: Option<PathBuf>,
@@ -57,8 +62,9 @@ impl ArchiveSettings {
     }
 }
 
-/// Starts the tasks that seal and fill a replica's archive. Filling stops before it would touch the
-/// disk reserve of `disk_reserve_mib`.
+/// Starts the two tasks that seal epochs and fetch missing ones. Starts nothing if the replica has
+/// no archive. `disk_reserve_mib` is the disk space that must stay free, and fetching pauses well
+/// before it would use that space.
 pub(crate) fn spawn(
     handle: &Arc<ReplicaHandle>,
     peer_book: &Arc<PeerBook>,

@@ -1,34 +1,41 @@
-//! Verifies clients' calls in groups, and passes them to the core thread in the order of their
-//! arrival.
+//! Verifies the signatures on clients' *calls*, the RPC requests that submit payments or
+//! operations. Calls are verified in groups, because that is faster per signature. The valid calls
+//! of a group become one *job* for the core thread, in the order of their arrival.
 //!
 //! No call waits for a timer. A group consists of the calls that the RPC endpoint has read in one
-//! pass over its sockets, or while the previous group was being verified. A small group is verified
-//! on the endpoint's runtime, because waking another thread would take just as long. Large groups
-//! go to a dedicated thread, which keeps working until the queue is empty, however busy the
-//! endpoint is.
+//! pass over its sockets, or while the previous group was being verified.
+//!
+//! A small group is verified on the endpoint's async runtime, because waking another thread would
+//! take as long as the verification. Large groups go to a dedicated verifier thread, which keeps
+//! working until the queue is empty, however busy the endpoint is.
 
 use std::collections::VecDeque;
 use std::sync::mpsc::{Sender, SyncSender, TrySendError, channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The most signatures that the endpoint verifies itself. They take less than a millisecond.
-const FEW: usize = 16;
+/// The maximum number of signatures that are verified on the endpoint's runtime at once. They take
+/// less than a millisecond.
+const INLINE_SIGNATURES_MAX: usize = 16;
 
-/// The most signatures in a group. Larger groups are no faster per signature.
+/// The maximum number of signatures in a group of several calls. Larger groups are no faster per
+/// signature.
 const GROUP_MAX: usize = 1_024;
 
+/// The calls that wait to be verified.
 struct Queue<T> {
     /// The waiting calls, each with its number of signatures.
     calls: VecDeque<(T, usize)>,
+    /// The total number of signatures in `calls`.
     signatures: usize,
     /// Whether an endpoint task or the thread is already draining the queue. Only one of them does
     /// so at a time, which preserves the order.
-    is_served: bool,
+    is_draining: bool,
 }
 
 /// A function that verifies a group and turns its valid calls into a job for the core.
 type Verify<T, J> = Box<dyn Fn(Vec<T>) -> Option<J> + Send + Sync>;
 
+/// The state that the `Batcher`, the endpoint's task and the verifier thread share.
 struct Shared<T, J> {
     queue: Mutex<Queue<T>>,
     verify: Verify<T, J>,
@@ -40,8 +47,9 @@ impl<T, J> Shared<T, J> {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes the next group. If the queue is empty, it returns `None` and marks the queue as
-    /// unserved, so the caller must stop draining it.
+    /// Removes the next group from the queue. If the queue is empty, returns `None` and clears
+    /// `is_draining`. The caller must then stop, because the next `push` starts a new draining
+    /// task.
     fn pop(&self) -> Option<Vec<T>> {
         let (mut queue, mut group, mut count) = (self.queue(), Vec::new(), 0usize);
         while let Some((call, signatures)) = queue
@@ -52,14 +60,16 @@ impl<T, J> Shared<T, J> {
             group.push(call);
         }
         queue.signatures = queue.signatures.saturating_sub(count);
-        queue.is_served = !group.is_empty();
-        queue.is_served.then_some(group)
+        queue.is_draining = !group.is_empty();
+        queue.is_draining.then_some(group)
     }
 
-    /// Drains the queue on the dedicated thread, after sending the job `first`. It blocks while the
-    /// core's queue is full, so that calls pile up and further clients are refused. If the core has
-    /// ended, the calls are dropped.
-    fn serve_all(&self, first: Option<J>) {
+    /// Drains the queue on the verifier thread. `first` is a verified job that the endpoint's task
+    /// could not deliver, and is sent before the others.
+    ///
+    /// This blocks while the core's queue is full, so that calls pile up and further clients are
+    /// refused. If the core thread has exited, the calls are dropped.
+    fn drain_on_thread(&self, first: Option<J>) {
         for job in
             first.into_iter().chain(std::iter::from_fn(|| self.pop()).filter_map(&self.verify))
         {
@@ -69,8 +79,8 @@ impl<T, J> Shared<T, J> {
 
     /// Drains the queue on the endpoint's runtime. It hands over to the thread when there are many
     /// signatures to verify, or when the core's queue is full.
-    async fn serve_few(self: Arc<Self>, thread: Sender<Option<J>>) {
-        let is_few = || self.queue().signatures <= FEW;
+    async fn drain_inline(self: Arc<Self>, thread: Sender<Option<J>>) {
+        let is_few = || self.queue().signatures <= INLINE_SIGNATURES_MAX;
         let mut job = None;
         while job.is_none() && is_few() {
             // Yield, so that requests that arrived together can join the group.
@@ -93,11 +103,12 @@ impl<T, J> Shared<T, J> {
 /// so callers must limit its length.
 pub(crate) struct Batcher<T, J> {
     shared: Arc<Shared<T, J>>,
+    /// Tells the verifier thread to drain the queue, optionally with a job to deliver first.
     thread: Sender<Option<J>>,
 }
 
 impl<T: Send + 'static, J: Send + 'static> Batcher<T, J> {
-    /// Starts the verifier thread, which ends when the batcher is dropped.
+    /// Creates a batcher and starts its verifier thread, which exits when the batcher is dropped.
     ///
     /// # Errors
     /// The thread cannot be started.
@@ -106,13 +117,13 @@ impl<T: Send + 'static, J: Send + 'static> Batcher<T, J> {
         core: SyncSender<J>,
         verify: impl Fn(Vec<T>) -> Option<J> + Send + Sync + 'static,
     ) -> std::io::Result<Self> {
-        let queue = Mutex::new(Queue { calls: VecDeque::new(), signatures: 0, is_served: false });
+        let queue = Mutex::new(Queue { calls: VecDeque::new(), signatures: 0, is_draining: false });
         let shared = Arc::new(Shared { queue, verify: Box::new(verify), core });
         let (thread, turns) = channel();
         let batcher = Batcher { shared: shared.clone(), thread };
         std::thread::Builder::new()
             .name(name)
-            .spawn(move || turns.iter().for_each(|job| shared.serve_all(job)))?;
+            .spawn(move || turns.iter().for_each(|job| shared.drain_on_thread(job)))?;
         Ok(batcher)
     }
 
@@ -122,10 +133,10 @@ impl<T: Send + 'static, J: Send + 'static> Batcher<T, J> {
         let mut queue = self.shared.queue();
         queue.calls.push_back((call, signatures));
         queue.signatures = queue.signatures.saturating_add(signatures);
-        if !std::mem::replace(&mut queue.is_served, true) {
+        if !std::mem::replace(&mut queue.is_draining, true) {
             // Drain in a separate task, because the caller may be cancelled while other calls
             // depend on the draining.
-            tokio::spawn(self.shared.clone().serve_few(self.thread.clone()));
+            tokio::spawn(self.shared.clone().drain_inline(self.thread.clone()));
         }
     }
 
@@ -150,7 +161,7 @@ mod tests {
     }
 
     async fn until_idle<T, J>(batcher: &Batcher<T, J>) {
-        while batcher.shared.queue().is_served {
+        while batcher.shared.queue().is_draining {
             tokio::task::yield_now().await;
         }
     }
@@ -158,12 +169,15 @@ mod tests {
     #[tokio::test]
     async fn calls_that_come_together_share_a_group_and_only_large_ones_wake_the_thread() {
         let (batcher, jobs) = start(8);
-        for sizes in [&[1][..], &[1, 2, 3], &[1, FEW], &[1, GROUP_MAX, 2]] {
+        for sizes in [&[1][..], &[1, 2, 3], &[1, INLINE_SIGNATURES_MAX], &[1, GROUP_MAX, 2]] {
             sizes.iter().for_each(|size| batcher.push(*size, *size));
             until_idle(&batcher).await;
         }
         let (groups, on_thread): (Vec<_>, Vec<_>) = jobs.try_iter().unzip();
-        assert_eq!(groups, [&[1][..], &[1, 2, 3], &[1, FEW], &[1], &[GROUP_MAX], &[2]]);
+        assert_eq!(
+            groups,
+            [&[1][..], &[1, 2, 3], &[1, INLINE_SIGNATURES_MAX], &[1], &[GROUP_MAX], &[2]]
+        );
         assert_eq!((on_thread, batcher.queued()), (vec![false, false, true, true, true, true], 0));
     }
 
@@ -180,7 +194,7 @@ mod tests {
     #[tokio::test]
     async fn calls_for_a_core_that_has_ended_are_dropped() {
         let batcher = Batcher::start("verify".into(), sync_channel(1).0, Some).unwrap();
-        for signatures in [1, FEW + 1, 1] {
+        for signatures in [1, INLINE_SIGNATURES_MAX + 1, 1] {
             let (reply, answer) = tokio::sync::oneshot::channel::<()>();
             batcher.push(reply, signatures);
             assert!(answer.await.is_err());

@@ -1,13 +1,15 @@
 //! The core thread, which runs a replica's state machine and carries out its effects in a safe
 //! order.
 //!
-//! Other threads send it *jobs*. The thread handles them in groups (group commit):
+//! Other threads send it *jobs*, such as peers' messages and clients' payments. The thread handles
+//! them in groups (group commit):
 //!
-//! 1. It steps the state machine through all queued jobs. Log entries that become final go to the
-//!    programs thread at once, so that they run during the sync.
-//! 2. It writes the results as one atomic set, and syncs if any step requires it.
+//! 1. It steps the state machine through the queued jobs. Log entries that become final go to the
+//!    programs thread at once, so that they run while this thread waits for the disk.
+//! 2. It writes the results as one atomic set, and syncs the disk if any step requires it.
 //! 3. Only then does it send messages, so one sync serves all of them.
-//! 4. It passes the rows of the query index to another thread ([`indexer`](crate::indexer)).
+//! 4. It passes the writes for the index, by which queries find payments, to another thread
+//!    ([`indexer`](crate::indexer)).
 //!
 //! While disk space is low, the replica is *paused*, and drops or defers every job that would
 //! write.
@@ -47,32 +49,36 @@ use std::time::{Duration, Instant};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tracing::{debug, error, info, warn};
 
-/// The number of inputs at which a group commit stops taking jobs. It limits how long the first job
-/// waits.
+/// The number of inputs at which a group is closed and committed. It limits how long the group's
+/// first job waits.
 const BURST_MAX: usize = 256;
 
-/// The longest wait for a job, so that a stop is noticed soon.
-const NAP_MAX: Duration = Duration::from_millis(500);
+/// The maximum time that the thread waits for a job before it runs its loop anyway.
+const IDLE_WAIT_MAX: Duration = Duration::from_millis(500);
 
 /// The offset from the peers' clocks that triggers a warning, in microseconds. It is half a default
-/// epoch, and far below the 5 s at which the replica pauses.
+/// epoch, and far below the 5 s at which the replica stops signing.
 const CLOCK_WARNED_US: u64 = 500_000;
 
-/// The state of the thread.
+/// Everything that the core thread owns.
 pub(crate) struct Core {
     pub(crate) replica: Replica<ShardLedger>,
+    /// The store, together with the current group's uncommitted writes.
     pub(crate) disk: Disk,
     pub(crate) indexer: Indexer,
     pub(crate) programs: Programs,
     pub(crate) jobs: Receiver<Job>,
     pub(crate) swarm: SwarmHandle,
+    /// Maps seats to libp2p peers.
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) roster: Roster,
+    /// Notifies other tasks of connection events. The core reports seats that have got new keys.
     pub(crate) contacts: broadcast::Sender<Contact>,
     /// The seat, or follower role, with which the replica started. The swarm and the endpoint were
     /// set up for it, so a change of role requires a restart.
     pub(crate) started_as: NodeId,
-    /// The key that is prepared to replace the replica's current one.
+    /// The new key that the operator has prepared for this seat. Once a hand-over gives the seat to
+    /// that key, the replica has to restart with it.
     pub(crate) next_key: Option<PublicKey>,
     pub(crate) events: Arc<Events>,
     pub(crate) clock: Clock,
@@ -80,9 +86,11 @@ pub(crate) struct Core {
     pub(crate) gauges: Arc<Gauges>,
     /// Shared objects after the last entry that has been run, for readers on other threads.
     pub(crate) objects: watch::Sender<LiveObjects>,
+    /// Clients that wait for the answer to submitted payments.
     pub(crate) replies: Replies,
     /// Clients that wait for an operation.
     pub(crate) waiting: Waiting,
+    /// Reports the mempool's free capacity to the threads that accept payments.
     pub(crate) room: Room,
     pub(crate) disk_space: DiskSpace,
     /// Hand-overs that arrived during a pause and still have to be stored. They must not be
@@ -96,24 +104,29 @@ pub(crate) struct Core {
     pub(crate) failure: Option<String>,
     /// Signals the end of the thread by being dropped.
     pub(crate) _alive: watch::Sender<()>,
+    /// Other threads' read-only queries, which run after the next commit.
     pub(crate) questions: Vec<Question>,
     /// Peers' state sync requests, which are answered after the next commit.
     pub(crate) sync_requests: Vec<(sync::Ask, oneshot::Sender<sync::Answer>)>,
+    /// Serves the state of a cut to peers that are syncing.
     pub(crate) state_server: StateServer,
     /// The replica's configuration, needed again when its state is replaced.
     pub(crate) config: Config,
     pub(crate) secrets: ReplicaSecrets,
+    /// A state fetched from peers, to which the replica switches after the next commit.
     pub(crate) adoption: Option<Box<Adoption>>,
-    /// Whether the ledger is an empty placeholder for the missing start state of a restarted
-    /// network. Nothing may be executed on it.
+    /// Whether the ledger is an empty placeholder, on which nothing must be executed. This happens
+    /// if the network continues a stopped network, and this node was started without the file with
+    /// its shard's initial state. The node then fetches the state from its peers.
     pub(crate) lacks_state: bool,
-    /// The queue for a follower's requests to replicas, which are all that a follower sends. `None`
-    /// for a committee member.
+    /// On a follower, the queue for its requests to replicas. A follower sends no other messages.
+    /// `None` on a committee member.
     pub(crate) queries: Option<mpsc::Sender<(NodeId, message::Ask)>>,
 }
 
 impl Core {
-    /// Runs until it is stopped or the store fails.
+    /// Runs the core thread until it is told to stop or the store fails, and then records the
+    /// reason in the replica's status.
     pub(crate) fn run(mut self) {
         let _guard = PanicGuard(self.status.clone());
         let outcome = self.serve();
@@ -127,14 +140,18 @@ impl Core {
         self.with_status(|status| status.stopped = Some(reason.clone()));
     }
 
+    /// Runs the main loop. Each iteration waits for a job or a timer, processes a group of jobs,
+    /// commits and sends the results, and then answers queries. Returns `Ok` after a request to
+    /// stop, once all writes are synced.
     fn serve(&mut self) -> Result<(), StoreError> {
         loop {
             let mut effects = Effects::default();
             self.check_disk_space(&mut effects);
             let now = self.clock.now();
-            let wait =
-                self.deadline().map_or(NAP_MAX, |at| Duration::from_micros(at.saturating_sub(now)));
-            let first = self.jobs.recv_timeout(wait.min(NAP_MAX));
+            let wait = self
+                .deadline()
+                .map_or(IDLE_WAIT_MAX, |at| Duration::from_micros(at.saturating_sub(now)));
+            let first = self.jobs.recv_timeout(wait.min(IDLE_WAIT_MAX));
             let mut taken = first.as_ref().map_or(1, Job::inputs);
             let mut is_running = match first {
                 Ok(job) => self.process_job(job, &mut effects),
@@ -146,10 +163,11 @@ impl Core {
                 taken = taken.saturating_add(job.inputs());
                 is_running = self.process_job(job, &mut effects);
             }
-            // Run the timers after the jobs. A tick sends out what is waiting, so all of the
-            // group's payments then share one batch, and all its operations share one log entry.
+            // Run the timers after the jobs. A tick flushes the waiting payments and operations, so
+            // all of the group's payments share one batch, and all its operations share one log
+            // entry.
             if !self.disk_space.is_short() {
-                self.take_input(Input::Tick, &mut effects);
+                self.apply_input(Input::Tick, &mut effects);
             }
             self.commit_and_send(effects)?;
             // Answer after the commit: an answer must not reveal a state that a crash could undo.
@@ -197,10 +215,10 @@ impl Core {
                     self.process_job(job, effects);
                 }
                 // The replica was effectively offline, so treat every other member as newly
-                // connected. That makes it ask them what it has missed.
+                // connected. The state machine then requests what it has missed from them.
                 let committee = self.replica.committee().clone();
                 for replica in committee.indices().filter(|replica| *replica != node.replica) {
-                    self.take_input(Input::Met(NodeId { replica, ..node }), effects);
+                    self.apply_input(Input::Met(NodeId { replica, ..node }), effects);
                 }
             }
         }
@@ -247,15 +265,16 @@ impl Core {
         }
     }
 
-    /// Processes one job, adding its effects to the group's. Returns `false` if the replica has to
-    /// stop.
+    /// Processes one job, and adds its effects to the group's `effects`. Queries, state sync
+    /// requests and a fetched state are only set aside, to be handled after the commit. Returns
+    /// `false` if the replica has to stop.
     fn process_job(&mut self, job: Job, effects: &mut Effects) -> bool {
         let job =
             if self.disk_space.is_short() { self.filter_while_paused(job) } else { Some(job) };
         let Some(job) = job else { return true };
         match job {
             Job::Messages(messages, _) => messages.into_iter().for_each(|(from, message)| {
-                self.take_input(Input::Message(from, message), effects)
+                self.apply_input(Input::Message(from, message), effects)
             }),
             Job::Submit(calls) => {
                 self.replica
@@ -263,23 +282,23 @@ impl Core {
                     .prefetch(&calls.iter().flat_map(Checked::payers).collect::<Vec<_>>());
                 for call in calls {
                     for (token, payment) in self.replies.open(call) {
-                        self.take_input(Input::Submit(token, payment), effects);
+                        self.apply_input(Input::Submit(token, payment), effects);
                     }
                 }
             }
             Job::Operate(calls) => {
                 for (operation, reply) in calls {
                     let token = self.waiting.open(reply);
-                    self.take_input(Input::Operate(token, operation), effects);
+                    self.apply_input(Input::Operate(token, operation), effects);
                 }
             }
             Job::Confirm(reply) => {
                 let token = self.waiting.open(reply);
-                self.take_input(Input::Confirm(token), effects)
+                self.apply_input(Input::Confirm(token), effects)
             }
-            Job::Approve(changes) => self.take_input(Input::Approve(changes), effects),
-            Job::Await(position) => self.take_input(Input::Await(position), effects),
-            Job::Ran(results) => self.take_input(Input::Ran(results), effects),
+            Job::Approve(changes) => self.apply_input(Input::Approve(changes), effects),
+            Job::Await(position) => self.apply_input(Input::Await(position), effects),
+            Job::Ran(results) => self.apply_input(Input::Ran(results), effects),
             Job::Evidence(evidence, replica) => {
                 let mut step = Effects::default();
                 self.replica.report_evidence(*evidence, replica, &self.disk, &mut step);
@@ -288,7 +307,7 @@ impl Core {
             Job::Ask(question) => {
                 self.questions.push(question);
             }
-            Job::Met(node) => self.take_input(Input::Met(node), effects),
+            Job::Met(node) => self.apply_input(Input::Met(node), effects),
             Job::Sync(ask, reply) => {
                 self.sync_requests.push((ask, reply));
             }
@@ -319,8 +338,8 @@ impl Core {
     /// startup. The replica's own votes and unfinished batches remain in the store.
     fn adopt(&mut self, adoption: Adoption) -> Result<(), StoreError> {
         let Adoption { ledger, writes, done } = adoption;
-        let is_news = ledger.epoch() > self.replica.decided();
-        if is_news {
+        let is_newer = ledger.epoch() > self.replica.decided();
+        if is_newer {
             self.indexer.flush()?;
             self.disk.push(ledger.replacing());
             self.disk.push(writes);
@@ -356,14 +375,14 @@ impl Core {
         }
         self.replica.expect_state(false);
         // The receiver may be gone.
-        done.send(is_news).ok();
+        done.send(is_newer).ok();
         Ok(())
     }
 
     /// Steps the state machine with one input, and adds the effects to those of the group. While
-    /// the ledger is only a placeholder, all messages except hand-overs, headers and times are
-    /// dropped.
-    fn take_input(&mut self, input: Input, effects: &mut Effects) {
+    /// the ledger is only a placeholder (see `lacks_state`), all messages except hand-overs,
+    /// headers and clock readings are dropped.
+    fn apply_input(&mut self, input: Input, effects: &mut Effects) {
         if let Input::Message(_, message) = &input
             && self.lacks_state
             && !matches!(**message, Message::HandOver(_) | Message::Header(_) | Message::Time(_))
@@ -387,20 +406,22 @@ impl Core {
         self.add_step(step, effects);
     }
 
-    /// Adds a step's effects to those of its group.
+    /// Adds one step's effects to those of its group, and passes any log entries that have become
+    /// final to the programs thread.
     fn add_step(&mut self, mut step: Effects, effects: &mut Effects) {
         if let Some(job) = step.run {
             self.programs.run(job, self.replica.behind());
         }
-        // Hold back the index rows for the index thread. All other writes go to `disk` now, because
-        // later steps read them.
+        // Hold back the writes to the query index, which the index thread applies. All other writes
+        // are buffered in `disk` now, because later steps read them.
         effects.writes.extend(step.writes.extract_if(.., |write| index::is_deferrable(write)));
         self.disk.push(step.writes);
         effects.sync |= step.sync;
         effects.out.append(&mut step.out);
     }
 
-    /// Commits the group's writes, then sends its messages.
+    /// Commits the group's writes, and then delivers its messages, replies and events. Finally
+    /// updates the status and the metrics that other threads read.
     fn commit_and_send(&mut self, effects: Effects) -> Result<(), StoreError> {
         if let Some(failure) = self.disk.failure() {
             return Err(failure);
@@ -435,6 +456,7 @@ impl Core {
         }
         self.indexer.write(effects.writes.as_slice().into())?;
         self.events.flush();
+        // Tell the peer book about a new key that a cut has announced for a seat, if any.
         self.peer_book.announce(match self.replica.announced() {
             Some(Reconfiguration::Seat(change)) => Some(change.new.ed25519),
             _ => None,
@@ -442,7 +464,7 @@ impl Core {
         if self.replica.me() != self.started_as {
             self.with_status(|status| status.has_new_role = true);
         }
-        self.note_clock();
+        self.update_clock_status();
         self.with_status(|status| {
             status.sequencer = self.replica.log_head().sequencer.0;
             if *status.signed_us != *self.replica.signed_at() {
@@ -457,7 +479,7 @@ impl Core {
 
     /// Publishes the round-trip time and the clock's offset from the peers, and logs a warning when
     /// the offset becomes too large.
-    fn note_clock(&self) {
+    fn update_clock_status(&self) {
         let now = self.replica.clock();
         let mut before = now;
         self.with_status(|status| {
@@ -503,9 +525,9 @@ impl Core {
                 }
                 (Effect::Publish(header), None) => {
                     // In a network of one shard there is no other shard to publish the header to.
-                    let Some(triad) = header.header.shard.parent() else { continue };
+                    let Some(triangle) = header.header.shard.parent() else { continue };
                     let body = Bytes::from(hierarchy::Message::Header(header.clone()).to_bytes());
-                    if let Err(refused) = self.swarm.publish(&topic(&triad), body) {
+                    if let Err(refused) = self.swarm.publish(&topic(&triangle), body) {
                         debug!(node = %me, %refused, "header not gossiped");
                     }
                 }
@@ -533,6 +555,8 @@ impl Core {
         }
     }
 
+    /// Logs an event of the state machine, updates the status and the metrics accordingly, and
+    /// publishes the event to waiting clients and subscribers. Called only after the commit.
     fn handle_event(&self, event: &Event) {
         let node = self.replica.me();
         match event {

@@ -1,8 +1,9 @@
-//! Pauses the replica when disk space runs low.
+//! Tells the core thread when to pause the replica because disk space is running low.
 //!
-//! A failed write stops a replica, because it cannot know what has reached the disk. A paused
-//! replica answers queries but accepts nothing that needs a write, and it resumes when there is
-//! enough space. To its peers it looks offline.
+//! A failed write stops a replica, because the replica cannot know what has reached the disk. To
+//! avoid that, the replica pauses when the free space falls below a *reserve*. A paused replica
+//! answers queries but accepts nothing that needs a write, so to its peers it looks offline. It
+//! resumes by itself when there is enough space again.
 
 use std::path::Path;
 
@@ -20,10 +21,11 @@ const MARGIN_BYTES: u64 = 64 << 20;
 /// Tracks whether the free disk space is below the reserve.
 #[derive(Debug)]
 pub(crate) struct DiskSpace {
+    /// The disk space to keep free, in bytes.
     reserve: u64,
     /// When the next check is due, in microseconds.
     due: u64,
-    /// The free bytes at the last check, if they were too few.
+    /// The free bytes at the last check if the replica is paused, and `None` otherwise.
     short: Option<u64>,
 }
 
@@ -32,8 +34,8 @@ impl DiskSpace {
         DiskSpace { reserve: u64::from(reserve_mib) << 20, due: 0, short: None }
     }
 
-    /// Checks the free space if a check is due. Returns `true` if the replica has to switch between
-    /// running and paused.
+    /// Measures the free bytes with `free` if a check is due at `now` (in microseconds). Returns
+    /// `true` if the replica has to switch between running and paused.
     pub(crate) fn check(&mut self, now: u64, free: impl FnOnce() -> Option<u64>) -> bool {
         if now < self.due {
             return false;
@@ -42,16 +44,18 @@ impl DiskSpace {
         let wanted = self.reserve.saturating_add(if self.is_short() { MARGIN_BYTES } else { 0 });
         // If the free space cannot be determined, the replica runs until a write fails.
         let short = free().filter(|free| *free < wanted);
-        let is_news = short.is_some() != self.is_short();
+        let has_changed = short.is_some() != self.is_short();
         self.short = short;
-        is_news
+        has_changed
     }
 
+    /// Returns whether space was too low at the last check, so that the replica is paused.
     pub(crate) fn is_short(&self) -> bool {
         self.short.is_some()
     }
 
-    /// Why the replica is paused, if it is.
+    /// Returns the explanation of the pause for the log and the node's status, or `None` if the
+    /// replica is not paused.
     pub(crate) fn reason(&self) -> Option<String> {
         let mib = |bytes: u64| bytes >> 20;
         let reserve = mib(self.reserve);
@@ -86,9 +90,13 @@ mod tests {
             (164, true, false),
             (100, false, false),
         ];
-        for (step, (free_mib, is_news, is_short)) in (1u64..).zip(steps) {
+        for (step, (free_mib, has_changed, is_short)) in (1u64..).zip(steps) {
             let now = step.saturating_mul(CHECK_INTERVAL_US);
-            assert_eq!(disk_space.check(now, || Some(free_mib << 20)), is_news, "{free_mib} MiB");
+            assert_eq!(
+                disk_space.check(now, || Some(free_mib << 20)),
+                has_changed,
+                "{free_mib} MiB"
+            );
             assert_eq!(
                 (disk_space.is_short(), disk_space.reason().is_some()),
                 (is_short, is_short),

@@ -1,8 +1,12 @@
-//! Distributes the core's events. The stages that payments reach go to [`watches`](crate::watches)
-//! and subscribers, and certified headers go to subscribers.
+//! Passes the events of a replica's state machine on to clients.
 //!
-//! This code runs on the core thread. While no client waits or subscribes, an event costs three
-//! atomic operations. An event for many payments is encoded once for all subscribers.
+//! Most events report that payments have reached a *stage*, such as certified, final or credited.
+//! These go to the RPC calls that wait for particular payments ([`watches`](crate::watches)), and
+//! to clients that have subscribed to the stage. Certified headers go to their own subscribers.
+//!
+//! Events are published on the core thread, so publishing must be cheap. While no client waits or
+//! subscribes, an event costs three atomic operations. An event for many payments is encoded once
+//! for all subscribers.
 
 use crate::recent::Recent;
 use crate::watches::{Reached, Watches};
@@ -21,7 +25,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Instant;
 use tokio::sync::{broadcast, watch};
 
-/// Maximum number of ids in one event of topic `stages`.
+/// The maximum number of payment ids in one notification to a subscriber.
 pub const IDS_MAX: usize = 1_024;
 
 /// Counters that tell subscriptions when to query again. Only a change matters, not the value.
@@ -42,23 +46,28 @@ impl Activity {
     }
 }
 
-/// A buffer of consecutive payments that have reached the same stage and are not published yet.
+/// Buffers consecutive single-payment events with the same stage and epoch, so that they are
+/// published as one notification.
 #[derive(Debug, Default)]
-struct Run {
-    head: Option<(Stage, Option<Epoch>)>,
+struct StageBuffer {
+    /// The stage and epoch that the buffered payments share, or `None` if the buffer is empty.
+    stage_and_epoch: Option<(Stage, Option<Epoch>)>,
     ids: Vec<PaymentId>,
 }
 
-/// Payments that this replica has abandoned.
+/// The payments that this replica, as their gateway, has recently stopped trying to finalise. They
+/// are remembered so that a client can still query the reason.
 #[derive(Debug, Default)]
 struct GivenUp {
+    /// For each id: when the payment was abandoned, the payment itself, and the reason.
     payments: HashMap<PaymentId, (Instant, SignedPayment, Reject)>,
     /// The ids in the order in which they were abandoned. An id may occur more than once.
     order: VecDeque<(Instant, PaymentId)>,
 }
 
 impl GivenUp {
-    fn note(&mut self, id: PaymentId, payment: SignedPayment, reject: Reject) {
+    /// Records an abandoned payment, and evicts the oldest records if they are too many or too old.
+    fn record(&mut self, id: PaymentId, payment: SignedPayment, reject: Reject) {
         let now = Instant::now();
         self.payments.insert(id, (now, payment, reject));
         self.order.push_back((now, id));
@@ -75,23 +84,25 @@ impl GivenUp {
     }
 }
 
+/// A client's subscription: the stages that it follows, and its queue of outgoing notifications.
 #[derive(Debug)]
 struct Subscriber {
     stages: Vec<Stage>,
     sink: EventSink,
 }
 
-/// Distributes a replica's events. The sink of each subscriber bounds its queue.
+/// Distributes a replica's events. Each subscriber has a bounded queue, its *sink*, so a slow
+/// client never blocks the core thread.
 #[derive(Debug)]
 pub struct Events {
-    /// The calls that wait for payments.
+    /// The RPC calls that wait for particular payments to reach a stage.
     pub watches: Arc<Watches>,
     /// The record of payments and operations in the last few minutes.
     pub recent: Arc<Recent>,
     subscribers: Mutex<Vec<Subscriber>>,
     /// One bit for each stage with subscribers.
     subscribed: AtomicUsize,
-    run: Mutex<Run>,
+    buffer: Mutex<StageBuffer>,
     given_up: Mutex<GivenUp>,
     headers: broadcast::Sender<Arc<CertifiedHeader>>,
     activity: watch::Sender<Activity>,
@@ -109,7 +120,7 @@ impl Default for Events {
             recent: Arc::default(),
             subscribers: Mutex::default(),
             subscribed: AtomicUsize::new(0),
-            run: Mutex::default(),
+            buffer: Mutex::default(),
             given_up: Mutex::default(),
             headers: broadcast::channel(256).0,
             activity: watch::Sender::default(),
@@ -131,16 +142,21 @@ impl Events {
         let mut subscribers = lock(&self.subscribers);
         subscribers.retain(|subscriber| !subscriber.sink.is_closed());
         subscribers.push(Subscriber { stages, sink });
-        self.note_subscribed(&subscribers);
+        self.update_subscribed(&subscribers);
     }
 
-    fn note_subscribed(&self, subscribers: &[Subscriber]) {
+    /// Recomputes the bitmask `subscribed`, which lets the core thread skip stages without
+    /// subscribers without taking the lock.
+    fn update_subscribed(&self, subscribers: &[Subscriber]) {
         let stages = subscribers.iter().flat_map(|subscriber| &subscriber.stages);
         self.subscribed.store(stages.fold(0, |bits, stage| bits | bit(*stage)), Ordering::Release);
     }
 
-    /// Publishes an event. Events for single payments with the same stage and epoch are buffered
-    /// until [`Self::flush`].
+    /// Passes an event of the state machine to the waiting calls and the subscribers.
+    ///
+    /// `Credited` and `Incoming` events concern one payment each, so they are buffered until
+    /// [`Self::flush`] and published together. Other payment events flush that buffer first, which
+    /// preserves the order.
     pub fn publish(&self, event: &Event) {
         if matches!(
             event,
@@ -169,7 +185,7 @@ impl Events {
             Event::Incoming { id, .. } => self.collect(Stage::Incoming, None, *id),
             Event::GaveUp { id, payment, reject } => {
                 self.flush();
-                lock(&self.given_up).note(*id, payment.as_ref().clone(), reject.clone());
+                lock(&self.given_up).record(*id, payment.as_ref().clone(), reject.clone());
                 self.watches.gave_up(*id, reject);
                 // If the payment was abandoned because its slot is void, do not notify subscribers
                 // here. They are told when the cut that voids the slot is published.
@@ -212,20 +228,23 @@ impl Events {
         self.headers.subscribe()
     }
 
+    /// Returns whether any waiting call or subscriber could be interested in `stage`.
     fn is_wanted(&self, stage: Stage) -> bool {
         !self.watches.is_empty() || self.subscribed.load(Ordering::Acquire) & bit(stage) != 0
     }
 
+    /// Buffers the event that payment `id` has reached `stage`. If the buffer is full, or holds
+    /// another stage or epoch, it is published first.
     fn collect(&self, stage: Stage, epoch: Option<Epoch>, id: PaymentId) {
         if !self.is_wanted(stage) {
             return;
         }
-        let mut run = lock(&self.run);
-        if run.head != Some((stage, epoch)) || run.ids.len() >= IDS_MAX {
-            self.publish_run(&mut run);
-            run.head = Some((stage, epoch));
+        let mut buffer = lock(&self.buffer);
+        if buffer.stage_and_epoch != Some((stage, epoch)) || buffer.ids.len() >= IDS_MAX {
+            self.publish_buffer(&mut buffer);
+            buffer.stage_and_epoch = Some((stage, epoch));
         }
-        run.ids.push(id);
+        buffer.ids.push(id);
     }
 
     /// Publishes the buffered events, and wakes the subscriptions that watch for activity.
@@ -233,26 +252,32 @@ impl Events {
         if self.has_moved.swap(false, Ordering::Relaxed) {
             self.activity.send_if_modified(|activity| activity.count(true, false));
         }
-        let mut run = lock(&self.run);
-        self.publish_run(&mut run);
+        let mut buffer = lock(&self.buffer);
+        self.publish_buffer(&mut buffer);
     }
 
-    fn publish_run(&self, run: &mut Run) {
-        if let Some((stage, epoch)) = run.head.take() {
-            self.watches
-                .reached(run.ids.iter().map(|id| (*id, Reached { stage, epoch, final_at: None })));
-            self.notify(stage, epoch, &run.ids);
-            run.ids.clear();
+    /// Publishes the buffered payments to the waiting calls and the subscribers, and empties the
+    /// buffer.
+    fn publish_buffer(&self, buffer: &mut StageBuffer) {
+        if let Some((stage, epoch)) = buffer.stage_and_epoch.take() {
+            self.watches.reached(
+                buffer.ids.iter().map(|id| (*id, Reached { stage, epoch, final_at: None })),
+            );
+            self.notify(stage, epoch, &buffer.ids);
+            buffer.ids.clear();
         }
     }
 
-    /// A recently abandoned payment and the reason.
+    /// Returns the payment `id` and the reason for abandoning it, if this replica has abandoned it
+    /// recently.
     pub fn given_up(&self, id: &PaymentId) -> Option<(SignedPayment, Reject)> {
         let given_up = lock(&self.given_up);
         let (at, payment, reject) = given_up.payments.get(id)?;
         (at.elapsed() <= GIVEN_UP_KEPT).then(|| (payment.clone(), reject.clone()))
     }
 
+    /// Tells the subscribers of `stage` that the payments `ids` have reached it, in notifications
+    /// of up to `IDS_MAX` ids. Removes each subscriber whose sink is closed or full.
     fn notify(&self, stage: Stage, epoch: Option<Epoch>, ids: &[PaymentId]) {
         if self.subscribed.load(Ordering::Acquire) & bit(stage) != 0 {
             let mut subscribers = lock(&self.subscribers);
@@ -263,10 +288,11 @@ impl Events {
                     ids: ids.iter().map(|id| (*id).into()).collect(),
                 };
                 let event = schema::Event::Stages(StagesText::new(&event));
-                // A full sink ends its subscription and notifies its reader.
+                // If a sink is full, `send` ends the subscription, tells the client, and returns
+                // `false`.
                 subscribers.retain(|to| !to.stages.contains(&stage) || to.sink.send(event.clone()));
             }
-            self.note_subscribed(&subscribers);
+            self.update_subscribed(&subscribers);
         }
     }
 }

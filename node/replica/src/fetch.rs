@@ -1,7 +1,10 @@
-//! Fetches the shard's state for a running replica that is too far behind to catch up cut by cut.
+//! State sync: the background task that fetches the shard's state from peers when a running replica
+//! is too far behind to catch up cut by cut.
 //!
-//! The store has two *sides* for the ledger. The replica runs on one, while the fetched state is
-//! written to the other, the *spare side*.
+//! A crash must not leave the store with a mix of the old and the new state. So the store has room
+//! for two copies of the ledger, called *sides*. The replica runs on one side, while the fetched
+//! state is written to the other, the *spare side*. The core thread then *adopts* the new state by
+//! switching sides atomically.
 //!
 //! | step | extra memory | after a crash |
 //! | --- | --- | --- |
@@ -35,8 +38,7 @@ pub(crate) const FILE: &str = "snapshot.part";
 /// Interval between checks whether the replica is too far behind.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The interval between searches for a state while the node has none at all, which can happen after
-/// a restart of the network.
+/// The interval between attempts while the node has no state at all (see `Fetch::lacks_state`).
 const CHECK_INTERVAL_WITHOUT_STATE: Duration = Duration::from_millis(200);
 
 /// The longest interval between attempts when fetched states keep failing to fit on the disk.
@@ -65,25 +67,28 @@ pub(crate) struct Fetch {
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) dir: PathBuf,
     pub(crate) network: Arc<Network>,
-    /// Whether the node started without its shard's start state. It then has to fetch a state even
-    /// if the network has only just begun.
+    /// Whether the node started without any state. This happens if the network continues a stopped
+    /// network, and the node lacks the file with its shard's initial state. The node then has to
+    /// fetch a state even if its peers are not far ahead.
     pub(crate) lacks_state: bool,
 }
 
 impl Fetch {
-    /// Runs until the replica ends.
+    /// Checks periodically whether the replica needs a later state, and fetches one if so. Runs
+    /// until the replica stops.
     pub(crate) async fn run(self) {
         let node = self.handle.node();
         let (swarm, peer_book) = (self.handle.swarm().clone(), self.peer_book.clone());
         let search = Search { node, swarm, peer_book, roster: self.handle.gate.roster().clone() };
-        let (mut pause, mut watch) = (CHECK_INTERVAL, Watch::default());
+        let (mut pause, mut tracker) = (CHECK_INTERVAL, LagTracker::default());
         self.clear_spare_side().await;
         loop {
-            let need = watch.assess(self.handle.status().epoch, &self.handle.pulse());
+            let need = tracker.assess(self.handle.status().epoch, &self.handle.pulse());
             let is_empty = self.lacks_state && self.handle.status().epoch == 0;
             match self.fetch(&search, if is_empty { Need::Yes } else { need }).await {
                 Ok(Some(cut)) => {
-                    (pause, watch) = (CHECK_INTERVAL, Watch::after(cut, &self.handle.pulse()))
+                    (pause, tracker) =
+                        (CHECK_INTERVAL, LagTracker::after(cut, &self.handle.pulse()))
                 }
                 Ok(None) => {
                     pause = if is_empty { CHECK_INTERVAL_WITHOUT_STATE } else { CHECK_INTERVAL }
@@ -100,6 +105,8 @@ impl Fetch {
                     warn!(%node, error = &error as &dyn std::error::Error, "cannot fetch the state")
                 }
             }
+            // Whatever the outcome, tell the core that no state is coming, so that it resumes
+            // signing and requesting cuts.
             if self.push(Job::Expect(false)).await.is_err() {
                 return;
             }
@@ -108,8 +115,9 @@ impl Fetch {
         }
     }
 
-    /// Fetches and adopts a state if the replica needs one. Returns the epoch and time of the
-    /// adopted cut.
+    /// Fetches and adopts a state if the replica needs one. `search` asks the peers how far ahead
+    /// they are, and downloads the state into `FILE`. Returns the epoch and the time (in
+    /// microseconds) of the adopted cut, or `None` if no state was adopted.
     async fn fetch(&self, search: &Search, need: Need) -> Result<Option<(Epoch, u64)>, FetchError> {
         if need == Need::No {
             return Ok(None);
@@ -121,8 +129,8 @@ impl Fetch {
                 info!(%node, epoch = own.0, "too far behind to catch up cut by cut: fetching the state");
                 self.set_sync_status("fetching the shard's state".to_owned(), 0);
                 // Tell the core to expect a new state. Use a blocking send, so that this job
-                // reaches the core before the state does. An error means that the core has ended.
-                // It is ignored here, because sending the next job fails too.
+                // reaches the core before the state does. An error means that the core thread has
+                // exited. We can ignore the error here, because sending the next job fails too.
                 drop(block_in_place(|| self.handle.jobs.send(Job::Expect(true))));
             }
             Step::Progress(progress) => {
@@ -160,8 +168,9 @@ impl Fetch {
         Ok(cut)
     }
 
-    /// Replaces the replica's state with the one in the file. Returns the epoch and time of its
-    /// cut, or `None` if the replica had already reached that cut.
+    /// Replaces the replica's state with the state in `FILE`. `own` is the replica's epoch before
+    /// the fetch. Returns the epoch and time of the new state's cut, or `None` if the replica had
+    /// already reached that cut.
     ///
     /// This future must not be cancelled when the replica pauses. The caller clears the spare side
     /// next, which is safe only once the core has answered whether it has switched to that side.
@@ -211,12 +220,14 @@ impl Fetch {
         }
     }
 
+    /// Publishes the progress of the fetch in the node's status.
     fn set_sync_status(&self, text: String, percent: u8) {
         self.handle.with_status(|status| {
             (status.syncing, status.fetched_percent) = (Some(text), Some(percent))
         });
     }
 
+    /// Queues a job for the core thread.
     async fn push(&self, job: Job) -> Result<(), FetchError> {
         self.handle.push(job).await.map_err(|_| FetchError::Stopped)
     }
@@ -235,6 +246,8 @@ async fn on_thread<T: Send + 'static>(
     result.await.map_err(|_| FetchError::Stopped)?
 }
 
+/// Deletes everything on the store's spare side, in several commits. Fails with `Paused` if
+/// `should_continue` returns `false` before the deletion is complete.
 fn clear_spare_side(
     store: &Arc<Store>,
     shard: ShardAddress,
@@ -251,7 +264,9 @@ fn clear_spare_side(
     }
 }
 
-/// Writes the bulk of a state to the store's spare side.
+/// Clears the store's spare side, and writes the accounts and objects of `state` to it. The core
+/// writes the small remainder when it switches sides. Fails with `Paused` if `should_continue`
+/// returns `false` before everything is written.
 fn store_beside(
     store: &Arc<Store>,
     mut state: ShardState,
@@ -276,26 +291,30 @@ enum Need {
 
 /// Tracks the replica's progress between checks, to decide whether it needs a state.
 #[derive(Debug, Default)]
-struct Watch {
+struct LagTracker {
     /// The replica's newest epoch at the last check, and whether it was behind then.
     last: Option<(u64, bool)>,
     /// The lag up to which another fetch would not help, in microseconds. It is set after a fetch.
     lag_us_max: Option<u64>,
 }
 
-impl Watch {
-    /// Starts tracking a replica that has just adopted the state of a cut.
+impl LagTracker {
+    /// Starts tracking a replica that has just adopted the state of the cut with this epoch and
+    /// time. `pulse` is a reading of the core thread's progress, whose `beat_us` serves as the
+    /// current time. The replica's *lag* is the age of its newest cut.
     ///
     /// The shard moves on during a fetch, so a slow fetch leaves the replica far behind. Fetching
     /// again would leave it just as far behind. So while it makes progress, the replica may lag by
     /// up to twice its current lag without another fetch.
-    fn after((epoch, time_us): (Epoch, u64), pulse: &Pulse) -> Watch {
+    fn after((epoch, time_us): (Epoch, u64), pulse: &Pulse) -> LagTracker {
         let lag_us = pulse.beat_us.saturating_sub(time_us);
-        Watch { last: Some((epoch.0, false)), lag_us_max: Some(lag_us.saturating_mul(2)) }
+        LagTracker { last: Some((epoch.0, false)), lag_us_max: Some(lag_us.saturating_mul(2)) }
     }
 
-    /// Decides whether the replica needs a later state, by comparing its newest `epoch` and its lag
-    /// with those at the previous check.
+    /// Decides whether the replica needs a later state, given its newest `epoch`. It does if it was
+    /// behind its shard at this check and the previous one, and has not advanced in between. It
+    /// does not if it has advanced and its lag is within `lag_us_max`. Otherwise the answer depends
+    /// on how far ahead the peers are.
     fn assess(&mut self, epoch: u64, pulse: &Pulse) -> Need {
         let is_behind = pulse.behind > 0;
         let is_within =
@@ -321,7 +340,7 @@ mod tests {
             behind: now - epoch,
             ..Pulse::default()
         };
-        let mut watch = Watch::after((Epoch(100), 100), &pulse(0, 400));
+        let mut tracker = LagTracker::after((Epoch(100), 100), &pulse(0, 400));
         for (epoch, now, need) in [
             (130, 410, Need::No),
             (135, 420, Need::No),
@@ -329,7 +348,7 @@ mod tests {
             (140, 440, Need::No),
             (150, 800, Need::IfFar),
         ] {
-            assert_eq!(watch.assess(epoch, &pulse(epoch, now)), need, "at {now}");
+            assert_eq!(tracker.assess(epoch, &pulse(epoch, now)), need, "at {now}");
         }
     }
 }

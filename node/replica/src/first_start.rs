@@ -29,7 +29,7 @@ pub fn permit(dir: &Path) -> io::Result<()> {
     durable::give_to_owner(&dir.join(FILE))
 }
 
-/// Whether the next start in `dir` is a first start.
+/// Returns whether the state directory `dir` contains the permission for a first start.
 #[must_use]
 pub fn is_permitted(dir: &Path) -> bool {
     dir.join(FILE).is_file()

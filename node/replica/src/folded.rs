@@ -1,5 +1,6 @@
-//! Keeps the summaries of triangles from recent rounds, whether computed here or fetched from other
-//! replicas.
+//! Caches the summaries of triangles from recent rounds, whether they were computed here or fetched
+//! from other replicas. The node uses them to answer queries about the global cut, such as those of
+//! provers.
 //!
 //! A *triangle* has three *parts*, which are shards or smaller triangles. In each *round*, about
 //! once a second, the parts' summaries are *folded* into the triangle's summary. The summary of the
@@ -15,26 +16,28 @@ use std::sync::{Mutex, PoisonError};
 /// Number of rounds that are kept.
 const ROUNDS_MAX: u64 = 64;
 
-/// The most entries in `Folded::ahead`, enough for about two hours of one shard. They are kept much
-/// longer than the folds, because provers request old rounds.
+/// The maximum number of entries in `Folded::ahead`. If one shard's clock is ahead, that covers
+/// about two hours. The entries are kept much longer than the folds, because provers request old
+/// rounds.
 const AHEAD_MAX: usize = 16_384;
 
-/// A verified message of the hierarchy, and its sender.
+/// A verified message of the protocol for the global cut, and its sender.
 pub(crate) type Received = (NodeId, Verified);
 
 /// The summary of a triangle, and the summaries of its three parts.
 pub type Fold = (Summary, Vec<Summary>);
 
-/// The summaries that the hierarchy has produced in recent rounds.
+/// The summaries of recent rounds, shared between threads.
 #[derive(Debug)]
 pub struct Folded {
+    /// The length of a round, in microseconds.
     round_us: u64,
     /// The folds, keyed by round and triangle.
     folds: Mutex<BTreeMap<(u64, ShardAddress), Fold>>,
     /// The epochs of parts whose clock was ahead, so that their timestamp lies after the end of the
     /// round in which they were folded. The key is the round and the part.
     ahead: Mutex<BTreeMap<(u64, ShardAddress), Epoch>>,
-    /// The number of snapshots received by gossip, indexed by the level of their triangle.
+    /// The number of headers and summaries received by gossip, indexed by their triangle's level.
     received: [AtomicU64; ShardAddress::MAX_LEVEL as usize + 1],
 }
 
@@ -61,7 +64,7 @@ impl Folded {
         self.ahead.lock().unwrap_or_else(PoisonError::into_inner).get(&(round, shard)).copied()
     }
 
-    /// The newest global cut.
+    /// Returns the newest global cut, which is the summary of the top triangle (level 0).
     #[must_use]
     pub fn cut(&self) -> Option<Summary> {
         let folds = self.folds.lock().unwrap_or_else(PoisonError::into_inner);
@@ -76,12 +79,14 @@ impl Folded {
         round.saturating_mul(self.round_us)
     }
 
-    /// The round in progress.
+    /// Returns the number of the latest round whose `end_us` is at or before `now_us`.
     pub(super) fn round_at(&self, now_us: u64) -> u64 {
         now_us.checked_div(self.round_us).unwrap_or(0)
     }
 
-    /// Keeps the summary of a triangle with those of its parts.
+    /// Stores the summary of a triangle with the summaries of its parts, and evicts all but the
+    /// last `ROUNDS_MAX` rounds. If any of these summaries is stamped after the end of the round,
+    /// its epoch is also recorded for `epoch_ahead`.
     pub fn keep(&self, summary: Summary, parts: Vec<Summary>) {
         for part in parts
             .iter()
@@ -101,14 +106,16 @@ impl Folded {
         *folds = folds.split_off(&(oldest, ShardAddress::ROOT));
     }
 
+    /// Counts a header or summary that has arrived by gossip for a triangle at `level`, for the
+    /// metrics.
     pub(super) fn count(&self, level: u8) {
         if let Some(count) = self.received.get(usize::from(level)) {
             count.fetch_add(1, Ordering::Relaxed);
         }
     }
 
-    /// Returns how many snapshots have been received by gossip at each level. Single shards have
-    /// the highest level number.
+    /// Returns `(level, count)` for each level at which headers or summaries have arrived by
+    /// gossip. Level 0 is the whole network, and single shards have the highest level.
     pub fn received(&self) -> impl Iterator<Item = (usize, u64)> + '_ {
         self.received
             .iter()

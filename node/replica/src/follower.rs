@@ -1,9 +1,10 @@
-//! Sends the queries of a follower's core to replicas. Followers receive no broadcasts, so they
+//! The task that sends a follower's queries to replicas. Followers receive no broadcasts, so they
 //! have to request everything.
 //!
-//! Cuts come from the [`stream`](crate::stream). The core requests the rest: the time, the headers
-//! of other shards, and whatever the stream's source has left out. The answers are protocol
-//! messages, which are verified and handled as usual.
+//! A separate task, the [`stream`](crate::stream), downloads the decided cuts. The follower's core
+//! thread issues queries for everything else: the time, the headers of other shards, and any part
+//! of a cut that the stream has not delivered. The answers are ordinary protocol messages, which
+//! this task verifies and passes to the core.
 
 use crate::handle::ReplicaHandle;
 use crate::ingress;
@@ -20,20 +21,21 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tracing::debug;
 
-/// Maximum number of waiting queries. The core repeats what it still needs.
+/// Maximum number of waiting queries. Dropping a query is harmless, because the core repeats it for
+/// as long as it needs the answer.
 pub(crate) const WAITING_MAX: usize = 256;
 
 /// How long a query stays queued unless the core repeats it. An older query is probably obsolete,
 /// and would only delay others.
-const WAITING_PATIENCE: Duration = Duration::from_secs(2);
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Maximum number of concurrent requests.
-const ASKED_MAX: usize = 8;
+/// Maximum number of concurrent queries to all replicas together.
+const IN_FLIGHT_MAX: usize = 8;
 
-/// The most concurrent queries to one replica. A replica accepts six concurrent requests from each
-/// follower. Two of them are left for forwarding clients' calls, one for the stream of cuts, and
-/// one for archive downloads.
-const ASKED_OF_EACH_MAX: usize = 2;
+/// Maximum number of concurrent queries to one replica. A replica accepts six concurrent requests
+/// from each follower, and the other four are needed elsewhere: two for forwarding clients' calls,
+/// one for the stream of cuts, and one for archive downloads.
+const IN_FLIGHT_PER_REPLICA_MAX: usize = 2;
 
 /// Time limit for an answer.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
@@ -42,18 +44,19 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const AVOID_AFTER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long a query is retried while the limit on concurrent requests to its replica is reached.
-const BUSY_PATIENCE: Duration = Duration::from_millis(50);
+const BUSY_TIMEOUT: Duration = Duration::from_millis(50);
 
 /// Sends a follower's queries.
 pub(crate) struct Follower {
     pub(crate) handle: Arc<ReplicaHandle>,
     pub(crate) peer_book: Arc<PeerBook>,
-    /// The core's queries.
+    /// Receives the core's queries, each with the replica that the core wants to ask.
     pub(crate) asks: mpsc::Receiver<(NodeId, message::Ask)>,
 }
 
 impl Follower {
-    /// Runs until the follower's core ends.
+    /// Queues the core's queries and sends them within the concurrency limits, until the core
+    /// exits.
     pub(crate) async fn run(mut self) {
         let mut queries = Queries::default();
         let (mut answers, mut silent) = (JoinSet::new(), BTreeMap::new());
@@ -89,15 +92,15 @@ impl Follower {
     /// Replicas in `silent` have timed out recently, and are chosen only if there is no other.
     fn connected_replica(&self, to: NodeId, silent: &BTreeMap<NodeId, Instant>) -> Option<NodeId> {
         let connected = self.handle.swarm().connected();
-        let mut here: Vec<NodeId> =
+        let mut candidates: Vec<NodeId> =
             connected.iter().filter_map(|peer| self.peer_book.node(peer)).collect();
-        here.retain(|node| node.shard == to.shard);
-        if !here.iter().all(|node| silent.contains_key(node)) {
-            here.retain(|node| !silent.contains_key(node));
+        candidates.retain(|node| node.shard == to.shard);
+        if !candidates.iter().all(|node| silent.contains_key(node)) {
+            candidates.retain(|node| !silent.contains_key(node));
         }
-        here.sort_unstable();
-        let index = usize::from(to.replica.0).checked_rem(here.len())?;
-        if here.contains(&to) { Some(to) } else { here.get(index).copied() }
+        candidates.sort_unstable();
+        let index = usize::from(to.replica.0).checked_rem(candidates.len())?;
+        if candidates.contains(&to) { Some(to) } else { candidates.get(index).copied() }
     }
 }
 
@@ -105,7 +108,9 @@ impl Follower {
 /// The core issues many at once, but only two go to a replica at a time.
 #[derive(Default)]
 struct Queries {
+    /// The queued queries, each with the time at which the core last issued it and its recipient.
     waiting: BTreeMap<Vec<u8>, (Instant, NodeId, Ask)>,
+    /// The recipient of each query that is in flight.
     running: BTreeMap<Vec<u8>, NodeId>,
 }
 
@@ -132,16 +137,17 @@ impl Queries {
         self.waiting.insert(key, (now, node, ask));
     }
 
-    /// Takes a waiting query whose replica is below its limit of concurrent requests, and marks it
-    /// as running.
+    /// Takes a waiting query whose replica is below its limit of concurrent requests, and marks the
+    /// query as running. Returns its key, its recipient and the query itself. Queries that have
+    /// waited too long are discarded.
     fn start_next(&mut self, now: Instant) -> Option<(Vec<u8>, NodeId, Ask)> {
-        if self.running.len() >= ASKED_MAX {
+        if self.running.len() >= IN_FLIGHT_MAX {
             return None;
         }
-        self.waiting
-            .retain(|_, (since, ..)| now.saturating_duration_since(*since) < WAITING_PATIENCE);
+        self.waiting.retain(|_, (since, ..)| now.saturating_duration_since(*since) < QUEUE_TIMEOUT);
         let has_room = |node: NodeId| {
-            self.running.values().filter(|other| **other == node).count() < ASKED_OF_EACH_MAX
+            self.running.values().filter(|other| **other == node).count()
+                < IN_FLIGHT_PER_REPLICA_MAX
         };
         let (key, (_, node, ask)) =
             self.waiting.extract_if(.., |_, (_, node, _)| has_room(*node)).next()?;
@@ -152,17 +158,19 @@ impl Queries {
 
 /// How a request has ended.
 enum Outcome {
+    /// The request was answered, or failed for a reason other than a timeout.
     Done,
     TimedOut,
     CoreEnded,
 }
 
-/// Sends a request and handles the answer.
+/// Sends a query to the replica `node`, verifies the messages in the answer, and passes the valid
+/// messages to the core. Each invalid message counts towards a ban of the replica.
 async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask: &Ask) -> Outcome {
     let Some(peer) = peer_book.peer(node) else { return Outcome::Done };
     let answer = match handle
         .swarm()
-        .request_when_free(peer, ask.encode(), BUSY_PATIENCE, REQUEST_TIMEOUT)
+        .request_when_free(peer, ask.encode(), BUSY_TIMEOUT, REQUEST_TIMEOUT)
         .await
     {
         Ok(answer) => Answer::decode(&answer).map_err(|error| error.to_string()),
@@ -179,7 +187,7 @@ async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask
             let mut messages = messages.into_iter().map(|message| (node, message)).peekable();
             while messages.peek().is_some() {
                 let group = messages.by_ref().take(ingress::GROUP_MAX).collect();
-                let Some(taken) = ingress::take_all(handle, group).await else {
+                let Some(taken) = ingress::deliver_all(handle, group).await else {
                     return Outcome::CoreEnded;
                 };
                 for _ in taken.into_iter().filter(|taken| *taken == Taken::Refused) {
@@ -229,7 +237,7 @@ mod tests {
     fn queries_that_are_not_repeated_expire() {
         let mut queries = Queries::default();
         add(&mut queries, 0, 0..5);
-        assert!(queries.start_next(*NOW + WAITING_PATIENCE).is_none());
+        assert!(queries.start_next(*NOW + QUEUE_TIMEOUT).is_none());
     }
 
     #[test]

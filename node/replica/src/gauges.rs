@@ -1,13 +1,13 @@
-//! Gauges of the core's thread. Health checks and `/metrics` read them without asking the thread,
-//! so they work even if it is stuck.
+//! Measurements of a running replica, kept in atomics. Health checks and `/metrics` read them
+//! without involving the core thread, so both still work if that thread is stuck.
 
 use smt_api::stage::{STAGES_FOLLOWED, Stage};
 use smt_types::Epoch;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// Measurements of a replica, most of which the core thread writes. The programs thread writes
-/// `programs_us` and `gas`. Times are in microseconds of the process's clock.
+/// The measurements of a replica. The core thread writes most of them, and the programs thread
+/// writes `programs_us` and `gas`. All times are in microseconds.
 #[derive(Debug)]
 pub struct Gauges {
     /// When the replica started.
@@ -15,11 +15,13 @@ pub struct Gauges {
     /// The time from the replica's start until it executed its newest cut, or `u64::MAX` before the
     /// first cut.
     executed_us: AtomicU64,
-    /// When the core thread last finished a group of inputs. An idle thread does so twice a second.
+    /// The core thread's heartbeat: the wall-clock time at which it last finished a group of
+    /// inputs. An idle thread still updates it twice a second.
     beat_us: AtomicU64,
-    /// Number of epochs that have a certified header but are not decided here.
+    /// How far this replica is behind: the number of epochs that its shard has certified, but whose
+    /// cuts this replica has not decided yet.
     behind: AtomicU64,
-    /// Time of the newest cut; 0 before the first.
+    /// The timestamp of the newest cut, or 0 before the first cut.
     cut_us: AtomicU64,
     /// The total time that the programs thread has worked since the start.
     programs_us: AtomicU64,
@@ -28,13 +30,14 @@ pub struct Gauges {
     /// The memory held by old versions of the tries while a cut's state is served to other nodes,
     /// in bytes.
     held_bytes: AtomicU64,
-    /// The oldest cut whose state this replica has served to nodes that may still be catching up,
-    /// or 0 if there is none. Those nodes need all later cuts.
+    /// The epoch of the oldest state that other nodes have recently downloaded from this replica,
+    /// or 0 if there is none. Those nodes need all later cuts in order to catch up.
     needed_from: AtomicU64,
     /// The time until which the core skips its requests for cuts, because the stream task is
     /// delivering them. The stream task writes this value.
     quiet_until_us: AtomicU64,
-    /// Number of payments that have reached each of [`STAGES_FOLLOWED`] since the start.
+    /// The number of payments that have reached each stage since the start, in the order of
+    /// [`STAGES_FOLLOWED`]. A stage is a payment's status, such as certified, final or rejected.
     stages: [AtomicU64; STAGES_FOLLOWED.len()],
 }
 
@@ -48,7 +51,7 @@ pub struct Pulse {
     pub since_cut_us: Option<u64>,
     /// When the core thread last finished a group of inputs. See [`Gauges`].
     pub beat_us: u64,
-    /// The number of epochs that have a certified header but are not decided here.
+    /// The number of epochs that the shard has certified, but that this replica has not decided.
     pub behind: u64,
     /// The timestamp of the newest cut, or 0 before the first.
     pub cut_us: u64,
@@ -58,9 +61,9 @@ pub struct Pulse {
     pub gas: u64,
     /// The memory held for serving a cut's state to other nodes, in bytes.
     pub held_bytes: u64,
-    /// The oldest cut from which nodes that fetched their state here may still be catching up.
+    /// The epoch of the oldest state that other nodes have recently downloaded from this replica.
     pub needed_from: Option<Epoch>,
-    /// The number of payments that have reached each followed stage since the start.
+    /// The number of payments that have reached each stage in `STAGES_FOLLOWED` since the start.
     pub stages: [u64; STAGES_FOLLOWED.len()],
 }
 
@@ -117,7 +120,8 @@ impl Gauges {
         self.programs_us.fetch_add(u64::try_from(time.as_micros()).unwrap_or(0), Ordering::Relaxed);
     }
 
-    /// Records the memory and the oldest cut that are being kept for nodes that fetch the state.
+    /// Records what this replica retains for nodes that download its state: the memory in bytes,
+    /// and the epoch from which those nodes need cuts.
     pub(crate) fn set_serving(&self, held_bytes: usize, needed_from: Option<Epoch>) {
         self.held_bytes.store(u64::try_from(held_bytes).unwrap_or(u64::MAX), Ordering::Relaxed);
         self.needed_from.store(needed_from.map_or(0, |epoch| epoch.0), Ordering::Relaxed);
@@ -129,12 +133,12 @@ impl Gauges {
         self.quiet_until_us.store(time_us, Ordering::Relaxed);
     }
 
-    /// Whether the stream of cuts is delivering.
+    /// Returns whether the stream task is delivering cuts, so that the core need not request them.
     pub(crate) fn is_streaming(&self, now_us: u64) -> bool {
         now_us < self.quiet_until_us.load(Ordering::Relaxed)
     }
 
-    /// Counts payments that have reached a stage.
+    /// Adds `payments` to the counter of `stage`. Does nothing if that stage has no counter.
     pub(crate) fn reached(&self, stage: Stage, payments: usize) {
         let counters = STAGES_FOLLOWED.iter().zip(&self.stages);
         if let Some((_, counter)) = counters.into_iter().find(|(followed, _)| **followed == stage) {
@@ -142,7 +146,7 @@ impl Gauges {
         }
     }
 
-    /// The current values.
+    /// Returns a snapshot of the current values.
     #[must_use]
     pub fn read(&self) -> Pulse {
         let read = |gauge: &AtomicU64| gauge.load(Ordering::Relaxed);

@@ -1,5 +1,8 @@
-//! Validates gossiped snapshots, and decides which of them to relay and to use. A snapshot is
-//! either a shard's certified header or a replica's signed summary of a triangle of shards.
+//! Validates the snapshots that arrive by gossip, and decides which of them to relay and to use.
+//! The ingress task calls this module for each gossiped message.
+//!
+//! A snapshot is either a shard's certified header or a replica's signed summary of a triangle. It
+//! is published on the gossip topic of the parent triangle.
 //!
 //! Whether a snapshot is relayed depends only on the message and the clock, and not on this
 //! replica's progress. Otherwise a replica that is behind would fail to relay valid messages that
@@ -23,21 +26,28 @@ const HEADERS_MAX: usize = 64;
 /// rounds it may be behind, and how many ahead.
 const ROUNDS: (u64, u64) = (8, 1);
 
-/// The number of signatures from which a header is verified with `block_in_place`, because it would
-/// otherwise delay the runtime worker's other tasks.
+/// A header with at least this many signatures is verified with `block_in_place`, because verifying
+/// it would otherwise delay the other tasks on the same tokio worker.
 const MANY_SIGNERS: usize = 4;
 
 /// The headers and summaries that were relayed recently.
 #[derive(Debug, Default)]
 pub(super) struct Gossip {
+    /// The epochs and digests of each shard's newest headers.
     headers: BTreeMap<ShardAddress, BTreeSet<(Epoch, Digest)>>,
-    said: BTreeMap<(u64, ShardAddress), Claims>,
+    /// The signed summaries, by round and triangle. `Claims` refuses duplicates, and limits the
+    /// number of summaries from each signer.
+    summaries: BTreeMap<(u64, ShardAddress), Claims>,
 }
 
 impl Gossip {
-    /// Verifies a gossiped snapshot, passes it to the hierarchy task if it is valid, and returns
-    /// the verdict on relaying it.
-    pub(super) async fn take(
+    /// Verifies a gossiped snapshot and, if it is valid, passes it to the hierarchy task. A header
+    /// also goes to the core. `from` is the replica that relayed the snapshot, if known, and
+    /// `received_on` is the gossip topic.
+    ///
+    /// Returns `Accept` if the snapshot should be relayed, `Reject` if it is invalid and its sender
+    /// is at fault, and `Ignore` if it should only be dropped.
+    pub(super) async fn validate(
         &mut self,
         handle: &ReplicaHandle,
         clock: &Clock,
@@ -61,10 +71,12 @@ impl Gossip {
             hierarchy::Message::Summary(signed) => {
                 let summary = &signed.summary;
                 let now = handle.folded.round_at(clock.now());
-                let is_now = (now.saturating_sub(ROUNDS.0)..=now.saturating_add(ROUNDS.1))
+                let is_current = (now.saturating_sub(ROUNDS.0)..=now.saturating_add(ROUNDS.1))
                     .contains(&summary.round);
-                let said = self.said.get(&(summary.round, summary.triangle));
-                if !is_now || said.is_some_and(|said| !said.accepts(&signed.by, summary)) {
+                let summaries = self.summaries.get(&(summary.round, summary.triangle));
+                if !is_current
+                    || summaries.is_some_and(|summaries| !summaries.accepts(&signed.by, summary))
+                {
                     return Verdict::Ignore;
                 }
                 (summary.triangle, signed.by)
@@ -72,14 +84,16 @@ impl Gossip {
             _ => return Verdict::Reject,
         };
         let sender = from.unwrap_or(sender);
-        let is_here =
+        // A snapshot belongs on the topic of its parent triangle, and concerns us only if our shard
+        // lies in that triangle.
+        let is_our_topic =
             |above: ShardAddress| is_in(&handle.node.shard, &above) && topic(&above) == received_on;
-        if !triangle.parent().is_some_and(is_here) {
+        if !triangle.parent().is_some_and(is_our_topic) {
             return Verdict::Ignore;
         }
-        let is_long = matches!(&message, hierarchy::Message::Header(header) if header.signatures.len() >= MANY_SIGNERS);
+        let is_slow = matches!(&message, hierarchy::Message::Header(header) if header.signatures.len() >= MANY_SIGNERS);
         let check = || smt_hierarchy::verify(&handle.gate, message);
-        let checked = match if is_long { tokio::task::block_in_place(check) } else { check() } {
+        let checked = match if is_slow { tokio::task::block_in_place(check) } else { check() } {
             Ok(checked) => checked,
             Err(refused) => {
                 debug!(%refused, "gossiped snapshot refused");
@@ -90,6 +104,7 @@ impl Gossip {
                 };
             }
         };
+        // Count the snapshot for the metrics.
         handle.folded.count(triangle.level());
         match &*checked {
             hierarchy::Message::Header(certified) => {
@@ -111,8 +126,8 @@ impl Gossip {
             hierarchy::Message::Summary(signed) => {
                 let (round, signed) = (signed.summary.round, signed.as_ref().clone());
                 let oldest = handle.folded.round_at(clock.now()).saturating_sub(ROUNDS.0);
-                self.said = self.said.split_off(&(oldest, ShardAddress::ROOT));
-                self.said.entry((round, triangle)).or_default().take(signed);
+                self.summaries = self.summaries.split_off(&(oldest, ShardAddress::ROOT));
+                self.summaries.entry((round, triangle)).or_default().take(signed);
             }
             _ => {}
         }

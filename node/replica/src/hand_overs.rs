@@ -1,14 +1,14 @@
 //! Keeps the *roster*, this node's record of every shard's committees, up to date. It requests
 //! hand-overs from each replica that connects or that refers to an unknown committee.
 //!
-//! This uses requests instead of one-way messages. A node whose key has been replaced must learn of
-//! the hand-over too. But its peers no longer treat it as a committee member, so they accept only
-//! requests from it.
+//! Hand-overs are pulled with requests, so that a node whose key has been replaced can learn of its
+//! replacement. Its peers no longer exchange protocol messages with such a node, but they still
+//! answer its requests.
 //!
-//! In the handshake, a node refuses a peer whose key comes from a hand-over that the node does not
-//! know yet. There are two exceptions: a key that a cut has announced, and a *bootnode*, a peer
-//! that the operator has configured. So a node that was offline while all its peers were replaced
-//! needs a bootnode.
+//! A node that was offline while all its peers got new keys needs a *bootnode*, a peer that its
+//! operator has configured. The reason is that the handshake refuses a peer whose key comes from a
+//! hand-over that the node does not know yet. It makes an exception only for bootnodes, and for a
+//! key that a cut has announced as the next holder of a seat.
 
 use crate::handle::ReplicaHandle;
 use crate::ingress;
@@ -27,8 +27,8 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tracing::debug;
 
-/// The most replicas that may wait in the queue to be asked for hand-overs. Dropping one is
-/// harmless, because its next message that refers to the unknown committee queues it again.
+/// Maximum number of replicas in the queue of those to ask for hand-overs. Dropping a replica from
+/// the queue is harmless, because its next message about the unknown committee queues it again.
 pub(super) const WAITING_MAX: usize = 64;
 
 /// Time limit for an answer.
@@ -38,38 +38,40 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// The number of retries when a peer does not answer.
-const TRIES: usize = 4;
+const RETRIES: usize = 4;
 
 /// The task that requests hand-overs from peers.
 pub(super) struct HandOvers {
     pub(super) handle: Arc<ReplicaHandle>,
     pub(super) peer_book: Arc<PeerBook>,
+    /// Receives connection events. `Contact::Met` means that a peer has connected.
     pub(super) contacts: broadcast::Receiver<Contact>,
     /// Receives the replicas that have referred to a committee that this node does not know.
     pub(super) ahead: mpsc::Receiver<NodeId>,
 }
 
 impl HandOvers {
-    /// Returns whether `peer` need not be asked for hand-overs when it connects. That is so if it
-    /// belongs to a distant shard and a replica of an adjacent shard is connected, because that
-    /// replica knows as much. This saves many requests, since distant peers connect and disconnect
-    /// all the time.
-    fn is_needless(&self, peer: &PeerId) -> bool {
-        let steps = |peer: &PeerId| {
+    /// Returns whether the request for hand-overs to the newly connected `peer` can be skipped. It
+    /// can if `peer` belongs to a distant shard and we are connected to a replica of an adjacent
+    /// shard, which can supply the same hand-overs. This saves many requests, since distant peers
+    /// connect and disconnect all the time.
+    fn can_skip(&self, peer: &PeerId) -> bool {
+        let hops = |peer: &PeerId| {
             self.peer_book.node(peer).map(|node| distance(node.shard, self.handle.node().shard))
         };
-        steps(peer) > Some(1)
-            && self.handle.swarm().connected().iter().any(|other| steps(other) == Some(1))
+        hops(peer) > Some(1)
+            && self.handle.swarm().connected().iter().any(|other| hops(other) == Some(1))
     }
 
-    /// Runs until the task is aborted.
+    /// Requests hand-overs from each peer that connects or refers to an unknown committee, with at
+    /// most one request in flight per peer. Runs until the task is aborted.
     pub(super) async fn run(mut self) {
         let mut asked: BTreeSet<PeerId> = BTreeSet::new();
         let mut answers: JoinSet<PeerId> = JoinSet::new();
         loop {
             let peers = tokio::select! {
                 contact = self.contacts.recv() => match contact {
-                    Ok(Contact::Met(peer)) if self.is_needless(&peer) => continue,
+                    Ok(Contact::Met(peer)) if self.can_skip(&peer) => continue,
                     Ok(Contact::Met(peer)) => vec![peer],
                     Ok(Contact::Refused(..) | Contact::Replaced(_)) => continue,
                     Err(RecvError::Lagged(_)) => self.handle.swarm().connected(),
@@ -83,6 +85,7 @@ impl HandOvers {
             };
             for peer in peers {
                 let is_replica = self.peer_book.node(&peer).is_some();
+                // The swarm knows a peer's wire version only while the peer is connected.
                 if self.handle.swarm().version(&peer).is_some() && asked.insert(peer) {
                     answers.spawn(pull(self.handle.clone(), peer, is_replica));
                 } else if !is_replica {
@@ -93,9 +96,11 @@ impl HandOvers {
     }
 }
 
-/// Requests hand-overs from one peer until it has no new ones, and returns the peer's id.
+/// Requests hand-overs from one peer until it has no new ones, and returns the peer's id. Each
+/// valid hand-over is added to the roster and passed to the core. `is_replica` tells whether the
+/// peer is known to hold a seat.
 async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> PeerId {
-    let mut tries = 0..TRIES;
+    let mut tries = 0..RETRIES;
     loop {
         let known = handle.gate.roster().ask();
         let Some(hand_overs) = ask(handle.swarm(), peer, known.clone()).await else {
@@ -106,7 +111,7 @@ async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> Pee
         // A hand-over carries its own proof, so its sender does not matter.
         let from = NodeId::follower(handle.node().shard);
         for hand_over in hand_overs {
-            if ingress::take(&handle, from, Message::HandOver(Box::new(hand_over))).await
+            if ingress::deliver(&handle, from, Message::HandOver(Box::new(hand_over))).await
                 != Taken::Handed
             {
                 break;
@@ -126,8 +131,9 @@ async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> Pee
     peer
 }
 
-/// Requests the hand-overs that follow those summarized in `known` from a peer. The answer is not
-/// verified.
+/// Asks a peer for the hand-overs that we lack. `known` is the roster's request, which identifies
+/// the newest committee that we know of each shard. Returns the hand-overs unverified, or `None` if
+/// the request fails.
 pub async fn ask(swarm: &SwarmHandle, peer: PeerId, known: message::Ask) -> Option<Vec<HandOver>> {
     let body = Ask::Follow(known).encode();
     let answer = match swarm.request(peer, body.clone(), REQUEST_TIMEOUT).await {

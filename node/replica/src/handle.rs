@@ -1,4 +1,8 @@
 //! The interface of a running replica for the rest of the process.
+//!
+//! The RPC server and the replica's background tasks share one `ReplicaHandle`. They use it to
+//! queue inputs (*jobs*) for the core thread, to read the replica's status, and to reach its store
+//! and its peers.
 
 use crate::batcher::Batcher;
 use crate::events::Events;
@@ -30,7 +34,7 @@ use std::time::Duration;
 use tokio::sync::{Semaphore, broadcast, mpsc, oneshot, watch};
 use tokio::time::Instant;
 
-/// A replica's status, written by its thread.
+/// A replica's status, which the core thread and the background tasks keep up to date.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Status {
     /// Newest decided epoch.
@@ -45,19 +49,19 @@ pub struct Status {
     /// When each seat of the committee last signed, in microseconds since 1970. A follower does not
     /// see the signatures of individual seats.
     pub signed_us: Arc<BTreeMap<ReplicaIndex, u64>>,
-    /// The seat that puts operations in order.
+    /// The seat of the current sequencer.
     pub sequencer: u8,
     /// Why the replica has permanently stopped voting, if it has.
     pub not_voting: Option<String>,
-    /// Why the shard's cuts have stopped.
+    /// A description of the fork, if this shard has forked and its cuts have therefore stopped.
     pub forked: Option<String>,
-    /// Why the thread has ended.
+    /// Why the core thread has exited, if it has.
     pub stopped: Option<String>,
     /// The free disk space below which the replica pauses, in bytes.
     pub disk_reserve_bytes: u64,
     /// A description of the disk space shortage, while the replica is paused because of it.
     pub paused: Option<String>,
-    /// A description of a violated network invariant, namely that another shard has forked.
+    /// A description of the fork, if another shard has forked.
     pub broken: Option<String>,
     /// A description of the mismatch, if the money in the last complete global cut does not add up
     /// to the genesis supply.
@@ -68,22 +72,27 @@ pub struct Status {
     /// a fetch.
     pub fetched_percent: Option<u8>,
     /// Whether the replica has to be restarted, because it has gained or lost its seat, or because
-    /// its next keys have been seated.
+    /// the seat has passed to the replacement keys that this node holds.
     pub has_new_role: bool,
-    /// The status of this node's keys that have no seat, as text for the operator.
+    /// If this node holds keys that have no seat, a text that tells the operator whether they are
+    /// waiting for a seat or have lost it.
     pub seat: Option<String>,
 }
 
 /// A running replica.
 pub struct ReplicaHandle {
     pub(crate) node: NodeId,
+    /// The core thread's input queue.
     pub(crate) jobs: SyncSender<Job>,
     /// Limits the peers' messages in the job queue, with one permit per message.
     pub(crate) messages: Arc<Semaphore>,
     pub(crate) swarm: SwarmHandle,
     pub(crate) store: Arc<Store>,
+    /// Verifies incoming messages and clients' requests.
     pub(crate) gate: Gate,
+    /// The queue that verifies clients' payments and passes them to the core.
     pub(crate) payments: Payments<Job>,
+    /// The queue that verifies clients' operations and passes them to the core.
     pub(crate) operations: Batcher<Unchecked, Job>,
     /// Distributes events to waiting clients.
     pub events: Arc<Events>,
@@ -91,12 +100,15 @@ pub struct ReplicaHandle {
     pub(crate) gauges: Arc<Gauges>,
     /// The newest state of the shared objects.
     pub objects: watch::Receiver<LiveObjects>,
+    /// Broadcasts connection events, such as that a peer has connected.
     pub(crate) contacts: broadcast::Sender<Contact>,
+    /// The hierarchy task's queue of verified messages.
     pub(crate) hierarchy_inbox: mpsc::Sender<Received>,
     /// Reports replicas that refer to an unknown committee to the task that requests hand-overs.
     pub(crate) ahead: mpsc::Sender<NodeId>,
-    /// A channel that closes when the core thread ends.
+    /// A channel that closes when the core thread exits.
     pub ended: watch::Receiver<()>,
+    /// The recent summaries of triangles, including the global cuts.
     pub(crate) folded: Folded,
     /// The temporary connections to distant shards.
     pub visits: Arc<Visits>,
@@ -104,7 +116,8 @@ pub struct ReplicaHandle {
     pub has_histories: bool,
     /// The epochs that the replica has in its store and in its archive.
     pub past: Past,
-    /// Whether the operator has configured an archive, which then has to be kept up to date.
+    /// Whether the operator has explicitly configured an archive. If so, the newest epochs are
+    /// written to it when the node shuts down.
     pub(crate) seals_promptly: bool,
 }
 
@@ -169,9 +182,9 @@ impl ReplicaHandle {
         &self.swarm
     }
 
-    /// Submits one call's payments and returns their progress in order, as soon as all have reached
-    /// `wanted` or failed, or at `deadline`. Payments that do not fit into the queue are refused
-    /// ([`Busy`](crate::watches::SubmitError::Busy)).
+    /// Submits the payments of one client request. Waits until each has reached the stage `wanted`
+    /// or has failed, but not beyond `deadline`, and returns their progress in order. Payments that
+    /// do not fit into the queue are refused ([`Busy`](crate::watches::SubmitError::Busy)).
     ///
     /// # Errors
     /// [`Unavailable::Stopped`].
@@ -186,14 +199,14 @@ impl ReplicaHandle {
         watch.wait(deadline).await.ok_or(Unavailable::Stopped)
     }
 
-    /// The queue of client payments.
+    /// Returns the queue of client payments.
     #[must_use]
     pub fn payments(&self) -> &Payments<Job> {
         &self.payments
     }
 
-    /// Submits an operation on a shared object and waits until it has run. `None` if the replica
-    /// stops or pauses.
+    /// Submits an operation on a shared object and waits until it has run. Returns `None` if the
+    /// replica stops, or is paused for lack of disk space.
     pub async fn operate(&self, operation: SignedOperation) -> Option<Outcome> {
         let (reply, answer) = oneshot::channel();
         self.operations.push((operation, reply), 1);
@@ -211,15 +224,17 @@ impl ReplicaHandle {
         }
     }
 
-    /// Waits until this replica has run every operation that any replica had answered before this
-    /// call. Returns `None` if the replica stops or pauses.
+    /// Waits until this replica has run every operation whose result any client had received before
+    /// this call, so that a subsequent read is not stale. Returns `None` if the replica stops, or
+    /// is paused for lack of disk space.
     pub async fn confirm(&self) -> Option<Outcome> {
         let (reply, answer) = oneshot::channel();
         self.push(Job::Confirm(reply)).await.ok()?;
         answer.await.ok()
     }
 
-    /// Runs `question` on the core's thread.
+    /// Runs the read-only closure `question` on the core thread after its next commit, and returns
+    /// the closure's result.
     ///
     /// # Errors
     /// [`Unavailable`].
@@ -236,10 +251,12 @@ impl ReplicaHandle {
         answer.await.map_err(|_| Unavailable::Stopped)
     }
 
-    /// Decides whether a message from `from` that failed verification counts against its sender. It
-    /// does not if it refers to an unknown or replaced committee, because an honest replica may be
-    /// ahead of this one or behind it. Such a message is only dropped. An unknown committee also
-    /// triggers a request for hand-overs.
+    /// Decides whether the sender `from` is at fault for a message that has failed verification.
+    /// Returns `Refused` if so, and `Dropped` if not.
+    ///
+    /// The sender is not at fault if the message refers to an unknown or a replaced committee,
+    /// because an honest replica can be ahead of us or behind us. If the committee is unknown, the
+    /// sender is asked for hand-overs.
     pub fn refused(&self, from: NodeId, refused: &Refused) -> Taken {
         match refused {
             Refused::Unknown(_) => {
@@ -252,8 +269,8 @@ impl ReplicaHandle {
         }
     }
 
-    /// Spawns `task`, and cancels it when the core thread ends. Otherwise a task that waits for a
-    /// payment would keep the store open until its deadline.
+    /// Spawns `task`, and cancels it when the core thread exits. Otherwise a task that waits for a
+    /// payment would keep the store open until the task's deadline.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut ended = self.ended.clone();
         tokio::spawn(async move {
@@ -273,13 +290,13 @@ impl ReplicaHandle {
     /// Queues a job. If the queue stays full, fails after a short wait, so that clients do not pile
     /// up.
     pub async fn push(&self, job: Job) -> Result<(), Unavailable> {
-        tokio::time::timeout(Duration::from_secs(4), self.hand_on(job))
+        tokio::time::timeout(Duration::from_secs(4), self.push_waiting(job))
             .await
             .unwrap_or(Err(Unavailable::Busy))
     }
 
     /// Queues a job, and waits as long as the queue is full.
-    pub(crate) async fn hand_on(&self, mut job: Job) -> Result<(), Unavailable> {
+    pub(crate) async fn push_waiting(&self, mut job: Job) -> Result<(), Unavailable> {
         loop {
             match self.jobs.try_send(job) {
                 Ok(()) => return Ok(()),
@@ -290,13 +307,14 @@ impl ReplicaHandle {
         }
     }
 
-    /// Stops the replica's voting until the process ends.
+    /// Makes the replica stop voting until the process is restarted. This is called when another
+    /// running node turns out to have the same key.
     pub fn step_back(self: &Arc<Self>, reason: &str) {
         let (handle, job) = (self.clone(), Job::StepBack(reason.to_owned()));
         tokio::spawn(async move { handle.push(job).await });
     }
 
-    /// Stops the core's thread after its last commit.
+    /// Tells the core thread to commit its writes and exit. Does not wait for it.
     pub fn stop(&self) {
         // If the queue is full, let a helper thread wait for room. If the core thread has already
         // ended, there is nothing to do.

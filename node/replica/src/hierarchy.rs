@@ -1,8 +1,8 @@
-//! A replica's part in the hierarchy that combines (*folds*) the snapshots of all shards into one
-//! global cut per round. Three shards form a *triangle*, and three triangles form a larger one.
+//! The hierarchy task, which performs a replica's part in computing the global cut. In each round,
+//! each triangle combines (*folds*) the headers or summaries of its three parts into one summary.
 //!
-//! [`smt_hierarchy`] has the rules, and this module connects them to gossip, messages and the
-//! clock. Payments and credits do not depend on it.
+//! The state machine is in [`smt_hierarchy`]. This module connects it to gossip, direct messages
+//! and the clock. Payments and credits do not depend on this task.
 
 use crate::folded::Received;
 use crate::handle::ReplicaHandle;
@@ -22,30 +22,32 @@ use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::mpsc;
 use tracing::{debug, error};
 
-/// The first byte of a hierarchy message. It cannot be confused with a message for the core, which
-/// begins with its kind, a small number.
+/// The first byte of a direct message for the hierarchy task. A message for the core thread begins
+/// with a small number instead, so the two cannot be confused.
 const MARK: u8 = 0xff;
 
-/// The largest gossiped message, in bytes. A header that changes more than about 500 channels is
-/// larger, so the other shards of its triangle have to request it.
+/// Maximum size of a gossiped message, in bytes. A header that updates more than about 500 channels
+/// exceeds this size and is not gossiped, so the other shards of its triangle have to request it.
 pub(super) const BYTES_MAX: usize = 63 << 10;
 
 /// Maximum number of waiting messages. Lost ones are requested again.
 pub(super) const WAITING_MAX: usize = 1024;
 
-/// The gossip topic of a triangle. Its three parts publish their snapshots there.
+/// Returns the gossip topic on which a triangle's three parts publish their headers or summaries.
 #[must_use]
 pub fn topic(triangle: &ShardAddress) -> String {
     format!("triangle/{triangle}")
 }
 
-/// Strips the mark from a hierarchy message. Returns `None` for any other message.
+/// Strips the leading `MARK` byte from a hierarchy message. Returns `None` for any other message.
 pub(super) fn unmarked(body: &[u8]) -> Option<&[u8]> {
     body.strip_prefix(&[MARK])
 }
 
-/// Verifies a hierarchy message and queues it, or drops it if the queue is full.
-pub(super) fn take(handle: &ReplicaHandle, from: NodeId, bytes: &[u8]) -> Taken {
+/// Decodes and verifies a direct message from the replica `from`, and queues it for the hierarchy
+/// task. Returns `Handed` for a valid message, even if the queue is full and the message is lost,
+/// and `Refused` if the sender is at fault.
+pub(super) fn deliver(handle: &ReplicaHandle, from: NodeId, bytes: &[u8]) -> Taken {
     let message = Message::from_bytes(bytes, MAX_MESSAGE_BYTES).ok();
     match message.map(|message| smt_hierarchy::verify(&handle.gate, message)) {
         Some(Ok(message)) => {
@@ -61,10 +63,16 @@ pub(super) fn take(handle: &ReplicaHandle, from: NodeId, bytes: &[u8]) -> Taken 
     }
 }
 
-/// Passes a header that arrived as a protocol message to the hierarchy, if it belongs to another
-/// shard of our triangle. Such headers come with credits, or are requested to verify credits. This
-/// may be the only way to learn that shard's last header, which nobody gossips.
-pub(super) fn overhear(handle: &ReplicaHandle, from: NodeId, certified: &CertifiedHeader) {
+/// Gives the hierarchy task a copy of a header that arrived in a message for the core, if the
+/// header belongs to another shard of our triangle.
+///
+/// The core receives such headers in order to verify credits. If the other shard's last header is
+/// not being gossiped, this can be the only way for the hierarchy task to learn it.
+pub(super) fn deliver_sibling_header(
+    handle: &ReplicaHandle,
+    from: NodeId,
+    certified: &CertifiedHeader,
+) {
     let shard = certified.header.shard;
     if shard != handle.node.shard
         && shard.parent() == handle.node.shard.parent()
@@ -75,33 +83,35 @@ pub(super) fn overhear(handle: &ReplicaHandle, from: NodeId, certified: &Certifi
     }
 }
 
-/// Runs this replica's part of the hierarchy.
-pub(super) struct Folding {
+/// The state of the hierarchy task.
+pub(super) struct HierarchyTask {
     pub(super) handle: Arc<ReplicaHandle>,
     pub(super) peer_book: Arc<PeerBook>,
     pub(super) hierarchy: Hierarchy,
     pub(super) clock: Clock,
+    /// Receives verified messages, each with its sender.
     pub(super) inbox: mpsc::Receiver<Received>,
 }
 
 /// Returns the newest stored header of each shard in this replica's triangle. The hierarchy is
 /// given these at startup, because a shard that has stopped would never publish another header.
-fn stored(handle: &ReplicaHandle) -> Vec<CertifiedHeader> {
+fn stored_headers(handle: &ReplicaHandle) -> Vec<CertifiedHeader> {
     let (here, reader) = (handle.node.shard, Committed(&handle.store));
-    let triad = here.siblings().into_iter().flatten();
-    let others = triad
+    let siblings = here.siblings().into_iter().flatten();
+    let others = siblings
         .filter_map(|shard| stored::header(&reader, shard, stored::newest_of(&reader, shard)?));
     let own = stored::header(&reader, here, Epoch(handle.status().epoch));
     others.chain(own).collect()
 }
 
-impl Folding {
-    /// Runs until the task is aborted.
+impl HierarchyTask {
+    /// Feeds the state machine with peers' messages, newly certified headers and timer ticks, and
+    /// carries out its effects. Runs until the task is aborted.
     pub(super) async fn run(mut self) {
         let mut headers = self.handle.events.headers();
         let mut effects = Vec::new();
-        for header in stored(&self.handle) {
-            if let Some(input) = self.certified(&header) {
+        for header in stored_headers(&self.handle) {
+            if let Some(input) = self.header_input(&header) {
                 self.hierarchy.step(self.clock.now(), input, &mut effects);
             }
         }
@@ -111,7 +121,7 @@ impl Folding {
             let input = tokio::select! {
                 Some((from, message)) = self.inbox.recv() => Some(Input::Message(from, message)),
                 header = headers.recv() => match header {
-                    Ok(header) => self.certified(&header),
+                    Ok(header) => self.header_input(&header),
                     // Missing a header here is harmless, because other replicas of the triangle
                     // have it.
                     Err(RecvError::Lagged(_)) => None,
@@ -127,7 +137,7 @@ impl Folding {
     }
 
     /// Turns a certified header that this replica already has into an input for the hierarchy.
-    fn certified(&self, header: &CertifiedHeader) -> Option<Input> {
+    fn header_input(&self, header: &CertifiedHeader) -> Option<Input> {
         // This is cheap for a header that has just been verified, because signature checks are
         // cached.
         let checked =
@@ -136,6 +146,9 @@ impl Folding {
         Some(Input::Message(self.handle.node, checked))
     }
 
+    /// Carries out an effect of the state machine: sends or gossips a message, keeps a finished
+    /// summary for queries, or records in the replica's status whether the money in a global cut
+    /// adds up to the genesis supply.
     fn carry_out(&self, effect: Effect) {
         let node = self.handle.node;
         match effect {

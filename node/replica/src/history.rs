@@ -1,7 +1,9 @@
-//! Reads account histories from the store and from the archive.
+//! Reads an account's history, the list of payments that it has made and received, for clients'
+//! queries. (This is not the shard's history, which is a Merkle log.)
 //!
-//! The two need different code. In the store, a history row only points to the batch or the parcel
-//! of credits that contains the payment. In the archive, each cut contains the payments themselves.
+//! Recent payments come from the store. Its index has one key-value pair, a *history row*, for each
+//! entry of an account's history. Most rows only point to the batch or the parcel that contains the
+//! payment. Older payments come from the archive, where each cut contains the payments themselves.
 
 use smt_archive::body::Decided;
 use smt_consensus::Reader;
@@ -10,7 +12,8 @@ use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
 use smt_types::{Address, Amount, Batch, Canonical, Digest, Epoch, PaymentId, Seq, SignedPayment};
 use std::collections::BTreeMap;
 
-/// A payment in an account's history, or the fees that it has collected in a cut.
+/// An entry in an account's history: a payment, or the fees that the account has collected in a
+/// cut.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HistoryEntry {
     /// Whether the account is the payer.
@@ -27,20 +30,21 @@ pub struct HistoryEntry {
     pub epoch: Epoch,
     /// The memo.
     pub memo: Vec<u8>,
-    /// Whether it is the reply to a payment to an object.
+    /// Whether the entry is an object's reply to a payment, which returns money to the payer.
     pub returned: bool,
     /// The kind and the text of the refusal, if the entry is a reply that refuses the payment.
     pub refusal: Option<(String, String)>,
-    /// Whether it is the sum of a cut's fees. The counterparty is then the account itself.
+    /// Whether the entry is the sum of a cut's fees. The counterparty is then the account itself.
     pub collected: bool,
 }
 
-/// The largest stored row, in bytes.
+/// Maximum size of a history row's value, in bytes.
 const MAX_ROW_BYTES: usize = 1 + MAX_CREDIT_BYTES;
 
 /// Resolves history rows into entries, and caches batches so that each is read only once.
 pub struct HistoryReader<'a> {
     reader: &'a dyn Reader,
+    /// The batches read so far, by digest. `None` means that the batch could not be read.
     batches: BTreeMap<Digest, Option<Batch>>,
 }
 
@@ -60,40 +64,46 @@ impl<'a> HistoryReader<'a> {
                 let read = || stored::batch(reader, &digest).map(|(batch, _)| batch);
                 let batch = self.batches.entry(digest).or_insert_with(read).as_ref()?;
                 let payment = &batch.payments.get(usize::from(index))?.payment;
-                Some(of_credit(&Credit::of_payment(payment), out, epoch))
+                Some(entry_for(&Credit::of_payment(payment), out, epoch))
             }
             HistoryRow::Credit(source, number) => {
-                Some(of_credit(&stored::credit(self.reader, source, number)?, out, epoch))
+                Some(entry_for(&stored::credit(self.reader, source, number)?, out, epoch))
             }
-            HistoryRow::Paid(credit) => Some(of_credit(&credit, out, epoch)),
+            HistoryRow::Paid(credit) => Some(entry_for(&credit, out, epoch)),
             HistoryRow::Fees(account, amount) => Some(HistoryEntry {
                 collected: true,
-                ..of_credit(&Credit::of_fees(account, epoch, amount), out, epoch)
+                ..entry_for(&Credit::of_fees(account, epoch, amount), out, epoch)
             }),
         }
     }
 }
 
-/// Returns the entries of an account in an archived cut, in ascending key order. The keys and
-/// entries match those that the store has for that cut, so a client's cursor stays valid when the
-/// cut moves to the archive.
+/// Returns the entries of an account in an archived cut, each with the key of its history row, in
+/// ascending key order.
+///
+/// A client pages through a history by key. So this function reproduces the keys that the store has
+/// for the same cut, and the client can continue after the cut has moved to the archive.
 pub fn archived(
     Decided { cut, body, .. }: &Decided,
     account: &Address,
 ) -> Vec<(Vec<u8>, HistoryEntry)> {
     let (shard, epoch, mut entries) = (cut.header.shard, cut.header.epoch, Vec::new());
+    // The key of an incoming payment contains its number within the cut. Signed payments are
+    // numbered first, then credits from other shards, then credits from this shard's objects. Fees
+    // come last. The key of an outgoing payment contains the payer's seq instead, or for an object
+    // the index among the credits that objects have sent in this cut.
     let mut received = 0u64..;
     let mut list = |credit: &Credit, paid: u64, received: u64| {
         if credit.has_money() && credit.payer == *account {
             entries.push((
                 stored::paid_key(account, epoch, Seq(paid)),
-                of_credit(credit, true, epoch),
+                entry_for(credit, true, epoch),
             ));
         }
         if credit.has_money() && credit.payee == *account {
             entries.push((
                 stored::received_key(account, epoch, received),
-                of_credit(credit, false, epoch),
+                entry_for(credit, false, epoch),
             ));
         }
     };
@@ -115,14 +125,16 @@ pub fn archived(
         list(credit, paid, number);
     }
     for credit in fees.into_iter().filter(|credit| credit.payee == *account) {
-        let entry = HistoryEntry { collected: true, ..of_credit(credit, false, epoch) };
+        let entry = HistoryEntry { collected: true, ..entry_for(credit, false, epoch) };
         entries.push((stored::received_key(account, epoch, u64::MAX), entry));
     }
     entries.sort_by(|(one, _), (other, _)| one.cmp(other));
     entries
 }
 
-fn of_credit(credit: &Credit, out: bool, epoch: Epoch) -> HistoryEntry {
+/// Builds the history entry for a credit that was applied in `epoch`, as seen by its payer if `out`
+/// is set and by its payee otherwise.
+fn entry_for(credit: &Credit, out: bool, epoch: Epoch) -> HistoryEntry {
     let Credit { payer, seq, payment: id, payee, amount, .. } = *credit;
     let (counterparty, memo) =
         (if out { payee } else { payer }, credit.memo().unwrap_or_default().to_vec());

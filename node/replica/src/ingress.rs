@@ -1,5 +1,5 @@
-//! Turns swarm events into verified inputs for the core. Signatures are verified here, not on the
-//! core thread.
+//! The ingress task, which turns the events of the libp2p swarm into verified inputs for the core.
+//! Signatures are verified here, so that the core thread does not spend its time on them.
 //!
 //! Messages that arrive together have their signatures verified together, which is cheaper per
 //! signature. So the busier a replica is, the more signatures it verifies at once, even if each
@@ -20,19 +20,19 @@ use smt_types::message::{MAX_MESSAGE_BYTES, Message, NodeId};
 use std::sync::Arc;
 use tracing::{debug, warn};
 
-/// The number of client signatures from which verification moves to a blocking thread, so that the
-/// runtime's worker can keep serving sockets.
-const MANY: usize = 96;
+/// A group of messages that costs at least this many signature checks is verified on a blocking
+/// thread, so that the tokio worker can keep serving sockets.
+const BLOCKING_COST_MIN: usize = 96;
 
-/// The minimum cost assumed for verifying any message, measured in client signatures.
-const PER_MESSAGE: usize = 8;
+/// The minimum cost that is assumed for verifying a message, in signature checks.
+const MESSAGE_COST_MIN: usize = 8;
 
-/// The most messages that are verified as one group. It is kept small, because a peer that sends
-/// invalid messages can be banned only after the whole group is verified.
+/// Maximum number of messages that are verified as one group. It is kept small, because a peer that
+/// sends invalid messages can be banned only after the whole group is verified.
 pub(crate) const GROUP_MAX: usize = 32;
 
-/// The size at which a group takes no more messages, in bytes. It corresponds to about 1,500
-/// payments.
+/// No further message is added to a group once it has this many bytes, which corresponds to about
+/// 1,500 payments.
 const GROUP_BYTES: usize = 256 << 10;
 
 /// A request from another node.
@@ -41,7 +41,7 @@ pub struct Forwarded {
     pub from: PeerId,
     /// The request's bytes.
     pub body: Bytes,
-    /// The slot for the answer.
+    /// The channel through which to send the answer.
     pub reply: ReplySlot,
     /// Whether the sender is a guest, meaning a node that is not a committee member.
     pub is_guest: bool,
@@ -50,10 +50,14 @@ pub struct Forwarded {
     pub origin: Option<std::net::IpAddr>,
 }
 
-/// Answers clients' requests that other replicas forward.
+/// The callback that answers other nodes' requests, such as forwarded calls of their clients.
 pub type Answerer = Arc<dyn Fn(Forwarded) + Send + Sync>;
 
-/// Handles the swarm's events until it ends.
+/// Handles the swarm's events until the swarm or the core exits.
+///
+/// Protocol messages are verified in groups and passed to the core. Gossip is validated, requests
+/// go to `answer`, and connection events are broadcast to the other tasks. `guests` are the peers
+/// without a seat that this node serves.
 pub(crate) async fn run(
     handle: Arc<ReplicaHandle>,
     mut events: EventReceiver,
@@ -63,6 +67,7 @@ pub(crate) async fn run(
     answer: Answerer,
 ) {
     let mut gossip = Gossip::default();
+    // An event that was read while filling a group of messages, but did not fit into the group.
     let mut next = None;
     loop {
         let event = if next.is_some() { next.take() } else { events.recv().await };
@@ -84,7 +89,7 @@ pub(crate) async fn run(
                 }
                 let (peers, messages): (Vec<_>, Vec<_>) = group.into_iter().unzip();
                 let senders: Vec<NodeId> = messages.iter().map(|(sender, _)| *sender).collect();
-                let Some(taken) = take_all(&handle, messages).await else { return };
+                let Some(taken) = deliver_all(&handle, messages).await else { return };
                 for ((peer, sender), taken) in peers.into_iter().zip(senders).zip(taken) {
                     if taken == Taken::Refused {
                         blame(&handle, &peer_book, sender, peer);
@@ -92,21 +97,23 @@ pub(crate) async fn run(
                 }
             }
             Some(SwarmEvent::Gossip { from, topic, id, body }) => {
-                let sender = peer_book.speaker(&from);
-                let verdict = gossip.take(&handle, &clock, sender, &topic, &body).await;
+                let sender = peer_book.unbanned_node(&from);
+                let verdict = gossip.validate(&handle, &clock, sender, &topic, &body).await;
                 handle.swarm.report(id, verdict);
                 if let (Verdict::Reject, Some(sender)) = (verdict, sender) {
                     blame(&handle, &peer_book, sender, from);
                 }
             }
-            // Only replicas may forward requests.
+            // Accept requests on the committee members' protocol only from replicas that are not
+            // banned.
             Some(SwarmEvent::Request { from, body, reply })
-                if peer_book.speaker(&from).is_some() =>
+                if peer_book.unbanned_node(&from).is_some() =>
             {
                 answer(Forwarded { from, body, reply, is_guest: false, origin: None })
             }
-            // Serve only admitted guests and known replicas. The handshake also lets in other
-            // peers, but only so that we can request hand-overs from them.
+            // On the protocol for non-members, serve only admitted guests and known replicas. The
+            // handshake also lets in other peers, but only so that we can request hand-overs from
+            // them.
             Some(SwarmEvent::OtherRequest { from, origin, body, reply })
                 if guests.has(&from) || peer_book.node(&from).is_some() =>
             {
@@ -131,20 +138,21 @@ pub(crate) async fn run(
     }
 }
 
-/// Decodes a peer's message and returns it if it is for the core. A message for the hierarchy is
-/// verified and queued right here. The sender of an invalid message is blamed.
+/// Decodes a peer's message. If it is for the core, returns it unverified, with the sender's peer
+/// id and replica id. A message for the hierarchy task is verified and queued right here. An
+/// invalid message counts towards a ban of its sender.
 fn decode_and_route(
     handle: &ReplicaHandle,
     peer_book: &PeerBook,
     peer: PeerId,
     body: &[u8],
 ) -> Option<(PeerId, (NodeId, Message))> {
-    let Some(sender) = peer_book.speaker(&peer) else {
+    let Some(sender) = peer_book.unbanned_node(&peer) else {
         debug!(from = %peer, "message of an unknown or disconnected peer");
         return None;
     };
     let is_refused = match hierarchy::unmarked(body) {
-        Some(bytes) => hierarchy::take(handle, sender, bytes) == Taken::Refused,
+        Some(bytes) => hierarchy::deliver(handle, sender, bytes) == Taken::Refused,
         None => match Message::from_bytes(body, MAX_MESSAGE_BYTES) {
             Ok(message) => return Some((peer, (sender, message))),
             Err(error) => {
@@ -169,35 +177,39 @@ pub(crate) fn blame(handle: &ReplicaHandle, peer_book: &PeerBook, sender: NodeId
 }
 
 /// Verifies a message and passes it to the core.
-pub(crate) async fn take(handle: &ReplicaHandle, from: NodeId, message: Message) -> Taken {
-    take_all(handle, vec![(from, message)])
+pub(crate) async fn deliver(handle: &ReplicaHandle, from: NodeId, message: Message) -> Taken {
+    deliver_all(handle, vec![(from, message)])
         .await
         .and_then(|mut taken| taken.pop())
         .unwrap_or(Taken::Stopped)
 }
 
-/// Verifies messages and passes the valid ones to the core as one job. Returns the outcome for each
-/// message, or `None` if the core has ended.
-pub(crate) async fn take_all(
+/// Verifies messages and passes the valid ones to the core together. Returns the outcome for each
+/// message, or `None` if the core has exited.
+pub(crate) async fn deliver_all(
     handle: &ReplicaHandle,
     messages: Vec<(NodeId, Message)>,
 ) -> Option<Vec<Taken>> {
     let (taken, valid) = check_all(handle, messages).await?;
     if !valid.is_empty() {
-        // Waiting here stops reading from the swarm, which slows down the senders.
+        // Take one permit per message, which bounds the messages in the core's queue. While this
+        // waits, the swarm is not read, which slows down the senders.
         let permits = handle
             .messages
             .clone()
             .acquire_many_owned(u32::try_from(valid.len()).ok()?)
             .await
             .ok()?;
-        handle.hand_on(Job::Messages(valid, Some(permits))).await.ok()?;
+        handle.push_waiting(Job::Messages(valid, Some(permits))).await.ok()?;
     }
     Some(taken)
 }
 
-/// Verifies messages. Returns the verdict on each, and the valid ones, which the caller has to pass
-/// to the core.
+/// Verifies messages. Returns the outcome for each message and the list of valid messages, which
+/// the caller has to pass to the core. Returns `None` if the replica is shutting down.
+///
+/// Headers in valid messages are also offered to the hierarchy task. A batch with an invalid
+/// payment is reported to the core as evidence against its gateway.
 pub(crate) async fn check_all(
     handle: &ReplicaHandle,
     messages: Vec<(NodeId, Message)>,
@@ -208,8 +220,12 @@ pub(crate) async fn check_all(
         taken.push(match checked {
             Ok(message) => {
                 match &*message {
-                    Message::Header(certified) => hierarchy::overhear(handle, from, certified),
-                    Message::Credits(credits) => hierarchy::overhear(handle, from, &credits.header),
+                    Message::Header(certified) => {
+                        hierarchy::deliver_sibling_header(handle, from, certified)
+                    }
+                    Message::Credits(credits) => {
+                        hierarchy::deliver_sibling_header(handle, from, &credits.header)
+                    }
                     _ => {}
                 }
                 valid.push((from, message));
@@ -219,7 +235,7 @@ pub(crate) async fn check_all(
                 warn!(%from, kind, "a gateway signed an invalid payment");
                 if let Evidence::BadPayment(bad) = evidence.as_ref() {
                     let gateway = bad.batch.header.gateway;
-                    handle.hand_on(Job::Evidence(evidence, gateway)).await.ok()?;
+                    handle.push_waiting(Job::Evidence(evidence, gateway)).await.ok()?;
                 }
                 // Blame the sender too, because no honest replica keeps or forwards such a batch.
                 Taken::Refused
@@ -233,7 +249,8 @@ pub(crate) async fn check_all(
     Some((taken, valid))
 }
 
-/// Number of clients' signatures in a message.
+/// Returns the number of clients' signatures in a message, as an estimate of the cost of verifying
+/// it.
 fn signatures(message: &Message) -> usize {
     match message {
         Message::Batch(batch, _) => batch.payments.len(),
@@ -250,25 +267,26 @@ async fn verify(
 ) -> Option<Vec<Result<VerifiedMessage, Refused>>> {
     let (gate, here) = (handle.gate.clone(), handle.node.shard);
     let count: usize =
-        messages.iter().map(|(_, message)| signatures(message).max(PER_MESSAGE)).sum();
+        messages.iter().map(|(_, message)| signatures(message).max(MESSAGE_COST_MIN)).sum();
     let work = move || {
         let ours =
             messages.iter().filter(|(from, _)| from.shard == here).map(|(_, message)| message);
-        let large = ours.clone().filter(|message| signatures(message) > 0).count();
-        // `check_ahead` verifies all signatures of the group at once and caches the results for the
-        // per-message checks below. The price is that each message is hashed twice. That pays off
-        // if several messages have client signatures. It also pays off for one such message
-        // together with a certificate, which is how a final batch arrives in a triad (four
-        // signatures).
-        if large > 1
-            || (large == 1
+        let client_signed = ours.clone().filter(|message| signatures(message) > 0).count();
+        // `check_ahead` verifies the signatures of all messages from our shard at once, and caches
+        // the results for the per-message checks below. The price is that each message is hashed
+        // twice, so it pays off in only two cases:
+        // - Several messages have clients' signatures.
+        // - One message has clients' signatures, and another is a certificate. In a triad, a final
+        //   batch arrives as such a pair, with four signatures to verify together.
+        if client_signed > 1
+            || (client_signed == 1
                 && ours.clone().any(|message| matches!(message, Message::Certificate(_))))
         {
             gate.check_ahead(ours);
         }
         messages.into_iter().map(|(from, message)| gate.message(from, message)).collect()
     };
-    if count < MANY {
+    if count < BLOCKING_COST_MIN {
         return Some(work());
     }
     match tokio::task::spawn_blocking(work).await {

@@ -1,4 +1,8 @@
-//! The inputs of the core's thread.
+//! *Jobs*, the inputs that other threads and tasks queue for the core thread, and the outcomes of
+//! queuing them.
+//!
+//! The core thread processes several jobs and then commits their writes together, which is called a
+//! *group commit*.
 
 use crate::operations::{Call, Outcome};
 use crate::payments::Checked;
@@ -27,14 +31,14 @@ pub enum Job {
     Submit(Vec<Checked>),
     /// Clients' operations on shared objects.
     Operate(Vec<Call>),
-    /// A client's request to wait until this replica has run every operation that was answered
-    /// before now.
+    /// A client's request to wait until this replica has run every operation whose result any
+    /// client has received so far. A read after that is not stale.
     Confirm(oneshot::Sender<Outcome>),
     /// A position of the log that a client waits for.
     Await(u64),
     /// The results of running final log entries on the programs thread.
     Ran(Results),
-    /// Evidence of misbehaviour found while verifying messages.
+    /// Evidence of misbehaviour found while verifying messages, with the seat of the culprit.
     Evidence(Box<Evidence>, ReplicaIndex),
     /// A query about the state.
     Ask(Question),
@@ -42,36 +46,39 @@ pub enum Job {
     Met(NodeId),
     /// A peer's state sync request, with the channel for the answer.
     Sync(sync::Ask, oneshot::Sender<sync::Answer>),
-    /// Whether a fetched state is about to replace the present one.
+    /// Tells the core whether its state is about to be replaced by one fetched from peers. While
+    /// that is so, the core signs nothing and requests no cuts.
     Expect(bool),
-    /// The fetched state.
+    /// Switch to a state that was fetched from peers.
     Adopt(Box<Adoption>),
     /// The changes of seats, rules and budgets that the operator has approved. The replica lists
     /// them in its reports for cuts from now on.
     Approve(Vec<smt_types::Reconfiguration>),
     /// Stop voting for the given reason, because another running node uses this replica's key.
     StepBack(String),
-    /// Commit and end, because another thread of the replica has failed for this reason.
+    /// Commit and exit, because another thread of the replica has failed for the given reason.
     Fail(String),
-    /// Commit and end.
+    /// Commit and exit.
     Stop,
 }
 
 impl Job {
-    /// Returns the number of inputs that the job counts as in a group commit.
+    /// Returns how much the job counts towards the limit on the inputs in one group commit.
     pub(crate) fn inputs(&self) -> usize {
         if let Job::Messages(messages, _) = self { messages.len() } else { 1 }
     }
 }
 
-/// A verified state of a later cut, fetched from others.
+/// The verified state of a later cut, which a replica that is far behind has fetched from its
+/// peers.
 pub struct Adoption {
-    /// The fetched ledger. Its [`bulk`](ShardLedger::bulk) is already in the store.
+    /// The fetched ledger. Its accounts and objects ([`bulk`](ShardLedger::bulk)) are already in
+    /// the store.
     pub ledger: ShardLedger,
-    /// The remaining rows, which the core writes when it switches to this state.
+    /// The remaining writes, which the core commits when it switches to this state.
     pub writes: Vec<Write>,
     /// Receives `true` once the state is in use, or `false` if the replica had already reached that
-    /// cut or is paused.
+    /// cut or is paused for lack of disk space.
     pub done: oneshot::Sender<bool>,
 }
 
@@ -85,14 +92,14 @@ pub enum Taken {
     Dropped,
     /// The message is invalid regardless of any state, so no honest replica sends it.
     Refused,
-    /// The core has ended.
+    /// The core thread has exited.
     Stopped,
 }
 
-/// Why the replica's thread does not answer.
+/// Why the core thread cannot accept a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Unavailable {
-    /// The core thread has ended.
+    /// The core thread has exited.
     #[error("the replica has stopped")]
     Stopped,
     /// The core thread's queue is full.

@@ -1,4 +1,5 @@
-//! Clients' operations on shared objects, from their verification to the core's answer.
+//! Verifies clients' operations on shared objects, and routes the core thread's answers back to the
+//! waiting clients. Each client is represented by the channel on which it waits.
 
 use smt_consensus::verify::Gate;
 use smt_consensus::{Done, Unordered, Verified};
@@ -6,8 +7,8 @@ use smt_types::SignedOperation;
 use std::collections::HashMap;
 use tokio::sync::oneshot;
 
-/// The core's answer to an operation. If the channel closes without one, the replica has stopped or
-/// is paused.
+/// The core's answer to an operation: its result, or why it was not ordered. If the client's
+/// channel closes without an answer, the replica has stopped or is paused for lack of disk space.
 pub(crate) type Answer = Result<Done, Unordered>;
 
 /// The result of a client's operation. An operation with an invalid signature never reaches the
@@ -26,8 +27,8 @@ pub type Call = (Verified<SignedOperation>, oneshot::Sender<Outcome>);
 /// An unverified operation with the client that waits for it.
 pub(crate) type Unchecked = (SignedOperation, oneshot::Sender<Outcome>);
 
-/// Verifies all operations in one batch. Answers those with an invalid signature at once, and
-/// returns the others if there are any.
+/// Verifies the signatures of all operations together. A client whose signature is invalid is
+/// answered at once. Returns the valid operations for the core, or `None` if there are none.
 pub(crate) fn check(gate: &Gate, calls: Vec<Unchecked>) -> Option<Vec<Call>> {
     let (operations, replies): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
     let mut checked = Vec::new();
@@ -41,19 +42,22 @@ pub(crate) fn check(gate: &Gate, calls: Vec<Unchecked>) -> Option<Vec<Call>> {
     (!checked.is_empty()).then_some(checked)
 }
 
-/// Clients that wait for the core. Dropping it tells them that the replica has stopped.
+/// The clients that are waiting for the core's answer. Dropping this table closes their channels,
+/// which tells them that no answer will come.
 #[derive(Debug, Default)]
 pub(crate) struct Waiting {
+    /// The clients' channels, by token.
     open: HashMap<u64, oneshot::Sender<Outcome>>,
-    next: u64,
+    /// The token that was issued last.
+    last_token: u64,
 }
 
 impl Waiting {
     /// Registers a waiting client, and returns the token under which the core will answer.
     pub(crate) fn open(&mut self, reply: oneshot::Sender<Outcome>) -> u64 {
-        self.next = self.next.wrapping_add(1);
-        self.open.insert(self.next, reply);
-        self.next
+        self.last_token = self.last_token.wrapping_add(1);
+        self.open.insert(self.last_token, reply);
+        self.last_token
     }
 
     /// Sends the core's answer to the client that holds `token`.

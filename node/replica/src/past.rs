@@ -1,13 +1,15 @@
-//! The shard's history as this node has it, with recent epochs in the store and older ones in the
-//! archive.
+//! Reads the shard's past epochs, for clients' queries, for peers that download them, and for the
+//! tasks that maintain the archive. Recent epochs are in the RocksDB store, and older epochs are in
+//! the *archive*, a folder of files.
 //!
-//! An archive file is a *segment*. It consists of a *head* with the certified headers of its
-//! epochs, and one compressed *frame* for each epoch's body. A segment lies within one *window* of
-//! 256 epochs.
+//! An archive file is called a *segment*, and covers consecutive epochs. It begins with a *head*,
+//! which holds the certified headers of those epochs. Then comes one *frame* per epoch, which is
+//! the epoch's compressed *body*: its payments, credits and operations. Epochs are grouped into
+//! *windows* of 256, and a segment never crosses the boundary of a window.
 //!
-//! The rows of [`Column::Archived`] map an id or an address to the archived epochs in which it
-//! occurs, so a query opens only those segments. The rows are derived from the files, and
-//! `archiver` rebuilds them for any file that has none.
+//! The store holds an index of the archive in [`Column::Archived`]. The index maps an account's
+//! address, or the id of a payment or operation, to the epochs in which it occurs. So a query opens
+//! only the segments of those epochs. The `archiver` module builds the index from the files.
 
 use smt_archive::body::{Decided, Expected};
 use smt_archive::frame::Frame;
@@ -24,11 +26,11 @@ use smt_types::{Address, Canonical as _, Digest, Epoch};
 use std::sync::{Arc, Mutex};
 use tracing::error;
 
-/// The number of segment bytes in one answer to a peer. Only the last answer is shorter.
+/// The number of bytes of a segment that a peer gets in one answer. The last answer can be shorter.
 pub(crate) const PART_BYTES: usize = 1 << 20;
 
-/// The most archived epochs that are read when searching for one id. An id normally occurs in one
-/// epoch, because only a faulty shard gives the same id to several credits.
+/// Maximum number of archived epochs that are read when searching for one id. An id normally occurs
+/// in one epoch, because only a faulty shard gives the same id to several credits.
 const EPOCHS_OF_ID_MAX: usize = 8;
 
 /// The short form under which the archive's index lists an id or an address. It is the first bytes
@@ -45,7 +47,8 @@ fn tag_of_address(address: &Address) -> Tag {
     tag_of_id(&Digest(*blake3::hash(&address.0).as_bytes()))
 }
 
-/// Returns the tags of all ids and addresses in a cut by which a query should be able to find it.
+/// Returns the tags under which the index lists a cut: the accounts whose balances it has changed,
+/// and the ids of its payments, credits and operations.
 pub(crate) fn tags(decided: &Decided, trust: &Trust) -> Vec<Tag> {
     let postings = balances::postings(decided, trust.fee);
     let of_money = postings
@@ -60,22 +63,24 @@ pub(crate) fn index_key(tag: Tag, epoch: u64) -> Vec<u8> {
     [tag, epoch.to_be_bytes()].concat()
 }
 
-/// Records which epochs have rows in [`Column::Archived`]. It is stored in that column under the
-/// empty key.
+/// The epochs that the archive's index covers. This value is stored in [`Column::Archived`] under
+/// the empty key.
 #[derive(Clone, Debug, Default, borsh::BorshSerialize, borsh::BorshDeserialize)]
 pub(crate) struct Indexed {
-    /// The runs of epochs that have all their rows.
+    /// The ranges of epochs that are completely indexed.
     pub(crate) runs: Vec<Span>,
-    /// A lower bound on the epochs that have any rows.
+    /// No epoch before this one has any entries in the index.
     pub(crate) oldest: u64,
 }
 
 impl Indexed {
+    /// Reads the value from the store. If it is missing or damaged, no epoch counts as indexed.
     fn read(reader: &dyn Reader) -> Indexed {
         let row = reader.get(Column::Archived, &[]);
         row.and_then(|row| Indexed::from_bytes(&row, row.len()).ok()).unwrap_or_default()
     }
 
+    /// Returns the write that stores this value.
     pub(crate) fn write(&self) -> Write {
         stored::put(Column::Archived, Vec::new(), self)
     }
@@ -89,19 +94,20 @@ pub fn last_archived(reader: &dyn Reader) -> Option<Epoch> {
 
 /// Where a peer's download of a segment continues: the epochs that are left, and the offset in the
 /// frame of the first one.
-pub type Rest = (Span, u64);
+pub type Continuation = (Span, u64);
 
-/// Reads the past from the store and from the archive. All methods block.
+/// Reads past epochs from the store and from the archive. All methods block.
 pub struct Past {
     store: Arc<Store>,
+    /// The shard's genesis header and committees, against which headers are verified.
     trust: Arc<Trust>,
     /// The node's archive. It is `None` if the node prunes its history and the operator has
     /// configured no archive.
     pub(crate) folder: Option<Arc<Folder>>,
-    /// Epochs whose rows in the store are damaged. They count as missing, so that the archive gets
-    /// them from peers.
+    /// Epochs whose data in the store is damaged. They count as missing, so that the archive tasks
+    /// fetch them from peers.
     unreadable: Mutex<Epochs>,
-    /// The cut that was read last. Callers often ask for several records or pages of one.
+    /// The cut that was read last. It is cached because callers often read the same cut repeatedly.
     last_cut: Mutex<Option<Arc<Decided>>>,
     /// The frame that was being served last, with its epoch. It is cached because a large frame is
     /// sent in several parts.
@@ -124,8 +130,9 @@ impl Past {
         Committed(&self.store)
     }
 
-    /// Returns the epochs for which the store alone has everything that a segment needs. Each run
-    /// ends with a certified header.
+    /// Returns the ranges of epochs for which a segment can be built from the store alone. This
+    /// excludes epochs that were pruned, skipped by state sync, or found damaged. Each range is
+    /// shortened so that it ends with a certified header.
     pub fn in_store(&self) -> Epochs {
         let reader = self.reader();
         let newest = self
@@ -133,7 +140,8 @@ impl Past {
             .scan(Column::Parts, &KeyRange::all(), Order::Descending, 1)
             .unwrap_or_default();
         let decided = newest.first().and_then(|(key, _)| stored::number_of(key)).unwrap_or(0);
-        // A segment also needs the header before its first epoch.
+        // `thinned` is the first epoch that pruning has left complete. Start one epoch later,
+        // because a segment also needs the header before its first epoch.
         let kept = Span { first: stored::thinned(&reader).0.saturating_add(1), last: decided };
         let gaps = stored::gaps(&reader)
             .map(|(before, fetched)| Span { first: before.0.saturating_add(1), last: fetched.0 });
@@ -147,17 +155,18 @@ impl Past {
         union(kept.without(&lacking).into_iter().filter_map(certified))
     }
 
-    /// The epochs that the files of the archive have.
+    /// Returns the epochs that the archive's files contain.
     fn in_files(&self) -> Epochs {
         self.folder.as_ref().map(|folder| folder.listing().epochs()).unwrap_or_default()
     }
 
+    /// Returns which epochs the archive's index covers.
     pub(crate) fn indexed(&self) -> Indexed {
         Indexed::read(&self.reader())
     }
 
-    /// The epochs of the archive that are indexed, and therefore known to be on this node's chain.
-    /// Queries use no others.
+    /// Returns the archived epochs that queries can use, which are the indexed ones. An epoch is
+    /// indexed only once it is known to belong to this node's chain of headers.
     pub fn searchable(&self) -> Epochs {
         let files = self.in_files();
         if files.is_empty() {
@@ -167,7 +176,8 @@ impl Past {
         }
     }
 
-    /// The epochs that the archive should have, and that neither it nor the store has.
+    /// Returns the epochs that the archive should have, but that are neither in its files nor in
+    /// the store. They have to be fetched from peers.
     pub fn missing(&self) -> Vec<Span> {
         let Some(folder) = &self.folder else { return Vec::new() };
         let (listing, stored) = (folder.listing(), self.in_store());
@@ -197,8 +207,9 @@ impl Past {
         archived.map_or(stored_from, |first| Epoch(if first > 1 { first } else { 0 }))
     }
 
-    /// Returns the digest of the header of `epoch` on this node's own chain. It comes from the
-    /// stored header itself, or from the next epoch's header in the store or in an indexed segment.
+    /// Returns the digest of the header of `epoch` in this node's own chain of headers. If the
+    /// store lacks that header, the digest is taken from the next epoch's header, which names its
+    /// predecessor. The next header can come from the store or from an indexed segment.
     pub(crate) fn digest_of(&self, epoch: u64) -> Option<Digest> {
         let next = epoch.checked_add(1)?;
         let header =
@@ -212,8 +223,8 @@ impl Past {
             .or_else(|| Some(header(next).or_else(archived)?.predecessor))
     }
 
-    /// Reads something from the segment that has `epoch`. A damaged file is set aside, so that the
-    /// node fetches it again.
+    /// Calls `read` on the segment that contains `epoch`. If the file turns out to be damaged, it
+    /// is discarded, so that the node fetches it again.
     pub(crate) fn in_segment<T>(
         &self,
         epoch: u64,
@@ -227,8 +238,9 @@ impl Past {
         read
     }
 
-    /// Stops using a damaged copy of `epoch`, so that it is fetched again. It sets the epoch's file
-    /// aside if there is one, and otherwise marks its rows in the store as unreadable.
+    /// Stops using a damaged copy of `epoch`, so that the epoch is fetched again. If a segment
+    /// contains the epoch, that file is renamed to `NAME.damaged`. Otherwise the store's copy is
+    /// marked as unreadable.
     pub(crate) fn discard(&self, epoch: u64, damage: &ArchiveError) {
         error!(epoch, "{damage}; the node fetches it again");
         match self
@@ -243,7 +255,8 @@ impl Past {
         }
     }
 
-    /// The head of a span within one window, put together from files and from the store.
+    /// Builds the head of a segment for `span`, which must lie within one window. Each header comes
+    /// from an archive file if possible, and otherwise from the store.
     pub(crate) fn head(&self, span: Span) -> Result<Head, ArchiveError> {
         let files = self.in_files();
         let part = |first: u64| {
@@ -276,9 +289,12 @@ impl Past {
         Ok((body != Body::default()).then(|| Frame::pack(&body)))
     }
 
-    /// Returns the next part of a segment for a peer, and the position at which the download
-    /// continues. Without an `offset`, it starts a new segment with the newest epochs of `span`
-    /// that this node has.
+    /// Answers a peer that downloads the epochs of `span` as a segment. Returns the next bytes of
+    /// the segment, and where to continue unless the segment is complete.
+    ///
+    /// The first request has no `offset`. It starts a segment with the newest consecutive epochs of
+    /// `span` that this node has within one window. Each later request passes the span and the
+    /// offset that the previous answer has returned.
     ///
     /// # Errors
     /// [`ArchiveError`], which is `Missing` if this node does not have the requested epochs.
@@ -286,7 +302,7 @@ impl Past {
         &self,
         span: Span,
         offset: Option<u64>,
-    ) -> Result<(Vec<u8>, Option<Rest>), ArchiveError> {
+    ) -> Result<(Vec<u8>, Option<Continuation>), ArchiveError> {
         let run = span
             .among(&(&self.in_store() | &self.in_files()))
             .pop()
@@ -326,7 +342,8 @@ impl Past {
         Ok((bytes, None))
     }
 
-    /// What the cut of an epoch has decided, verified against its header.
+    /// Returns the cut of `epoch` with its body, verified against its header. The store is tried
+    /// first, and then the archive.
     ///
     /// # Errors
     /// [`ArchiveError`], which is `Missing` if neither the store nor the archive has it.
@@ -350,11 +367,12 @@ impl Past {
         Ok(decided)
     }
 
-    /// Up to `limit` archived epochs of `span` in which an account has paid or was paid.
+    /// Returns up to `limit` archived epochs of `span` in which an account has paid or was paid.
     pub fn epochs_of(&self, account: &Address, span: Span, order: Order, limit: usize) -> Vec<u64> {
         self.epochs_with(tag_of_address(account), span, order, limit)
     }
 
+    /// Returns up to `limit` epochs of `span` that the index lists under `tag`, in the given order.
     fn epochs_with(&self, tag: Tag, span: Span, order: Order, limit: usize) -> Vec<u64> {
         if self.folder.is_none() || span.count() == 0 {
             return Vec::new();
@@ -366,8 +384,8 @@ impl Past {
         rows.iter().filter_map(|(key, _)| stored::number_of(key)).collect()
     }
 
-    /// Returns the archived epochs that may contain this id. Only epochs older than the store's
-    /// complete range are searched.
+    /// Returns the archived epochs that the index lists for this id, newest first. Recent epochs,
+    /// for which the store still has all payments, are left out.
     fn epochs_of_id(&self, id: &Digest) -> Vec<u64> {
         let older = Span { first: 1, last: stored::first_kept(&self.reader()).0.saturating_sub(1) };
         self.epochs_with(tag_of_id(id), older, Order::Descending, EPOCHS_OF_ID_MAX)
@@ -379,8 +397,8 @@ impl Past {
         self.folder.is_some() && !self.epochs_of_id(id).is_empty()
     }
 
-    /// Searches the archive for the record with this id, and returns it with its cut. Only epochs
-    /// that the store may no longer have are searched.
+    /// Searches the archive for the payment, credit or operation with this id, and returns its cut
+    /// and its record. Recent epochs, for which the store still has all payments, are not searched.
     pub fn find(&self, id: &Digest) -> Option<(Arc<Decided>, Record)> {
         self.epochs_of_id(id).into_iter().find_map(|epoch| {
             let decided = self.read(epoch).ok()?;
@@ -388,7 +406,8 @@ impl Past {
         })
     }
 
-    /// Builds the receipt of the archived record with this id, if `is_wanted` accepts the record.
+    /// Builds the history receipt for the archived payment, credit or operation with this id.
+    /// Returns `None` if there is no such record, or if `is_wanted` rejects it.
     pub fn receipt(
         &self,
         id: &Digest,

@@ -1,16 +1,17 @@
-//! A bounded queue of client payments whose signatures are verified in batches.
+//! The bounded queue through which clients' payments reach the core thread. It verifies their
+//! signatures on the way, and reports back whether the core has accepted each payment.
 //!
 //! A *call* is one client request with one or more payments. Calls are verified in groups
-//! ([`batcher`](crate::batcher)), and the valid payments of a group go to the core as one job.
-//! Peers' messages are verified elsewhere ([`ingress`](crate::ingress)), so clients and peers do
-//! not wait for each other.
+//! ([`batcher`](crate::batcher)), and the valid payments of a group go to the core together. Peers'
+//! messages are verified elsewhere ([`ingress`](crate::ingress)), so clients and peers do not wait
+//! for each other.
 //!
 //! A payment holds one of [`WAITING_MAX`] permits from its submission until the core answers. If
 //! verification or the core is stuck, further clients are refused, so memory does not grow.
 //!
-//! The core's mempool has a *reserve* that keeps busy payers from locking others out. When the
-//! mempool is otherwise full, a call with a single payment may use the reserve if its payer has not
-//! paid for [`WAITED_S`] seconds.
+//! A few busy payers could fill the core's mempool and lock everybody else out. So the mempool has
+//! some extra space, the *reserve*. Only a call with a single payment can use the reserve, and only
+//! if its payer has submitted nothing for [`WAITED_S`] seconds.
 
 use crate::batcher::Batcher;
 use crate::watches::{SubmitError, Ticket};
@@ -32,48 +33,51 @@ pub const WAITING_MAX: usize = 16_384;
 /// Maximum number of payments per call.
 pub const CHECKED_MAX: usize = 1 << INDEX_BITS;
 
-/// The number of low bits in a reply token that hold the payment's index within its call.
+/// The core identifies each payment that it answers by a *token*. This many low bits of a token
+/// hold the payment's index within its call, and the other bits hold the call's number.
 const INDEX_BITS: u32 = 10;
 
-/// How long a payer must not have paid before it may use the mempool's reserve, in seconds.
+/// How long a payer must have been idle before it can use the mempool's reserve, in seconds.
 pub const WAITED_S: u64 = 2;
 
-/// Number of slots in [`Payers`].
-const PAYER_SLOTS: usize = 1 << 16;
+/// Number of hash buckets in [`Payers`].
+const PAYER_BUCKETS: usize = 1 << 16;
 
-/// Tracks which payers have paid recently. Payers whose addresses hash to the same slot count as
-/// one, so the table has a fixed size.
+/// Tracks which payers have paid recently. Payers whose addresses hash to the same bucket count as
+/// one payer, so the table has a fixed size.
 #[derive(Debug)]
 struct Payers {
-    /// For each slot, the time from which its payers may use the reserve, in seconds since `start`.
-    slots: Vec<AtomicU64>,
+    /// For each bucket, the time from which its payers can use the reserve, in seconds since
+    /// `start`.
+    buckets: Vec<AtomicU64>,
     /// A randomly keyed hasher, so that nobody can choose an address that shares another payer's
-    /// slot.
+    /// bucket.
     hasher: RandomState,
     start: Instant,
 }
 
 impl Payers {
     fn new() -> Payers {
-        let slots = std::iter::repeat_with(AtomicU64::default).take(PAYER_SLOTS).collect();
-        Payers { slots, hasher: RandomState::new(), start: Instant::now() }
+        let buckets = std::iter::repeat_with(AtomicU64::default).take(PAYER_BUCKETS).collect();
+        Payers { buckets, hasher: RandomState::new(), start: Instant::now() }
     }
 
-    fn slot(&self, payer: &Address) -> Option<&AtomicU64> {
-        self.slots.get(usize::try_from(self.hasher.hash_one(payer)).ok()? % PAYER_SLOTS)
+    fn bucket(&self, payer: &Address) -> Option<&AtomicU64> {
+        self.buckets.get(usize::try_from(self.hasher.hash_one(payer)).ok()? % PAYER_BUCKETS)
     }
 
     /// Records that these payers have just submitted validly signed payments.
-    fn note(&self, payers: impl Iterator<Item = Address>) {
+    fn record(&self, payers: impl Iterator<Item = Address>) {
         let from = self.start.elapsed().as_secs().saturating_add(WAITED_S);
         payers
-            .filter_map(|payer| self.slot(&payer))
-            .for_each(|slot| slot.store(from, Ordering::Relaxed));
+            .filter_map(|payer| self.bucket(&payer))
+            .for_each(|bucket| bucket.store(from, Ordering::Relaxed));
     }
 
+    /// Returns whether `payer` has been idle for long enough to use the mempool's reserve.
     fn has_waited(&self, payer: &Address) -> bool {
-        self.slot(payer)
-            .is_some_and(|slot| slot.load(Ordering::Relaxed) <= self.start.elapsed().as_secs())
+        self.bucket(payer)
+            .is_some_and(|bucket| bucket.load(Ordering::Relaxed) <= self.start.elapsed().as_secs())
     }
 }
 
@@ -87,7 +91,7 @@ struct Gauge {
 }
 
 impl Gauge {
-    /// Maximum number of payments on their way to the core.
+    /// Returns the current limit on the number of payments on their way to the core.
     fn room(&self) -> usize {
         self.room.load(Ordering::Relaxed).min(WAITING_MAX)
     }
@@ -109,7 +113,7 @@ impl Room {
     }
 }
 
-/// Permits for one call's payments. Dropping it returns them.
+/// The permits for one call's payments. They are released when this value is dropped.
 #[derive(Debug)]
 struct Permits {
     gauge: Arc<Gauge>,
@@ -133,16 +137,21 @@ struct Call {
 /// together.
 #[derive(Debug)]
 pub struct Answers {
+    /// For each payment, its stage (such as received or final) or why it was refused. `None` while
+    /// the result is pending.
     outcomes: Vec<Option<Result<Stage, SubmitError>>>,
+    /// The number of pending results.
     missing: usize,
+    /// The handle through which the results reach the waiting client.
     ticket: Ticket,
     permits: Permits,
+    /// When the call was submitted.
     arrived: Instant,
 }
 
 impl Answers {
     /// Records the result of the payment at `index`. Returns whether the call is complete.
-    fn note(&mut self, index: usize, outcome: Result<Stage, SubmitError>) -> bool {
+    fn record(&mut self, index: usize, outcome: Result<Stage, SubmitError>) -> bool {
         if let Some(entry @ None) = self.outcomes.get_mut(index) {
             *entry = Some(outcome);
             self.missing = self.missing.saturating_sub(1);
@@ -150,6 +159,7 @@ impl Answers {
         self.missing == 0
     }
 
+    /// Releases the call's permits and delivers the results to the waiting client.
     fn send(self) {
         drop(self.permits);
         self.ticket.start(
@@ -165,7 +175,8 @@ pub struct Checked {
     answers: Answers,
 }
 
-/// The submitting end of the queue, owned by the replica's handle. `J` is the core's job type.
+/// The submitting end of the queue, owned by the replica's handle. `J` is the type of the core
+/// thread's inputs.
 pub struct Payments<J> {
     calls: Batcher<Call, J>,
     gauge: Arc<Gauge>,
@@ -173,8 +184,9 @@ pub struct Payments<J> {
 }
 
 impl<J: Send + 'static> Payments<J> {
-    /// Starts the queue. Verified calls are wrapped by `job` and sent to `core`. `room` is the
-    /// initial free space in the core's mempool.
+    /// Starts the queue and its verifier thread. `gate` verifies the payments, and `job` wraps the
+    /// verified calls into an input that is sent to `core`. `room` is the initial free space in the
+    /// core's mempool.
     ///
     /// # Errors
     /// The thread cannot be started.
@@ -190,19 +202,19 @@ impl<J: Send + 'static> Payments<J> {
         let noted = payers.clone();
         let calls = Batcher::start(format!("verify {node}"), core, move |calls| {
             let checked = check(&gate, calls);
-            noted.note(checked.iter().flat_map(Checked::payers));
+            noted.record(checked.iter().flat_map(Checked::payers));
             (!checked.is_empty()).then(|| job(checked))
         })?;
         Ok(Payments { calls, gauge, payers })
     }
 
     /// Queues as many payments as there are permits for, in order, and refuses the rest as busy.
-    /// The results go to `ticket`.
+    /// The client receives the results through `ticket`.
     pub(super) fn submit(&self, mut payments: Vec<Submission>, ticket: Ticket) {
         let has_waited =
             matches!(&payments[..], [only] if self.payers.has_waited(&only.slot().payer));
-        let permits =
-            self.take(payments.len().min(CHECKED_MAX), if has_waited { RESERVE } else { 0 });
+        let permits = self
+            .acquire_permits(payments.len().min(CHECKED_MAX), if has_waited { RESERVE } else { 0 });
         let (missing, mut outcomes) = (permits.count, vec![None; permits.count]);
         outcomes.resize(payments.len(), Some(Err(SubmitError::Busy)));
         payments.truncate(missing);
@@ -210,8 +222,8 @@ impl<J: Send + 'static> Payments<J> {
         if missing == 0 {
             answers.send();
         } else {
-            // If the core has ended, the call is dropped with its ticket, which gives the client an
-            // error.
+            // If the core has exited, the call is dropped with its ticket, which gives the client
+            // an error.
             self.calls.push(Call { payments, answers }, missing);
         }
     }
@@ -221,16 +233,16 @@ impl<J: Send + 'static> Payments<J> {
         Room(self.gauge.clone())
     }
 
-    /// Whether any further payment would be refused now, unless it may use the reserve.
+    /// Returns whether the queue is full, not counting the mempool's reserve.
     #[must_use]
     pub fn is_full(&self) -> bool {
         self.gauge.free() == 0
     }
 
-    /// Takes up to `wanted` permits, allowing `reserve` more than the mempool's reported free
-    /// space. Payments without a permit are refused before their signatures are verified, so
-    /// refusals stay cheap under overload.
-    fn take(&self, wanted: usize, reserve: usize) -> Permits {
+    /// Acquires up to `wanted` permits. The permits in use are limited to the mempool's free space
+    /// plus `reserve`, and never exceed `WAITING_MAX`. Payments without a permit are refused before
+    /// their signatures are verified, so refusals stay cheap under overload.
+    fn acquire_permits(&self, wanted: usize, reserve: usize) -> Permits {
         let room = self.gauge.room().saturating_add(reserve).min(WAITING_MAX);
         let free = |waiting: usize| wanted.min(room.saturating_sub(waiting));
         let grown = |waiting: usize| Some(waiting.saturating_add(free(waiting)));
@@ -239,20 +251,21 @@ impl<J: Send + 'static> Payments<J> {
         Permits { gauge: self.gauge.clone(), count }
     }
 
-    /// Number of payments submitted and not answered.
+    /// Returns the number of payments that are waiting for the core's answer.
     #[must_use]
     pub fn waiting(&self) -> usize {
         self.gauge.waiting.load(Ordering::Relaxed)
     }
 
-    /// Number of payments submitted and not verified.
+    /// Returns the number of payments that are waiting for verification.
     #[must_use]
     pub fn unchecked(&self) -> usize {
         self.calls.queued()
     }
 }
 
-/// Verifies all calls in one batch. Answers calls without any valid payment at once.
+/// Verifies the signatures of all calls together, and returns the calls with their valid payments.
+/// A call without any valid payment is answered at once and left out.
 fn check(gate: &Gate, calls: Vec<Call>) -> Vec<Checked> {
     let mut all = Vec::new();
     let mut open = Vec::new();
@@ -268,7 +281,7 @@ fn check(gate: &Gate, calls: Vec<Call>) -> Vec<Checked> {
         for (index, outcome) in outcomes.by_ref().take(count).enumerate() {
             match outcome {
                 Ok(payment) => payments.push((index, payment)),
-                Err(_) => done = answers.note(index, Err(SubmitError::Signature)),
+                Err(_) => done = answers.record(index, Err(SubmitError::Signature)),
             }
         }
         if done {
@@ -285,10 +298,10 @@ impl Checked {
         self.payments.iter().map(|(_, payment)| payment.slot().payer)
     }
 
-    /// Refuses all payments that have no result yet.
+    /// Refuses all payments that have no result yet, and answers the client.
     pub(crate) fn refuse(mut self, refusal: &SubmitError) {
         for (index, _) in &self.payments {
-            self.answers.note(*index, Err(refusal.clone()));
+            self.answers.record(*index, Err(refusal.clone()));
         }
         self.answers.send();
     }
@@ -297,7 +310,9 @@ impl Checked {
 /// The calls that the core is working on. If they are dropped, their waiting clients get an error.
 #[derive(Debug, Default)]
 pub(crate) struct Replies {
+    /// The results so far, by call number.
     open: HashMap<u64, Answers>,
+    /// The number of the next call.
     next: u64,
 }
 
@@ -323,7 +338,7 @@ impl Replies {
         let index = usize::try_from(token & ((1 << INDEX_BITS) - 1)).unwrap_or_default();
         let answers = self.open.get_mut(&number)?;
         let arrived = answers.arrived;
-        if answers.note(index, outcome.map_err(SubmitError::Core))
+        if answers.record(index, outcome.map_err(SubmitError::Core))
             && let Some(answers) = self.open.remove(&number)
         {
             answers.send();

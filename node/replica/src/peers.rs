@@ -5,19 +5,21 @@
 //! | [`peer_book`] | maps peers to replicas |
 //! | [`faults`] | bans replicas that send invalid messages |
 //! | [`handshake`] | authenticates each connection |
-//! | [`identity`] | `smt-node init`: an identity apart from the consensus keys |
+//! | [`identity`] | the file with a node's libp2p key, which `smt-node init` creates |
 //! | [`record`], [`records`] | signed address records, and the newest one of each replica |
-//! | [`discovery`] | requests records (`schedule` decides when) and dials their addresses (`claims` decides which) |
+//! | [`discovery`] | requests address records (`schedule` decides when) and dials the addresses (`claims` decides which) |
 //! | [`visits`] | connects to distant shards while they are needed |
 //! | [`names`] | resolves host names |
 //! | [`forwarded`] | the format of calls between replicas |
 //! | `view` | what all replicas of a process know about their network |
 //!
-//! A replica has two keys: its *identity* (the libp2p peer id, which the connection proves) and its
-//! *consensus key* (that of its seat in the committee). In the handshake, the consensus key signs
-//! both peer ids and a fresh nonce. This signature, not the address book, proves that a peer is a
-//! replica; the address book only has addresses. So a replica may change its identity at any time,
-//! and a stolen identity is useless.
+//! A replica has two keys. Its *identity* is the libp2p key, which determines its peer id and
+//! authenticates its connections. Its *consensus key* is the key of its seat in the committee.
+//!
+//! A peer proves that it is a replica in the handshake, by signing both peer ids and a fresh nonce
+//! with its consensus key. The address book, the file that lists the replicas at genesis, only
+//! tells where to dial. So a replica can change its identity at any time, and a stolen identity is
+//! not enough to act as a replica.
 
 mod claims;
 pub mod discovery;
@@ -52,7 +54,7 @@ use smt_types::{Digest, NetworkId};
 /// A connection event.
 #[derive(Clone, Debug)]
 pub enum Contact {
-    /// A peer is connected.
+    /// A peer has connected.
     Met(PeerId),
     /// A peer was refused and disconnected.
     Refused(PeerId, HandshakeError),

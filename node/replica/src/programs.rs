@@ -1,10 +1,10 @@
 //! The threads that run the programs of shared objects ([`smt_consensus::executor`]), so that the
-//! core thread never has to.
+//! core thread never has to. The core sends them *jobs*, each with a range of final log entries.
 //!
-//! Programs usually run at the same low priority as the threads that serve clients, so that
-//! payments go first on a busy machine. But a replica that is behind has to run programs faster
-//! than its shard does, so it gives them the core's priority. That takes a second thread, because
-//! raising a thread's priority needs privileges.
+//! Programs usually run at a low priority, like the threads that serve clients, so that payments go
+//! first on a busy machine. But a replica that is behind must run programs faster than the rest of
+//! its shard, so it runs them at the core thread's priority. A thread cannot raise its priority
+//! again without privileges, so there is one thread for each priority.
 
 use crate::gauges::Gauges;
 use crate::job::Job;
@@ -18,20 +18,24 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
-/// The most queued jobs. A replica normally has one job outstanding at a time. But when it switches
-/// to a fetched state, it may issue a new job while the old one is still queued.
+/// Maximum number of queued jobs. A replica normally has one job outstanding at a time. But when it
+/// switches to a state fetched from peers, it can issue a new job while the old job is still
+/// queued.
 const WAITING_MAX: usize = 16;
 
 /// The core's handle to the programs threads. When it is dropped, the threads finish their jobs and
-/// end.
+/// exit.
 pub(crate) struct Programs<J = executor::Job> {
+    /// The queue of the low-priority thread.
     usual: SyncSender<J>,
+    /// The queue of the normal-priority thread.
     urgent: SyncSender<J>,
 }
 
 impl Programs {
-    /// Starts the threads. `hand_on` sends a job's result to the core, and returns `false` if the
-    /// core has ended.
+    /// Starts the threads. They run each job, record its statistics in `gauges` and `recent`, and
+    /// pass its results to `send_to_core`, which returns `false` if the core has exited. A panic in
+    /// a job is reported to the core, and stops the replica.
     ///
     /// # Errors
     /// A thread cannot be started.
@@ -39,7 +43,7 @@ impl Programs {
         node: NodeId,
         gauges: Arc<Gauges>,
         recent: Arc<Recent>,
-        hand_on: impl Fn(Job) -> bool + Send + 'static,
+        send_to_core: impl Fn(Job) -> bool + Send + 'static,
     ) -> std::io::Result<Programs> {
         // Keep each job alive until the next one has run. A job holds a reference to the old state
         // of the objects, which the core drops when it applies the job's results. Holding the last
@@ -57,10 +61,11 @@ impl Programs {
                 used.map(|used| used.gas).fold(0, u64::saturating_add),
             );
             for (entry, executed) in outcome.iter().flat_map(executor::Results::entries) {
-                recent.operations().note(entry, executed, clock::now_us());
+                recent.operations().record(entry, executed, clock::now_us());
             }
-            let should_continue = hand_on(
-                outcome.map_or_else(|panic| Job::Fail(panicked(&job, panic.as_ref())), Job::Ran),
+            let should_continue = send_to_core(
+                outcome
+                    .map_or_else(|panic| Job::Fail(describe_panic(&job, panic.as_ref())), Job::Ran),
             );
             drop(last.replace(job));
             should_continue
@@ -69,8 +74,8 @@ impl Programs {
 }
 
 impl<J: Send + 'static> Programs<J> {
-    /// Spawns a low-priority and a normal-priority thread that run `work` on their jobs, one at a
-    /// time. A thread ends when `work` returns `false`.
+    /// Spawns a low-priority and a normal-priority thread that call `work` on their jobs. Only one
+    /// of the two threads works at a time. A thread exits when `work` returns `false`.
     fn spawn(name: &str, work: impl FnMut(J) -> bool + Send + 'static) -> std::io::Result<Self> {
         let work = Arc::new(Mutex::new(work));
         let thread = |set_priority: fn()| {
@@ -89,8 +94,8 @@ impl<J: Send + 'static> Programs<J> {
         Ok(Programs { usual: thread(lower_priority)?, urgent: thread(|| ())? })
     }
 
-    /// Queues a job, at the higher priority if the replica is `behind` by any epochs. The results
-    /// come back as [`Job::Ran`].
+    /// Queues a job. `behind` is the number of epochs by which the replica lags its shard, and any
+    /// lag selects the higher priority. The results reach the core as [`Job::Ran`].
     pub(crate) fn run(&self, job: J, behind: u64) {
         let thread = if behind == 0 { &self.usual } else { &self.urgent };
         // The send does not fail in practice, because the threads outlive the core.
@@ -99,7 +104,7 @@ impl<J: Send + 'static> Programs<J> {
 }
 
 /// Describes a panic during `job`, as the reason why the replica stops.
-fn panicked(job: &executor::Job, panic: &(dyn std::any::Any + Send)) -> String {
+fn describe_panic(job: &executor::Job, panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic
         .downcast_ref::<String>()
         .map(String::as_str)

@@ -1,5 +1,5 @@
-//! What this replica has done in the last few minutes, for `smt_getActivity`. The data is kept in
-//! memory only, and is not part of the protocol.
+//! Statistics on this replica's payments and operations in the last few minutes, for the RPC method
+//! `smt_getActivity`. The data is kept in memory only, and is not part of the protocol.
 //!
 //! Payments and operations have separate locks, so the core thread never waits for the thread that
 //! runs programs.

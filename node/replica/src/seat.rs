@@ -1,5 +1,5 @@
-//! Changes of a shard's seats and rules. The core decides them, and this module passes it the node
-//! operator's approvals.
+//! Changes of a shard's seats, rules and budgets. A change takes effect once a quorum of node
+//! operators has approved it. This module passes the local operator's approvals to the core thread.
 //!
 //! | module | purpose |
 //! | --- | --- |

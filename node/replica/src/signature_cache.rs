@@ -1,9 +1,9 @@
-//! A cache of valid signatures.
+//! A cache of valid signatures, which saves a replica from verifying the same signature twice.
 //!
-//! A payment arrives again when its batch is retransmitted, and in other gateways' batches when its
-//! certificate is late. Both happen when a replica is overloaded, and verifying every copy would
-//! keep it overloaded. Header signatures repeat too, because they arrive first alone, then in
-//! certificates, and then with credits.
+//! The same payment can arrive several times: its batch is retransmitted, or other gateways batch
+//! it again because its certificate is late. Both happen when a replica is overloaded, and
+//! verifying every copy would keep the replica overloaded. Signatures on headers repeat too,
+//! because they arrive first alone, then in certificates, and then with credits.
 
 use rayon::prelude::*;
 use smt_types::crypto::Field;
@@ -12,28 +12,30 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The number of cache entries, which take 4 MiB. That is enough for the largest number of payments
 /// that can be waiting for a cut.
-const CACHED: usize = 1 << 18;
+const CAPACITY: usize = 1 << 18;
 
-/// The fewest signatures in one part when a batch is split over several CPU cores. Smaller parts
-/// would cost more per signature.
+/// Minimum number of signatures per part when verification is split over several CPU cores. Smaller
+/// parts would cost more per signature.
 const PART_MIN: usize = 384;
 
+/// An ed25519 signature to verify, with its public key and the signed digest.
 type Item = (PublicKey, Digest, Signature);
 
+/// A signature scheme. Each has its own hash key, so that their fingerprints cannot be confused.
 #[derive(Clone, Copy)]
 enum Scheme {
     Ed25519,
     BabyJubJub,
 }
 
-/// A signature checker that remembers valid signatures, so that the inner checker `C` verifies each
-/// only once. It stores a *mark* for each: 128 bits of a secretly keyed hash of the public key, the
-/// digest and the signature.
+/// A signature checker that remembers valid signatures, so that the inner checker `C` need not
+/// verify them again. It stores a *fingerprint* of each valid signature: a 128-bit hash, under a
+/// secret key, of the public key, the digest and the signature.
 pub(crate) struct SignatureCache<C> {
     inner: C,
     /// The secret hash keys, one for each signature scheme.
     keys: [[u8; 32]; 2],
-    /// A direct-mapped table that holds the newest mark at each index, or 0 if the entry is empty.
+    /// A direct-mapped table with the newest fingerprint at each index, or 0 in an empty entry.
     valid: Mutex<Box<[u128]>>,
 }
 
@@ -41,11 +43,11 @@ impl<C: Checker> SignatureCache<C> {
     /// Creates an empty cache. `key` must be random and secret.
     pub(crate) fn new(inner: C, key: [u8; 32]) -> SignatureCache<C> {
         let keys = [0, 1].map(|scheme| *blake3::keyed_hash(&key, &[scheme]).as_bytes());
-        SignatureCache { inner, keys, valid: Mutex::new(vec![0; CACHED].into_boxed_slice()) }
+        SignatureCache { inner, keys, valid: Mutex::new(vec![0; CAPACITY].into_boxed_slice()) }
     }
 
-    /// Computes the mark for a public key, a signed digest and a signature.
-    fn mark(
+    /// Computes the fingerprint of a public key, a signed digest and a signature.
+    fn fingerprint(
         &self,
         scheme: Scheme,
         key: &[u8; 32],
@@ -56,21 +58,26 @@ impl<C: Checker> SignatureCache<C> {
             (Scheme::Ed25519, [secret, _]) | (Scheme::BabyJubJub, [_, secret]) => secret,
         };
         let hash = blake3::keyed_hash(secret, &[&key[..], signed, signature].concat());
-        // A mark is never 0, which stands for an empty entry.
-        hash.as_bytes().first_chunk().map_or(1, |mark| u128::from_le_bytes(*mark).max(1))
+        // A fingerprint is never 0, which stands for an empty entry.
+        hash.as_bytes()
+            .first_chunk()
+            .map_or(1, |fingerprint| u128::from_le_bytes(*fingerprint).max(1))
     }
 
+    /// Locks the table of fingerprints.
     fn known(&self) -> MutexGuard<'_, Box<[u128]>> {
         self.valid.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn once(&self, mark: u128, check: impl FnOnce() -> bool) -> bool {
-        if has(&self.known(), mark) {
+    /// Returns whether the signature with this fingerprint is valid. On a cache miss, it calls
+    /// `check` without holding the lock, and caches a positive result.
+    fn check_cached(&self, fingerprint: u128, check: impl FnOnce() -> bool) -> bool {
+        if contains(&self.known(), fingerprint) {
             return true;
         }
         let is_valid = check();
         if is_valid {
-            keep(&mut self.known(), mark);
+            insert(&mut self.known(), fingerprint);
         }
         is_valid
     }
@@ -82,20 +89,21 @@ impl<C: Checker> SignatureCache<C> {
         check: fn(&C, &PublicKey, &Digest, &Signature) -> bool,
         (key, digest, signature): (&PublicKey, &Digest, &Signature),
     ) -> bool {
-        let mark = self.mark(Scheme::Ed25519, key.as_bytes(), digest.as_bytes(), &signature.0);
-        self.once(mark, || check(&self.inner, key, digest, signature))
+        let fingerprint =
+            self.fingerprint(Scheme::Ed25519, key.as_bytes(), digest.as_bytes(), &signature.0);
+        self.check_cached(fingerprint, || check(&self.inner, key, digest, signature))
     }
 
     /// Returns the validity of each item. Uncached signatures are verified with `check`, in
-    /// parallel if there are many.
+    /// parallel if there are many, and the valid ones are added to the cache.
     fn check_new(&self, items: &[Item], check: impl Fn(&[Item]) -> Vec<bool> + Sync) -> Vec<bool> {
-        let mark = |(key, digest, signature): &Item| {
-            self.mark(Scheme::Ed25519, key.as_bytes(), digest.as_bytes(), &signature.0)
+        let fingerprint = |(key, digest, signature): &Item| {
+            self.fingerprint(Scheme::Ed25519, key.as_bytes(), digest.as_bytes(), &signature.0)
         };
-        let marks: Vec<u128> = items.iter().map(mark).collect();
+        let fingerprints: Vec<u128> = items.iter().map(fingerprint).collect();
         let mut valid: Vec<bool> = {
             let known = self.known();
-            marks.iter().map(|mark| has(&known, *mark)).collect()
+            fingerprints.iter().map(|fingerprint| contains(&known, *fingerprint)).collect()
         };
         let new: Vec<Item> =
             items.iter().zip(&valid).filter(|(_, known)| !**known).map(|(item, _)| *item).collect();
@@ -108,27 +116,30 @@ impl<C: Checker> SignatureCache<C> {
         };
         let mut answers = answers.into_iter();
         let mut known = self.known();
-        for (valid, mark) in valid.iter_mut().zip(&marks).filter(|(valid, _)| !**valid) {
+        for (valid, fingerprint) in
+            valid.iter_mut().zip(&fingerprints).filter(|(valid, _)| !**valid)
+        {
             *valid = answers.next().unwrap_or(false);
             if *valid {
-                keep(&mut known, *mark);
+                insert(&mut known, *fingerprint);
             }
         }
         valid
     }
 }
 
-fn cache_index(mark: u128) -> Option<usize> {
-    usize::try_from(mark.checked_rem(CACHED as u128)?).ok()
+fn cache_index(fingerprint: u128) -> Option<usize> {
+    usize::try_from(fingerprint.checked_rem(CAPACITY as u128)?).ok()
 }
 
-fn has(known: &[u128], mark: u128) -> bool {
-    cache_index(mark).and_then(|at| known.get(at)) == Some(&mark)
+fn contains(known: &[u128], fingerprint: u128) -> bool {
+    cache_index(fingerprint).and_then(|at| known.get(at)) == Some(&fingerprint)
 }
 
-fn keep(known: &mut [u128], mark: u128) {
-    if let Some(entry) = cache_index(mark).and_then(|at| known.get_mut(at)) {
-        *entry = mark;
+/// Stores a fingerprint in the table, evicting the one that was at its index.
+fn insert(known: &mut [u128], fingerprint: u128) {
+    if let Some(entry) = cache_index(fingerprint).and_then(|at| known.get_mut(at)) {
+        *entry = fingerprint;
     }
 }
 
@@ -137,21 +148,27 @@ impl<C: Checker> Checker for SignatureCache<C> {
         self.ed25519(C::check, (key, digest, signature))
     }
 
+    /// Verifies a committee member's ed25519 signature, unless it is cached.
     fn check_member(&self, key: &PublicKey, digest: &Digest, signature: &Signature) -> bool {
         self.ed25519(C::check_member, (key, digest, signature))
     }
 
+    /// Verifies a BabyJubJub signature, unless it is cached.
     fn check_jub(&self, key: &JubPublicKey, message: &Field, signature: &JubSignature) -> bool {
-        let mark = self.mark(Scheme::BabyJubJub, key.as_bytes(), message.as_bytes(), &signature.0);
-        self.once(mark, || self.inner.check_jub(key, message, signature))
+        let fingerprint =
+            self.fingerprint(Scheme::BabyJubJub, key.as_bytes(), message.as_bytes(), &signature.0);
+        self.check_cached(fingerprint, || self.inner.check_jub(key, message, signature))
     }
 
+    /// Returns whether all signatures are valid. The inner checker gives one verdict for a whole
+    /// group, so none of a group's signatures is cached if any of them is invalid.
     fn check_all(&self, items: &[Item]) -> bool {
         self.check_new(items, |new| vec![self.inner.check_all(new); new.len()])
             .iter()
             .all(|valid| *valid)
     }
 
+    /// Returns the validity of each signature, in order.
     fn check_each(&self, items: &[Item]) -> Vec<bool> {
         self.check_new(items, |new| self.inner.check_each(new))
     }

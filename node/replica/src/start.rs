@@ -1,4 +1,10 @@
-//! Opens a store and starts a replica from it.
+//! Starts a replica or a follower in two phases. `open` opens the store and recovers the protocol's
+//! state machine from it, without using the network. `start` then starts the libp2p swarm, the core
+//! thread and the background tasks.
+//!
+//! A new store is normally filled from the genesis. The exception is a *restarted network*, whose
+//! genesis continues a network that has stopped. There, each shard begins with a *start state*, a
+//! file with what was carried over from the old network.
 
 use crate::archiver::{self, ArchiveSettings};
 use crate::batcher::Batcher;
@@ -11,7 +17,7 @@ use crate::follower::{self, Follower};
 use crate::gauges::Gauges;
 use crate::hand_overs::{self, HandOvers};
 use crate::handle::{ReplicaHandle, Status};
-use crate::hierarchy::{self, Folding};
+use crate::hierarchy::{self, HierarchyTask};
 use crate::indexer::Indexer;
 use crate::ingress::{self, Answerer};
 use crate::job::Job;
@@ -92,7 +98,7 @@ pub enum StartError {
         #[source]
         source: smt_ledger::LedgerError,
     },
-    /// The start state of a network that continues another one cannot be used.
+    /// The start state of a restarted network cannot be loaded.
     #[error(
         "cannot load the shard's start state. Copy the directory `start` of `smt-node genesis \
          build` next to the genesis file"
@@ -129,24 +135,26 @@ pub struct StartReplica {
     /// The seat that the node's keys are meant for. The node runs as a follower while the committee
     /// has different keys in that seat.
     pub node: NodeId,
-    /// Its secrets.
+    /// The node's secret keys.
     pub secrets: ReplicaSecrets,
-    /// The secrets that replace `secrets` once the committee has seated them.
+    /// The keys that replace `secrets` once the committee has given them the seat.
     pub next_secrets: Option<ReplicaSecrets>,
     /// The known committees of all shards. Opening the store adds the committees stored there.
     pub roster: Roster,
-    /// The peers that the operator has named. See [`Authenticator::trusting`].
+    /// The peers that the operator has configured as entry points to the network. See
+    /// [`Authenticator::trusting`].
     pub bootnodes: Vec<PeerId>,
-    /// The only peers without a seat that the node serves if the network is closed.
+    /// The peers without a seat that this node serves on a closed network. On an open network, it
+    /// serves every peer.
     pub admitted: Vec<PeerId>,
-    /// The directory of its store.
+    /// The directory of the store.
     pub dir: PathBuf,
     /// The directory of the genesis file. For a restarted network, it also holds the shards' start
     /// states.
     pub genesis_dir: PathBuf,
     /// Whether the node's keys have never signed anything. See [`first_start`](crate::first_start).
     pub is_first_start: bool,
-    /// Its network.
+    /// The shards and their committees at genesis.
     pub network: Arc<Network>,
     /// The genesis.
     pub genesis: Arc<Genesis>,
@@ -154,7 +162,7 @@ pub struct StartReplica {
     pub genesis_hash: Digest,
     /// Parameters of the core.
     pub params: Params,
-    /// The address for peers.
+    /// The address at which to listen for peers.
     pub listen: Multiaddr,
     /// Whether peers may use this machine's loopback address.
     pub loopback: bool,
@@ -166,15 +174,16 @@ pub struct StartReplica {
     pub disk_reserve_mib: u32,
     /// The newest wire version to speak.
     pub wire_version_max: u16,
-    /// Its archive, if it has one.
+    /// The settings of the node's archive of old epochs, if it has one.
     pub archive: Option<ArchiveSettings>,
 }
 
-/// An opened store and the core that was rebuilt from it. Nothing has been sent yet.
+/// An opened store and the state machine that was recovered from it. Nothing has been sent yet.
 pub struct Opened {
     from: StartReplica,
     store: Arc<Store>,
     replica: Replica<ShardLedger>,
+    /// The reader for past epochs in the store and the archive.
     past: Past,
 }
 
@@ -185,13 +194,15 @@ impl Opened {
         self.replica.me()
     }
 
-    /// The secrets that it runs with.
+    /// Returns the secret keys that the node runs with.
     #[must_use]
     pub fn secrets(&self) -> &ReplicaSecrets {
         &self.from.secrets
     }
 
-    /// Returns this node's keys that have no seat, if any, with the seat that they are meant for.
+    /// Returns a seat and this node's keys that are meant for it but do not hold it, if there are
+    /// such keys. They are the replacement keys, or else the node's own keys while it is a
+    /// follower.
     #[must_use]
     pub fn candidate(&self) -> Option<(NodeId, ReplicaSecrets)> {
         let StartReplica { node, secrets, next_secrets, .. } = &self.from;
@@ -199,7 +210,7 @@ impl Opened {
         Some((*node, next_secrets.as_ref().or(own)?.clone()))
     }
 
-    /// The core and its disk, to inspect them without running the replica.
+    /// Returns the state machine and its store, for inspecting them without running the replica.
     pub fn into_parts(self) -> (Replica<ShardLedger>, Disk) {
         (self.replica, Disk::new(self.store))
     }
@@ -212,7 +223,8 @@ pub fn identity(genesis_hash: Digest, node: NodeId) -> Vec<u8> {
     identity
 }
 
-/// Opens the store and rebuilds the core from it. This blocks, and costs one hash per account.
+/// Opens the store, fills it with the shard's initial state if it is new, checks the state root,
+/// and recovers the state machine. This blocks, and costs one hash per account.
 ///
 /// # Errors
 /// [`StartError`].
@@ -235,8 +247,8 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     if let Some(next) = from.next_secrets.take_if(|next| newest.seats(node.replica, &next.key())) {
         from.secrets = next;
     }
-    // The address book lists the peers at genesis, so forget those whose seat has since changed
-    // keys.
+    // The peer book starts with the replicas' peer ids at genesis. Forget the peer id of each seat
+    // that has changed keys since then.
     for (seat, peer) in from.peer_book.all() {
         let key = |committee: &Committee| committee.keys(seat.replica).map(|keys| keys.ed25519);
         if from
@@ -275,9 +287,10 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     readable(&disk)?;
     checked?;
     if !node.is_follower() {
-        // Record the time since which this store has been used with each key, which tells the core
-        // whether the key may have signed anything that the store lacks. The store's own age would
-        // not do, because an imported store or a follower's store existed before the key used it.
+        // Record since when each key has been used with this store. From that time, the core can
+        // tell whether the key could have signed something that the store lacks. The store's age
+        // cannot serve instead, because an imported store or a follower's store existed before the
+        // key used it. The time 0 means that the key has never been used with another store.
         let since_us = if from.is_first_start { 0 } else { from.clock.now().max(1) };
         let keys =
             std::iter::once(&from.secrets).chain(&from.next_secrets).map(ReplicaSecrets::key);
@@ -316,6 +329,7 @@ fn lacks_state(genesis: &Genesis, ledger: &ShardLedger) -> bool {
         && ledger.start_state().position == 0
 }
 
+/// Creates the reader for past epochs, and opens the archive's folder if the node has an archive.
 fn open_past(from: &StartReplica, store: Arc<Store>) -> Result<Past, StartError> {
     let trust = Arc::new(
         Trust::new(&from.network, from.node.shard).ok_or(StartError::NoSuchReplica(from.node))?,
@@ -326,8 +340,9 @@ fn open_past(from: &StartReplica, store: Arc<Store>) -> Result<Past, StartError>
     let folder = Folder::open(dir, from.genesis.clone(), trust.clone())?;
     let listing = folder.listing();
     if listing.start <= 1 && listing.checkpoints.is_empty() {
-        // Save the start state as the checkpoint of epoch 0. Without it, the archive can prove
-        // balances only from its first later checkpoint on.
+        // The archive proves balances starting from a *checkpoint*, a copy of all balances at one
+        // epoch. Save the start state as the checkpoint of epoch 0, or no balance could be proven
+        // before the first regular checkpoint.
         if let Ok(Some(start)) = start_state(from) {
             Balances::save_start(
                 &folder,
@@ -337,8 +352,8 @@ fn open_past(from: &StartReplica, store: Arc<Store>) -> Result<Past, StartError>
     }
     drop(listing);
     if *is_prompt {
-        // Write to the archive now, so that the operator learns at once if the directory is not
-        // writable.
+        // The operator has explicitly configured this archive. Write to it now, so that the
+        // operator learns at once if the directory is not writable.
         folder.publish()?;
     }
     Ok(Past::new(store, trust, Some(Arc::new(folder))))
@@ -367,15 +382,17 @@ fn check_root(from: &StartReplica, ledger: &ShardLedger, disk: &Disk) -> Result<
 
 /// A running replica.
 pub struct Started {
-    /// Its interface.
+    /// The replica's interface for the rest of the process.
     pub handle: Arc<ReplicaHandle>,
-    /// Its thread.
+    /// The core thread.
     pub thread: JoinHandle<()>,
-    /// Background tasks: folding cuts, fetching cuts and states, keeping the archive.
+    /// The background tasks, such as those that compute the global cut, fetch cuts and states, and
+    /// maintain the archive.
     pub tasks: Vec<tokio::task::JoinHandle<()>>,
 }
 
-/// Starts the swarm and the core's thread. `answer` handles requests that other replicas forward.
+/// Starts the swarm, the core thread with its helper threads, and the background tasks. `answer` is
+/// called once with the new handle, and returns the callback that answers other nodes' requests.
 ///
 /// # Errors
 /// [`StartError`].
@@ -405,6 +422,7 @@ pub async fn start(
         newest: from.wire_version_max,
         ..peers::tag(from.network.id, from.genesis_hash)
     };
+    // Subscribe to the gossip topic of each triangle that contains our shard.
     let above = (0..node.shard.level()).filter_map(|level| node.shard.prefix(level));
     let topics: Vec<String> = above.map(|triangle| hierarchy::topic(&triangle)).collect();
     let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
@@ -487,16 +505,17 @@ pub async fn start(
         seals_promptly: from.archive.as_ref().is_some_and(|archive| archive.is_prompt),
     });
     let (queries, asks) = mpsc::channel(follower::WAITING_MAX);
-    // Give the programs threads only a weak reference to the handle. The core ends when the last
-    // handle is dropped, and it owns these threads, so a strong reference would keep it alive.
+    // Give the programs threads only a weak reference to the handle. The core thread exits when the
+    // last handle is dropped, and these threads exit only after the core. With a strong reference,
+    // neither would ever exit.
     let to_core = Arc::downgrade(&handle);
-    let hand_on = move |job| {
+    let send_to_core = move |job| {
         to_core
             .upgrade()
             .map(|handle| handle.jobs.clone())
             .is_some_and(|jobs| jobs.send(job).is_ok())
     };
-    let programs = Programs::start(node, gauges.clone(), events.recent.clone(), hand_on)
+    let programs = Programs::start(node, gauges.clone(), events.recent.clone(), send_to_core)
         .map_err(|source| StartError::Thread { node, source })?;
     let core = Core {
         replica,
@@ -581,7 +600,7 @@ pub async fn start(
             .in_committee(committee);
         let (handle, peer_book) = (handle.clone(), from.peer_book.clone());
         tasks.push(tokio::spawn(
-            Folding { handle, peer_book, hierarchy, clock, inbox: to_fold }.run(),
+            HierarchyTask { handle, peer_book, hierarchy, clock, inbox: to_fold }.run(),
         ));
     }
     let fetch = Fetch {

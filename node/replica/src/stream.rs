@@ -1,14 +1,17 @@
-//! The stream of decided cuts, by which a follower keeps up with its shard and a late replica
-//! catches up.
+//! The stream of decided cuts, by which a follower keeps up with its shard and a lagging replica
+//! catches up. This file has both sides: `Stream` requests cuts from one replica, its *source*, and
+//! `answer` builds the source's reply.
 //!
-//! A request names the next cut. The answer has as many cuts as fit, each with all messages needed
-//! to execute it. A replica that has nothing new holds the request open (long polling). The next
-//! request is sent before the answer is executed, so no cut waits for a round trip.
+//! A cut is sent as a list of protocol messages: its decision, everything needed to execute it, and
+//! its header. A request names a *position*, which is an epoch and the number of that cut's
+//! messages to skip. The answer has as many cuts as fit, and can end in the middle of a cut.
 //!
-//! The cuts are ordinary messages, which are verified as usual. If the *source*, the replica that
-//! serves the stream, leaves something out, the core requests it as after any loss. A source is
-//! kept only while its cuts are fresh or help this node catch up, so a faulty source cannot hold
-//! the node back.
+//! A source that has nothing new holds the request open (long polling). The requester sends its
+//! next request before it executes an answer, so downloading and executing overlap.
+//!
+//! The source is not trusted. Its messages are verified as usual, and if it leaves a message out,
+//! the core requests that message itself. The stream switches to another source unless the cuts are
+//! recent or arrive fast enough to catch up, so a faulty source cannot hold this node back.
 
 use crate::handle::ReplicaHandle;
 use crate::ingress;
@@ -26,24 +29,24 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 use tracing::debug;
 
-/// The longest time for which a replica holds a request.
+/// The longest time for which a source holds a request open.
 pub const HOLD: Duration = Duration::from_secs(1);
 
-/// The size at which an answer takes no further message, in bytes.
+/// No further message is added to an answer once it has this many bytes.
 const ANSWER_BYTES: usize = 2 << 20;
 
-/// The most cuts in an answer.
+/// Maximum number of cuts in an answer.
 const CUTS_MAX: usize = 64;
 
 /// The time limit for an answer, and for executing a cut whose messages have all arrived.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The interval between checks whether the stream is needed, and the pause after a useless answer.
-const IDLE: Duration = Duration::from_millis(100);
+const IDLE_PAUSE: Duration = Duration::from_millis(100);
 
 /// The interval between checks whether a cut has been executed. The stream also waits this long
 /// after each cut, because the core needs that time to drop the cut's batches.
-const EXECUTING: Duration = Duration::from_millis(3);
+const EXECUTION_POLL_INTERVAL: Duration = Duration::from_millis(3);
 
 /// How long after a delivery the core skips its own requests for cuts and their parts, in
 /// microseconds. The stream is already fetching them.
@@ -53,9 +56,11 @@ const QUIET_US: u64 = 500_000;
 /// cut, the core's own requests fetch that faster.
 const BEHIND_MIN: u64 = 2;
 
-/// Builds the answer to a stream request, with the stored cuts from the given position on that fit
-/// into one answer. If there are more, the answer also carries the newest header, which tells the
-/// requester how far behind it is.
+/// Builds the answer to a stream request from the store. `here` is this replica's shard, and
+/// `decided` is its newest decided epoch.
+///
+/// The answer has as many cuts from the given position on as fit. If more cuts remain, it also
+/// carries the newest certified header, which tells the requester how far behind it is.
 pub fn answer(
     reader: &dyn Reader,
     here: ShardAddress,
@@ -89,7 +94,7 @@ pub fn answer(
 
 /// Returns the position that follows `parts`, which were received in answer to a request for
 /// `from`.
-fn after(from: Position, parts: &[CutPart]) -> Position {
+fn position_after(from: Position, parts: &[CutPart]) -> Position {
     parts.iter().fold(from, |(epoch, skip), part| match part.is_last {
         true => (Epoch(epoch.0.saturating_add(1)), 0),
         false => {
@@ -98,10 +103,11 @@ fn after(from: Position, parts: &[CutPart]) -> Position {
     })
 }
 
-/// A request under way.
+/// A request in flight.
 struct Request {
     source: (NodeId, PeerId),
     from: Position,
+    /// The task that waits for the answer. It returns `None` if the request fails.
     answer: JoinHandle<Option<Answer>>,
 }
 
@@ -110,22 +116,24 @@ pub(crate) struct Stream {
     pub(crate) handle: Arc<ReplicaHandle>,
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) clock: Clock,
+    /// The length of an epoch, in microseconds.
     pub(crate) epoch_us: u64,
 }
 
 impl Stream {
-    /// Runs until the task is aborted.
+    /// Streams cuts whenever they are needed, trying the shard's connected replicas in turn as the
+    /// source. Runs until the task is aborted.
     pub(crate) async fn run(self) {
         let (mut source, mut position) = (self.handle.node(), None);
         loop {
             if !self.is_needed() {
                 self.handle.gauges.quiet_until(0);
-                tokio::time::sleep(IDLE).await;
+                tokio::time::sleep(IDLE_PAUSE).await;
                 continue;
             }
             let next = (Epoch(self.decided().saturating_add(1)), 0);
             let Some(replica) = self.replica_after(source) else {
-                tokio::time::sleep(IDLE).await;
+                tokio::time::sleep(IDLE_PAUSE).await;
                 continue;
             };
             // A cut may be larger than one answer, so the next source continues where the last one
@@ -133,11 +141,13 @@ impl Stream {
             let from = position.filter(|(epoch, _): &Position| *epoch == next.0).unwrap_or(next);
             (source, position) = (replica.0, self.follow(self.request(replica, from)).await);
             if position.is_none_or(|reached| reached == from) {
-                tokio::time::sleep(IDLE).await;
+                tokio::time::sleep(IDLE_PAUSE).await;
             }
         }
     }
 
+    /// Returns whether the stream should run, which it should on a follower or a lagging replica.
+    /// It does not run while the node downloads a whole state, or is paused for lack of disk space.
     fn is_needed(&self) -> bool {
         let status = self.handle.status();
         let fetches_state = status.syncing.is_some() && status.fetched_percent.is_some();
@@ -146,6 +156,7 @@ impl Stream {
             && (self.handle.node().is_follower() || self.handle.pulse().behind >= BEHIND_MIN)
     }
 
+    /// Returns this node's newest decided epoch.
     fn decided(&self) -> u64 {
         self.handle.status().epoch
     }
@@ -162,11 +173,14 @@ impl Stream {
             .map(|(node, peer)| (*node, *peer))
     }
 
+    /// Sends `source` a request for the cuts from position `from` on. The request runs in its own
+    /// task, so that the caller can execute the previous answer meanwhile.
     fn request(&self, source: (NodeId, PeerId), from: Position) -> Request {
         let swarm = self.handle.swarm().clone();
         let answer = tokio::spawn(async move {
-            let answer =
-                swarm.request_when_free(source.1, Ask::Cuts(from).encode(), IDLE, TIMEOUT).await;
+            let answer = swarm
+                .request_when_free(source.1, Ask::Cuts(from).encode(), IDLE_PAUSE, TIMEOUT)
+                .await;
             Answer::decode(
                 &answer.inspect_err(|error| debug!(node = %source.0, %error, "no cuts")).ok()?,
             )
@@ -175,8 +189,8 @@ impl Stream {
         Request { source, from, answer }
     }
 
-    /// Streams cuts from one source for as long as it is useful and the stream is needed. Returns
-    /// the position reached, or `None` if the source sent something invalid.
+    /// Streams cuts from one source for as long as the source is useful and the stream is needed.
+    /// Returns the position reached, or `None` if a cut was invalid or not executed in time.
     async fn follow(&self, mut request: Request) -> Option<Position> {
         loop {
             let (began, before) = (Instant::now(), self.decided());
@@ -193,8 +207,10 @@ impl Stream {
                 request = self.request(source, from);
                 continue;
             }
-            request = self.request(source, after(from, &parts));
+            request = self.request(source, position_after(from, &parts));
             self.execute(source, from, parts, newest.map(Message::Header)).await?;
+            // A source is useful if it keeps us up to date, or delivers cuts at least twice as fast
+            // as the shard makes them. Also stop if the core has overtaken the stream on its own.
             let gained_us = self.decided().saturating_sub(before).saturating_mul(self.epoch_us);
             let is_gaining = u128::from(gained_us) >= began.elapsed().as_micros().saturating_mul(2);
             let is_useful = self.decided() > before && (self.is_fresh() || is_gaining);
@@ -207,8 +223,9 @@ impl Stream {
         }
     }
 
-    /// Returns whether our newest cut is about as recent as a healthy shard's would be, judged by
-    /// the peers' clocks.
+    /// Returns whether our newest cut is as recent as can be expected in a healthy shard. Both its
+    /// timestamp and its execution here must be at most two epochs plus one second old. For the
+    /// timestamp, our clock is corrected by its offset from the peers' clocks.
     fn is_fresh(&self) -> bool {
         let ahead_us = self.handle.clock().ahead_us.unwrap_or(0);
         let now_us = self.clock.now().saturating_add_signed(ahead_us.saturating_neg());
@@ -218,7 +235,8 @@ impl Stream {
     }
 
     /// Passes the cuts of an answer to the core, each after the previous one has been executed.
-    /// Returns `None` if a cut is invalid or is not executed in time.
+    /// `newest` is the source's newest header, which goes along with the first new cut. Returns
+    /// `None` if a cut is invalid or is not executed in time.
     async fn execute(
         &self,
         source: (NodeId, PeerId),
@@ -250,11 +268,12 @@ impl Stream {
         Some(())
     }
 
+    /// Waits until the core has executed the cut of `epoch`. Returns `None` after `TIMEOUT`.
     async fn until_executed(&self, epoch: u64) -> Option<()> {
         let began = Instant::now();
         loop {
             let is_done = self.decided() >= epoch;
-            tokio::time::sleep(EXECUTING).await;
+            tokio::time::sleep(EXECUTION_POLL_INTERVAL).await;
             if is_done || began.elapsed() >= TIMEOUT {
                 return is_done.then_some(());
             }
@@ -264,8 +283,8 @@ impl Stream {
     /// Verifies messages and passes them to the core. Returns `None` if a message is invalid or
     /// refers to an unknown committee.
     ///
-    /// All messages go in one job. Otherwise the core would handle the first ones, notice that the
-    /// others are missing, and request them needlessly.
+    /// All messages are queued for the core as one input. Otherwise the core would handle the first
+    /// messages, notice that the others are missing, and request them needlessly.
     async fn pass_to_core(
         &self,
         (node, peer): (NodeId, PeerId),
@@ -287,7 +306,7 @@ impl Stream {
         if valid.is_empty() {
             Some(())
         } else {
-            self.handle.hand_on(Job::Messages(valid, None)).await.ok()
+            self.handle.push_waiting(Job::Messages(valid, None)).await.ok()
         }
     }
 }

@@ -1,12 +1,14 @@
-//! Returns the outcomes of payments to waiting clients. No other path does so.
+//! Lets a client's RPC call wait until its payments have reached a *stage*. A payment's stages are,
+//! in order: received, certified, final, snapshotted and credited. All calls that wait for payments
+//! get their outcomes through this module.
 //!
 //! A client's call opens a [`Watch`] *before* it submits or looks up its payments, so it cannot
 //! miss a stage. The watch then learns each payment's initial stage through its [`Ticket`], and
 //! each later stage from the core thread ([`events`](crate::events)). The call is woken only once,
 //! either when all its payments have reached the wanted stage or failed, or at its deadline.
 //!
-//! A watch has one entry for each payment and ends with its call, so the endpoint's limits on calls
-//! also bound the table.
+//! A watch has one entry for each payment and ends with its call. So the endpoint's limits on calls
+//! also bound the memory of all watches.
 
 use smt_api::stage::{Stage, rank};
 use smt_consensus::{ROOM_MIN, Reject};
@@ -25,7 +27,7 @@ pub type Progress = Result<Reached, Failure>;
 pub struct Reached {
     /// The stage.
     pub stage: Stage,
-    /// The epoch, if it is known. There is none before stage `final`.
+    /// The payment's epoch, if it is known. A payment has no epoch before it is final.
     pub epoch: Option<Epoch>,
     /// The payment's batch and its index in that batch, if it has just become final.
     pub final_at: Option<(Digest, u16)>,
@@ -61,7 +63,7 @@ pub enum SubmitError {
     /// The replica is paused for lack of disk space.
     #[error("this replica's disk is full, so it accepts no payments; use another replica")]
     DiskFull,
-    /// The core refuses it.
+    /// The core has refused the payment.
     #[error(transparent)]
     Core(#[from] Reject),
 }
@@ -74,15 +76,18 @@ pub struct Watches {
     watched: AtomicUsize,
 }
 
+/// The waiting calls, and an index from payments to calls.
 #[derive(Debug, Default)]
 struct Table {
     /// Calls that are not answered yet, by number.
     calls: HashMap<u64, Call>,
     /// For each payment, the calls that watch it, each with the payment's index in that call.
     watchers: HashMap<PaymentId, Vec<(u64, usize)>>,
+    /// The number of the call that was opened last.
     next: u64,
 }
 
+/// A client's call that is waiting for its payments.
 #[derive(Debug)]
 struct Call {
     wanted: Stage,
@@ -90,16 +95,18 @@ struct Call {
     /// The number of payments that the call still waits for, or `None` until its ticket has been
     /// used.
     open: Option<usize>,
+    /// Whether the call's deadline has passed.
     is_late: bool,
     reply: oneshot::Sender<Vec<Progress>>,
 }
 
-/// The payment's stage, if it has neither reached `wanted` nor failed.
+/// Returns the payment's stage if the payment has neither reached `wanted` nor failed.
 fn pending(progress: &Progress, wanted: Stage) -> Option<Reached> {
     progress.as_ref().ok().copied().filter(|reached| rank(reached.stage) < rank(wanted))
 }
 
-/// Changes a call, and answers it if it has nothing more to wait for.
+/// Applies `change` to the call with this number. Then answers and removes the call if its ticket
+/// has been used, and either no payment is pending or the deadline has passed.
 fn update(calls: &mut HashMap<u64, Call>, number: u64, change: impl FnOnce(&mut Call)) {
     let Some(call) = calls.get_mut(&number) else { return };
     change(call);
@@ -112,7 +119,8 @@ fn update(calls: &mut HashMap<u64, Call>, number: u64, change: impl FnOnce(&mut 
 }
 
 impl Watches {
-    /// Watches payments until they reach `wanted`.
+    /// Starts watching the payments `ids` until they reach `wanted`. Returns the watch on which the
+    /// call waits, and the ticket through which the initial stages must be reported.
     pub fn open(
         self: &Arc<Self>,
         ids: impl ExactSizeIterator<Item = PaymentId>,
@@ -140,11 +148,13 @@ impl Watches {
         )
     }
 
+    /// Returns whether no payment is being watched, without taking the lock.
     pub(crate) fn is_empty(&self) -> bool {
         self.watched.load(Ordering::Acquire) == 0
     }
 
-    /// Records the stages that payments have reached.
+    /// Records the stages that payments have reached. A payment never moves back to an earlier
+    /// stage.
     pub(crate) fn reached(&self, payments: impl Iterator<Item = (PaymentId, Reached)>) {
         self.record(payments, |before, now| match rank(now.stage) > rank(before.stage) {
             true => Ok(Reached { epoch: now.epoch.or(before.epoch), ..now }),
@@ -159,6 +169,9 @@ impl Watches {
         });
     }
 
+    /// Applies each payment's event to all calls that are still waiting for that payment, and
+    /// answers the calls that are then complete. `step` computes the payment's new progress from
+    /// its previous stage and the event.
     fn record<T: Copy>(
         &self,
         events: impl Iterator<Item = (PaymentId, T)>,
@@ -183,6 +196,7 @@ impl Watches {
         });
     }
 
+    /// Runs `change` on the locked table, and then updates the lock-free count `watched`.
     fn with_table<T>(&self, change: impl FnOnce(&mut Table) -> T) -> T {
         let mut table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
         let result = change(&mut table);
@@ -195,6 +209,7 @@ impl Watches {
 #[derive(Debug)]
 pub struct Watch {
     watches: Arc<Watches>,
+    /// The call's key in the table.
     number: u64,
     ids: Vec<PaymentId>,
     answer: oneshot::Receiver<Vec<Progress>>,
@@ -215,6 +230,7 @@ impl Watch {
 }
 
 impl Drop for Watch {
+    /// Removes the call, and its entries in the index of watched payments.
     fn drop(&mut self) {
         self.watches.with_table(|table| {
             table.calls.remove(&self.number);
@@ -236,6 +252,7 @@ impl Drop for Watch {
 pub struct Ticket {
     /// The table of watches, or `None` once the ticket has been used.
     watches: Option<Arc<Watches>>,
+    /// The call's key in the table.
     number: u64,
 }
 
@@ -262,6 +279,7 @@ impl Ticket {
 }
 
 impl Drop for Ticket {
+    /// Removes the call if the ticket is unused, so that `Watch::wait` returns `None`.
     fn drop(&mut self) {
         if let Some(watches) = &self.watches {
             watches.with_table(|table| table.calls.remove(&self.number));

@@ -1,4 +1,5 @@
-//! Puts the services together as the back end of an endpoint.
+//! Connects the HTTP endpoint to the node's services. The endpoint calls the `Backend` trait, and
+//! this module implements that trait by delegating to the router and the subscriptions.
 
 use crate::metrics::{self, Sample};
 use crate::peers::Peers;
@@ -13,11 +14,15 @@ use std::sync::Arc;
 
 /// Everything that an endpoint serves.
 pub(crate) struct Services {
+    /// Routes each RPC method to the local service for it, or to another shard.
     pub(crate) router: Arc<Router>,
     pub(crate) subscriptions: Arc<Subscriptions>,
+    /// Serves the requests of other nodes.
     pub(crate) peers: Arc<Peers>,
 }
 
+/// Generates one `Backend` method for each RPC method in the table of `for_each_method!`. Each
+/// generated method passes its parameters to the router.
 macro_rules! routed {
     (
         backend {
@@ -35,18 +40,23 @@ macro_rules! routed {
 impl Backend for Services {
     for_each_method!(routed);
 
+    /// Starts a subscription that sends its events to `sink`.
     async fn subscribe(&self, request: schema::Subscribe, sink: EventSink) -> Result<(), RpcError> {
         self.subscriptions.start(request, sink).await
     }
 
+    /// Returns the node's health, for health checks.
     fn health(&self) -> Health {
-        self.router.status.signs().health()
+        self.router.status.health_inputs().health()
     }
 
+    /// Returns the network, node identity and time against which the endpoint checks logins.
     fn realm(&self) -> Realm {
         self.router.status.realm()
     }
 
+    /// Renders the text of `/metrics` from the endpoint's counters in `traffic`, the services'
+    /// counters and the replica's measurements.
     async fn metrics(&self, traffic: TrafficSample) -> String {
         let (received, refused) = self.router.gateway.tally.read();
         metrics::text(Sample {
@@ -57,7 +67,7 @@ impl Backend for Services {
             getter_runs: self.router.objects.cache.runs(),
             subscription_lookups: self.subscriptions.lookups(),
             forwarded_bytes: self.peers.held_bytes(),
-            ..measure(&self.router.node, self.router.status.signs()).await
+            ..measure(&self.router.node, self.router.status.health_inputs()).await
         })
     }
 }

@@ -1,12 +1,13 @@
-//! Charges clients for the memory that the node holds for them and for the CPU time that it spends
-//! on them. All such accounting goes through this module.
+//! Enforces the endpoint's per-client limits. It charges each client for the memory that the node
+//! holds for it and for the CPU time that the node spends on it. No money is involved: in this
+//! module, a *payer* is the party whose limits some work counts against.
 //!
 //! Every limit applies to a client's IP address and to the [networks](client_networks) that contain
-//! it, such as its IPv6 /48. A *free* client is exempt from all these limits by address.
+//! the address, such as its IPv6 /48. A client that is exempt from these limits is called *free*.
 //!
-//! Memory is reserved before it is used, from a memory account called a [`Share`]. CPU time is
-//! measured and charged to one of three [`Budget`]s, so that one kind of work cannot starve a
-//! client's other kinds:
+//! Memory is reserved before it is used, from an allowance called a [`Share`]. CPU time is measured
+//! and charged to one of three [`Budget`]s, which refill at a steady rate. They are separate so
+//! that one kind of work cannot starve a client's other kinds:
 //!
 //! | budget | pays for | when it is overdrawn |
 //! | --- | --- | --- |
@@ -14,9 +15,8 @@
 //! | connections | reading, parsing, answering and writing, including all errors | the connections pause |
 //! | subscriptions | checking for new events, and running watched getters | the subscriptions pause |
 //!
-//! A budget is checked before each piece of work, so a client overdraws it by little more than one
-//! piece for each thread. In this module, a *payer* is the party that is charged for work, not the
-//! sender of a payment.
+//! A budget is checked before each piece of work, and the measured time is charged afterwards. So a
+//! client can overdraw its budget, but by little more than one piece of work per thread.
 
 mod places;
 mod rate;
@@ -47,8 +47,8 @@ const UNIT: Duration = Duration::from_micros(50);
 /// up the time that the pause saves.
 const PAUSE_MIN: Duration = Duration::from_millis(250);
 
-/// A node that forwards calls to us gets as large a share as this many clients. An IPv6 site (a
-/// /48) gets the same.
+/// When a resource is divided among clients, a node that forwards calls to us counts as this many
+/// clients. That is the same weight as for an IPv6 /48.
 const NODE_CLIENTS: u32 = 4;
 
 /// An opaque id for a client, for a network that contains it, or for a node that forwards its
@@ -69,16 +69,18 @@ pub(crate) enum Budget {
     Subscriptions,
 }
 
-/// The accounts of all clients of an endpoint.
+/// The limits and the usage of all clients of an endpoint.
 #[derive(Debug)]
 pub(crate) struct Clients {
     pub(crate) memory: Arc<Memory>,
-    /// `None` if the operator has turned the rate limit off.
+    /// The rate limit of each `Budget`, or `None` if the operator has turned rate limiting off.
     budgets: Option<[RateLimit; 3]>,
+    /// The total CPU time charged to clients.
     charged: Stopwatch,
 }
 
 impl Clients {
+    /// Sets up the memory limit and the three budgets from the endpoint's configuration.
     pub(crate) fn new(config: &RpcConfig) -> Arc<Clients> {
         let limit = |per_s, burst_ms: u32| {
             RateLimit::new(UNIT.saturating_mul(per_s), Duration::from_millis(burst_ms.into()))
@@ -93,8 +95,8 @@ impl Clients {
         Arc::new(Clients { memory, budgets, charged: Stopwatch::default() })
     }
 
-    /// Returns the client at `ip`, on the connection whose memory account is `connection`. A free
-    /// client is exempt from the limits by address.
+    /// Returns the client at `ip`. Its memory is charged to the allowance `connection` and, unless
+    /// `is_free` is set, also to that of its address.
     pub(crate) fn client(
         self: &Arc<Self>,
         ip: IpAddr,
@@ -105,7 +107,7 @@ impl Clients {
         Client { ip, is_free, memory, all: self.clone() }
     }
 
-    /// The CPU time that all clients have been charged.
+    /// Returns the CPU time that all clients together have been charged.
     pub(crate) fn charged(&self) -> Duration {
         self.charged.read()
     }
@@ -119,15 +121,16 @@ pub(crate) struct Client {
     /// machine and in `rpc.exempt`, so that load tests measure the node and not its limits. It does
     /// not hold for local proxies.
     pub(crate) is_free: bool,
+    /// The allowance from which this client's memory is reserved.
     pub(crate) memory: Share,
     all: Arc<Clients>,
 }
 
 impl Client {
-    /// Charges the price of a call, in units of the rate limit.
+    /// Charges the fixed price of a call, in multiples of `UNIT`.
     ///
     /// # Errors
-    /// `rate_limited`.
+    /// `rate_limited` if the budget for calls is already overdrawn.
     pub(crate) fn pay(&self, units: u32) -> Result<(), RpcError> {
         self.check(Budget::Calls, Duration::ZERO)?;
         self.spend(Budget::Calls, UNIT.saturating_mul(units));
@@ -149,6 +152,8 @@ impl Client {
         self.limit(budget)?.overdraft(self.ip, Instant::now())
     }
 
+    /// Returns the error `rate_limited`, with the time to wait, if `budget` is overdrawn and needs
+    /// at least `tolerated` to recover.
     fn check(&self, budget: Budget, tolerated: Duration) -> Result<(), RpcError> {
         let Some(wait) = self.overdraft(budget).filter(|wait| *wait >= tolerated) else {
             return Ok(());
@@ -162,6 +167,7 @@ impl Client {
         Err(RpcError::new(ErrorKind::RateLimited, text).with("retry_after_ms", ms))
     }
 
+    /// Charges CPU time to `budget`, unless this client is exempt or limits are off.
     fn spend(&self, budget: Budget, time: Duration) {
         if let Some(limit) = self.limit(budget) {
             limit.spend(self.ip, time, Instant::now());
@@ -170,7 +176,7 @@ impl Client {
     }
 }
 
-/// Adds up CPU time.
+/// A thread-safe total of CPU time, in nanoseconds.
 #[derive(Debug, Default)]
 pub(crate) struct Stopwatch(AtomicU64);
 
@@ -187,11 +193,13 @@ impl Stopwatch {
 /// The client of a call that another node has forwarded.
 #[derive(Debug, Default)]
 pub(crate) struct Remote {
+    /// The forwarding node.
     pub(crate) node: Party,
     /// The forwarding node's pseudonym for the client.
     pub(crate) client: u64,
     /// The amount of work that the client has in progress here, as reported by the forwarding node.
     pub(crate) load: u32,
+    /// The CPU time that the call has used here.
     pub(crate) spent: Stopwatch,
 }
 
@@ -201,6 +209,7 @@ pub(crate) enum Payer {
     /// The node works for itself, or for all its clients together.
     #[default]
     Node,
+    /// A client of this endpoint pays from the given budget.
     Client(Client, Budget),
     /// Another node has forwarded the call. Our answer reports the CPU time used, and that node
     /// charges it to its client.
@@ -213,16 +222,18 @@ impl Payer {
         if let Payer::Client(client, _) = self { Some(client) } else { None }
     }
 
-    /// Returns the widest IP network that contains the client, and the budget that its work is
-    /// charged to. Returns `None` unless the payer is a client with limits.
+    /// Identifies the limit that the work counts against: returns the widest IP network that
+    /// contains the client, and the budget. Returns `None` unless the payer is a direct client that
+    /// is not exempt.
     pub(crate) fn account(&self) -> Option<(IpNet, Budget)> {
         let Payer::Client(Client { ip, is_free: false, .. }, budget) = self else { return None };
         client_networks(*ip).next_back().map(|(widest, _)| (widest, *budget))
     }
 
-    /// Returns the ids of the client and of the groups that it belongs to, the widest last. Each
-    /// comes with its share, as a multiple of one client's share. The list is empty for a payer
-    /// without limits.
+    /// Returns the ids of the client and of the groups that it belongs to, the widest last, for
+    /// dividing a resource fairly. The groups are its IP networks, or the node that forwarded its
+    /// call. Each id comes with a weight, where a single client has weight 1. The list is empty for
+    /// a free client and for the node itself.
     pub(crate) fn parties(&self) -> Vec<(Party, u32)> {
         match self {
             Payer::Client(Client { ip, is_free: false, .. }, _) => {
@@ -241,7 +252,7 @@ impl Payer {
         self.parties().pop().map_or(0, |(party, _)| party)
     }
 
-    /// Charges CPU time.
+    /// Charges CPU time to the client's budget, or adds it to the total of a forwarded call.
     pub(crate) fn spend(&self, time: Duration) {
         match self {
             Payer::Node => {}
@@ -256,9 +267,9 @@ impl Payer {
         if let Payer::Client(client, budget) = self { client.overdraft(*budget) } else { None }
     }
 
-    /// Refuses work that has waited in a queue, if the payer has overdrawn its budget by a second
-    /// or more in the meantime. A smaller overdraft is tolerated, because the price of this very
-    /// call may have caused it.
+    /// Checks whether work that has waited in a queue should still run. Returns `rate_limited` if
+    /// the payer's budget now needs a second or more to recover. A smaller overdraft is tolerated,
+    /// because the price of this very call could have caused it.
     pub(crate) fn check(&self) -> Result<(), RpcError> {
         if let Payer::Client(client, budget) = self {
             client.check(*budget, Duration::from_secs(1))
@@ -267,7 +278,7 @@ impl Payer {
         }
     }
 
-    /// Runs `work` on this thread, and charges its time.
+    /// Runs `work` on this thread, and charges its CPU time to the payer.
     pub(crate) fn run<T>(&self, work: impl FnOnce() -> T) -> T {
         // Skip the measurement if nobody is charged, because reading a thread's clock costs a
         // system call.

@@ -1,5 +1,5 @@
-//! The task-local context of a request: who is logged in, who pays for the work, and the deadline.
-//! It reaches all services without being passed as an argument.
+//! The task-local context of an RPC request: who is logged in, whose rate limit the work counts
+//! against, and the deadline. The context reaches all services without being passed as an argument.
 //!
 //! A spawned task does not inherit the context, and runs as if nobody were logged in. So code that
 //! forgets to pass the context on denies access instead of granting it.
@@ -19,6 +19,7 @@ tokio::task_local! {
 pub(crate) struct Context {
     /// The address of the key that the client has logged in with.
     pub(crate) viewer: Option<Address>,
+    /// The party whose limits are charged for the work.
     pub(crate) payer: Payer,
     /// When the client stops waiting. Subscriptions and background tasks have no deadline.
     pub(crate) deadline: Option<Instant>,
@@ -31,12 +32,13 @@ impl Context {
     }
 }
 
-/// The key that the running request has logged in with.
+/// Returns the address of the key with which the current request's client has logged in, if any.
 pub(crate) fn viewer() -> Option<Address> {
     CONTEXT.try_with(|context| context.viewer).ok().flatten()
 }
 
-/// Who pays for the running request.
+/// Returns the party whose limits are charged for the current request. Outside a request, that is
+/// the node itself.
 pub(crate) fn payer() -> Payer {
     CONTEXT.try_with(|context| context.payer.clone()).unwrap_or_default()
 }

@@ -1,4 +1,5 @@
-//! Converts the core's types to the types of the JSON-RPC interface.
+//! Converts the protocol's types and errors to those of the JSON-RPC interface, for the services
+//! that answer clients.
 
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, WaitFor};
@@ -22,7 +23,7 @@ pub(crate) fn stage_of(wait: WaitFor) -> Stage {
     }
 }
 
-/// The error for a refused payment.
+/// Converts the reason why a replica has refused a payment to an RPC error.
 #[must_use]
 pub(crate) fn refusal(refusal: &SubmitError) -> RpcError {
     match refusal {
@@ -33,7 +34,8 @@ pub(crate) fn refusal(refusal: &SubmitError) -> RpcError {
     }
 }
 
-/// The error for a payment that the core refuses.
+/// Converts the core's reason for rejecting a payment to an RPC error. Details that a client can
+/// act on, such as the payer's next seq, become fields of the error.
 #[must_use]
 pub(crate) fn reject(reject: &Reject) -> RpcError {
     let text = reject.to_string();
@@ -44,8 +46,8 @@ pub(crate) fn reject(reject: &Reject) -> RpcError {
         Reject::WrongShard { .. } => RpcError::new(ErrorKind::Internal, text),
         Reject::Form(error) => (*error).into(),
         Reject::UnknownAccount => RpcError::new(ErrorKind::UnknownAccount, text),
-        // We do not know here which payment used the seq. It may have been this very payment, so do
-        // not report a conflict.
+        // The seq is already used, but we do not know by which payment. It could have been this
+        // very payment, so report that the record is gone (`Pruned`) instead of a conflict.
         Reject::SeqTooLow { next, .. } => {
             RpcError::new(ErrorKind::Pruned, text).with("next_seq", next)
         }
@@ -75,13 +77,14 @@ pub(crate) fn reject(reject: &Reject) -> RpcError {
     }
 }
 
-/// A digest as hex.
+/// Converts a digest to the type that appears as hex in JSON.
 #[must_use]
 pub(crate) fn hex32(digest: &Digest) -> Hex32 {
     (*digest).into()
 }
 
-/// The fields of a payment.
+/// Converts a signed payment to its JSON form. `hrp` is the human-readable prefix of the network's
+/// addresses.
 #[must_use]
 pub(crate) fn payment_fields(signed: &SignedPayment, hrp: Hrp) -> schema::PaymentFields {
     let payment = &signed.payment;
@@ -99,7 +102,8 @@ pub(crate) fn payment_fields(signed: &SignedPayment, hrp: Hrp) -> schema::Paymen
     }
 }
 
-/// The signatures of a header.
+/// Converts a header's signatures to their JSON form. Each replica signs twice: with ed25519, and
+/// with BabyJubJub (`jub`) for the recursive proofs.
 #[must_use]
 pub(crate) fn signatures(certified: &CertifiedHeader) -> Vec<schema::HeaderSignature> {
     let each = certified.signatures.iter();
@@ -111,7 +115,8 @@ pub(crate) fn signatures(certified: &CertifiedHeader) -> Vec<schema::HeaderSigna
     .collect()
 }
 
-/// A header with its fields and its canonical bytes.
+/// Converts a certified header to its JSON form, which has the decoded fields, the canonical bytes
+/// and the signatures.
 #[must_use]
 pub(crate) fn snapshot(certified: &CertifiedHeader) -> schema::Snapshot {
     let header = &certified.header;

@@ -5,25 +5,25 @@
 //! | development, [`Purse::development`] | the replica's account, whose key anybody can derive | only the amount of one payment |
 //! | limited, [`Purse::open`] | an account with a secret key | daily limits per client and in total, which survive a restart |
 //!
-//! A faucet's [`book`] records what it has paid today and which payments are pending. The faucet
-//! signs one payment per request, and enters it in the book before it leaves the node. It resubmits
-//! that payment until its seq is used. After signing, it never returns a retryable error, because a
-//! retry would request a second payment.
+//! A faucet's [`book`] records what the faucet has paid today and which payments are pending. The
+//! faucet signs one payment per request, and records the payment in the book before submitting it.
+//! It resubmits the payment until a cut has used its seq. After signing, the faucet never returns a
+//! retryable error, because the client's retry would request a second payment.
 //!
-//! A limited faucet runs on a node of its account's shard, usually a follower. So its seq, its
-//! balance and the date come from cuts that the node has verified, and never from the answer of a
-//! single replica. Its book is durable, so neither a crash nor a Byzantine replica can make it sign
-//! a seq twice or exceed its limits. It serves only the node's own clients, because a forwarded
-//! call would hide the client's address.
+//! A limited faucet must never sign a seq twice or exceed its limits. To survive crashes, it keeps
+//! its book on disk. To withstand a Byzantine replica, it runs on a node of its account's shard,
+//! usually a follower, and takes its seq, its balance and the date from cuts that the node has
+//! verified. It serves only the node's own clients, because its limits are by IP address, which a
+//! forwarded call would hide.
 //!
-//! A development faucet keeps its book only in memory. Only its own replica pays from the account,
-//! and that replica stores each batch durably before sending it.
+//! A development faucet keeps its book only in memory. That is enough, because only its own replica
+//! pays from the account, and that replica stores each batch durably before sending it.
 
 mod book;
 pub(crate) mod service;
 
 use crate::lock;
-use book::{Book, Claim, Funds};
+use book::{Book, Funds, PayoutRequest};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_base::durable;
 use smt_genesis::shape::{FAUCET_MAX, faucet_default};
@@ -37,8 +37,8 @@ use std::sync::Mutex;
 /// Name of the book's file in the state directory.
 pub const FILE: &str = "faucet.json";
 
-/// The maximum size of the book's file, in bytes. It is several times what the book's own bounds
-/// allow.
+/// The maximum size of the book's file, in bytes. It is several times the size of the largest
+/// possible book.
 const FILE_BYTES_MAX: usize = 8 << 20;
 
 /// A node's faucet.
@@ -57,9 +57,9 @@ pub enum Faucet {
 pub struct Allowance {
     /// The amount paid if the client requests no particular amount.
     pub amount: u64,
-    /// The most that one client receives in a day.
+    /// The maximum amount that one client receives in a day.
     pub client_daily: u64,
-    /// The most that all clients together receive in a day.
+    /// The maximum amount that all clients together receive in a day.
     pub daily: u64,
 }
 
@@ -84,10 +84,10 @@ pub struct Purse {
 /// The state of the faucet's account: as of the newest cut for a limited faucet, or the current
 /// state for a development faucet.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Cut {
+pub(crate) struct AccountState {
     pub(crate) balance: Amount,
     pub(crate) next_seq: Seq,
-    /// The cut's time, microseconds since 1970.
+    /// The timestamp of the newest cut, in microseconds since 1970. It determines the day.
     pub(crate) time_us: u64,
 }
 
@@ -108,7 +108,9 @@ impl Purse {
         self.file.is_none()
     }
 
-    /// Reads the book in the state directory `dir`, whose lock the caller holds.
+    /// Creates a limited faucet that pays from the account of `key`. Its book is read from the
+    /// state directory `dir`, or starts empty if there is no file. The caller must hold that
+    /// directory's lock.
     ///
     /// # Errors
     /// [`OpenError`] if there is a book that cannot be read.
@@ -131,30 +133,32 @@ impl Purse {
         self.key.public().address()
     }
 
-    /// Signs a payment if the balance and the limits allow it. A limited faucet writes the payment
-    /// to its book on disk before returning, so this call blocks.
+    /// Signs a payment of `amount` to `payee` for the client at the IP address `client`, if the
+    /// balance and the limits allow it. A limited faucet writes the payment to its book on disk
+    /// before returning, so this call blocks.
     pub(crate) fn sign(
         &self,
         genesis: &Genesis,
-        cut: Cut,
+        account: AccountState,
         client: IpAddr,
         payee: Address,
         amount: Amount,
     ) -> Result<SignedPayment, RpcError> {
         let mut book = lock(&self.book);
-        book.settle(cut.next_seq);
+        book.settle(account.next_seq);
         let payment =
             Payment::new(genesis.network, self.key.public(), book.next_seq(), payee, amount);
         payment.check_form(&self.address())?;
-        let funds = Funds { balance: cut.balance, fee: genesis.limits.fee() };
-        let claim = Claim { client, amount, time_us: cut.time_us };
+        let funds = Funds { balance: account.balance, fee: genesis.limits.fee() };
+        let request = PayoutRequest { client, amount, time_us: account.time_us };
         let Some(file) = &self.file else {
             book.check_without_limits(funds, amount)?;
             return Ok(book.add_pending(payment.sign(&self.key)));
         };
-        book.check(&self.allowance, funds, claim)?;
+        book.check(&self.allowance, funds, request)?;
+        // Change a copy, so that the book in memory stays as it was if the write fails.
         let mut next = book.clone();
-        next.count(claim);
+        next.count(request);
         let signed = next.add_pending(payment.sign(&self.key));
         let bytes = serde_json::to_vec(&next).map_err(io::Error::other);
         if let Err(error) = bytes.and_then(|bytes| durable::replace(file, &bytes)) {

@@ -1,8 +1,11 @@
 //! Notifies subscriptions when a shard has changed, so that they need not poll.
 //!
-//! Each shard has two *feeds*. The first lists the keys of the objects' state that each log entry
-//! changes; a *journal* holds these keys for recent entries. The second has the [`Activity`]
-//! counters of the shard's payments and epochs.
+//! Each shard has two *feeds* of changes:
+//!
+//! - The keys of the objects' state that each log entry changes. The journal holds these keys for
+//!   recent entries.
+//! - The shard's [`Activity`]: two counters, of which one changes when a payment makes progress,
+//!   and the other when a snapshot header is certified.
 //!
 //! The local replica publishes both feeds for its own shard. For another shard, this node
 //! long-polls. While any client is subscribed, it keeps one call per feed open, and a replica
@@ -26,17 +29,17 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-/// The time after which a replica answers a long poll even though nothing has changed. That answer
-/// confirms that it is alive and not behind.
+/// The time after which a replica answers a long poll even though nothing has changed. The answer
+/// confirms that the replica is alive and does not lag behind its shard.
 const HEARTBEAT: Duration = Duration::from_secs(2);
 
-/// Pause between two calls for changed keys.
+/// The pause between two long polls for changed keys.
 const CHANGES_PAUSE: Duration = Duration::from_millis(10);
 
-/// Pause between two calls for activity.
-const PAUSE: Duration = Duration::from_millis(100);
+/// The pause between two long polls for activity.
+const ACTIVITY_PAUSE: Duration = Duration::from_millis(100);
 
-/// Most keys in one answer.
+/// The maximum number of changed keys in the answer to a long poll.
 const KEYS_MAX: usize = 2_048;
 
 /// The feeds of all shards that this node's clients subscribe to.
@@ -44,7 +47,9 @@ pub(crate) struct Feeds {
     node: Node,
     forwarder: Arc<Forwarder>,
     objects: Arc<Objects>,
+    /// For each shard, the table of tasks that wait for a change of certain keys.
     wakeups: Mutex<BTreeMap<ShardAddress, Wakeups>>,
+    /// For each shard that this node is polling, the channel that publishes its activity.
     activities: Mutex<BTreeMap<ShardAddress, watch::Sender<Activity>>>,
 }
 
@@ -53,8 +58,9 @@ impl Feeds {
         Feeds { node, forwarder, objects, wakeups: Mutex::default(), activities: Mutex::default() }
     }
 
-    /// Returns a waiter that wakes when an entry after position `since` in the log of `object`'s
-    /// shard changes any key in `reads`.
+    /// Returns a waiter that wakes when a log entry after position `since` changes a key in
+    /// `reads`, the keys that a getter of `object` has read. Starts the task that follows the
+    /// changes of the object's shard, unless that task is already running.
     pub(crate) fn await_change(
         self: &Arc<Self>,
         object: &Address,
@@ -68,8 +74,8 @@ impl Feeds {
                 self.node.handle.spawn(self.clone().fetch_changes(shard, wakeups.clone()))
             });
         }
-        // Process the journal's newest changes before adding the waiter. If they were processed
-        // afterwards, changes from before `since` would wake it needlessly.
+        // Process the journal's newest changes before adding the waiter. Otherwise changes from
+        // before `since` would wake the waiter needlessly.
         if let Ok(journal) = self.journal() {
             wakeups.advance(&journal);
         }
@@ -77,11 +83,13 @@ impl Feeds {
             .wait(since, reads, || drop(tokio::spawn(self.clone().relay_changes(wakeups.clone()))))
     }
 
+    /// Returns the local replica's current journal.
     fn journal(&self) -> Result<Journal, RpcError> {
         Ok(self.node.handle.live_objects()?.journal().clone())
     }
 
-    /// Passes the changed keys of this replica's own shard to `wakeups`, until nobody waits.
+    /// Passes the changed keys of this replica's own shard to `wakeups`, for as long as `wakeups`
+    /// has waiters.
     async fn relay_changes(self: Arc<Self>, wakeups: Wakeups) {
         while let Some(known) = wakeups.wanted() {
             self.until_beyond(known.end()).await;
@@ -98,8 +106,8 @@ impl Feeds {
         drop(objects.wait_for(|live| live.ran() > position).await);
     }
 
-    /// Long-polls the replicas of `shard` for changed keys and passes them to `wakeups`, until
-    /// nobody waits.
+    /// Long-polls the replicas of `shard` for changed keys and passes them to `wakeups`, for as
+    /// long as `wakeups` has waiters.
     async fn fetch_changes(self: Arc<Self>, shard: ShardAddress, wakeups: Wakeups) {
         while let Some(mut journal) = wakeups.wanted() {
             match self
@@ -111,6 +119,8 @@ impl Feeds {
                     journal.push(end, keys.into_iter().map(|key| key.0).collect());
                     wakeups.advance(&journal);
                 }
+                // Without a usable list of keys, any key may have changed. An empty journal that
+                // begins at `end` wakes all waiters.
                 Ok(Changes { end, .. }) => wakeups.advance(&Journal::after(end)),
                 Err(error) if error.kind == ErrorKind::Overloaded => {}
                 Err(error) => wakeups.fail(error),
@@ -120,6 +130,8 @@ impl Feeds {
     }
 
     /// Serves another node's long poll for the keys that have changed after log position `known`.
+    /// The answer has no list of keys if there are too many, or if the journal no longer reaches
+    /// back to `known`.
     pub(crate) async fn serve_changes(&self, known: u64) -> Result<Changes, RpcError> {
         self.node.check_fresh()?;
         self.objects.until_ran(known).await?;
@@ -167,7 +179,7 @@ impl Feeds {
                 feed.send_if_modified(|activity| activity.count(payments, headers));
             }
             known = found;
-            sleep(PAUSE).await;
+            sleep(ACTIVITY_PAUSE).await;
         }
     }
 
@@ -186,21 +198,22 @@ impl Feeds {
 
 /// A subscription's view of a shard's activity.
 pub(crate) struct Feed {
-    news: watch::Receiver<Activity>,
+    receiver: watch::Receiver<Activity>,
     seen: Activity,
 }
 
 impl Feed {
-    fn new(news: watch::Receiver<Activity>) -> Feed {
-        let seen = *news.borrow();
-        Feed { news, seen }
+    fn new(receiver: watch::Receiver<Activity>) -> Feed {
+        let seen = *receiver.borrow();
+        Feed { receiver, seen }
     }
 
-    /// Waits until `counter` differs from its value at the previous return of this method.
+    /// Waits until the counter that `counter` selects has changed since this method last returned,
+    /// or since the feed was created.
     pub(crate) async fn changed(&mut self, counter: fn(&Activity) -> u64) -> Result<(), RpcError> {
         let seen = counter(&self.seen);
         self.seen = *self
-            .news
+            .receiver
             .wait_for(|now| counter(now) != seen)
             .await
             .map_err(|_| Unavailable::Stopped)?;

@@ -1,20 +1,24 @@
 //! Forwards calls that this node cannot answer itself to the replicas of a shard.
 //!
-//! A call is handed to a replica, and its answer arrives later ([`link`]). So a waiting call holds
-//! nothing but memory, which is charged to its client. Each replica gets a call at most once; only
-//! clients retry. The replica that was quickest last time is asked first, and the next one as well
-//! if the answer takes more than a few round trips. All attempts share the deadline of the client's
-//! request.
+//! Usually a call goes only to the replica that was quickest last time. If that replica fails, or
+//! takes more than a few round trips, the call also goes to the next replica. All attempts share
+//! the deadline of the client's request. No replica gets a call twice, because retrying is left to
+//! the client.
 //!
-//! A *query* is a call that the replica can answer without waiting. A replica *holds* a call if the
-//! call was sent to it and it has not declined it, so it may have acted on it.
+//! There are two kinds of call. A *query* is a read with a short time limit. A *waiting call*, such
+//! as a submitted payment, can wait at the replica until the client's deadline. Calls share their
+//! network requests ([`link`]), so a call that waits uses only memory, which counts against its
+//! client's limit.
+//!
+//! A replica *holds* a call if it was sent the call and has not declined it. Such a replica may
+//! have acted on the call, so the client must not be told that the call had no effect.
 //!
 //! | module | purpose |
 //! | --- | --- |
 //! | [`link`] | carries calls to one replica, and their answers back |
 //! | [`hedged`] | starts attempts one after another, without waiting long for any |
 //! | [`quorum_read`] | combines the answers of several replicas |
-//! | [`homes`] | knows which shards to ask for an id |
+//! | [`homes`] | knows which shards to ask for the id of a payment or operation |
 
 mod hedged;
 mod homes;
@@ -49,10 +53,10 @@ use tokio::time::{Instant, timeout_at};
 
 /// Time limit for a query. It is shorter than a request's, so that a silent shard leaves time to
 /// ask another one.
-const QUERY: Duration = Duration::from_secs(3);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// How long to keep waiting for an answer after the deadline. A replica answers right at the
-/// deadline with the stage that a payment has reached, and that answer needs time to arrive.
+/// How long to keep waiting for an answer after the deadline. If a payment is unfinished at the
+/// deadline, the replica reports its progress at that moment, and this answer needs time to arrive.
 const GRACE: Duration = Duration::from_secs(2);
 
 /// The errors with which a replica declines a call. The replica has kept nothing of the call, and
@@ -81,13 +85,12 @@ impl Request {
         Request::query(M::NAME, params)
     }
 
-    /// Creates a query: a call that the replica answers without waiting, and that has a short time
-    /// limit.
+    /// Creates a query, which is a read with a short time limit.
     pub(crate) fn query(method: &'static str, params: &impl Serialize) -> Request {
-        Request { is_query: true, ..Request::waiting(method, params).within(QUERY) }
+        Request { is_query: true, ..Request::waiting(method, params).within(QUERY_TIMEOUT) }
     }
 
-    /// Creates a call that may wait at the replica until the deadline of the running request.
+    /// Creates a call that can wait at the replica until the deadline of the client's request.
     pub(crate) fn waiting(method: &'static str, params: &impl Serialize) -> Request {
         // Encoding fails only for maps with non-string keys. The parameters would then be empty,
         // which the replica refuses.
@@ -100,7 +103,7 @@ impl Request {
         Request { method, params, deadline, is_query: false, expected, holders: 0.into() }
     }
 
-    /// Sets the time limit, but not beyond the deadline of the running request.
+    /// Sets the time limit, but not beyond the deadline of the client's request.
     pub(crate) fn within(self, limit: Duration) -> Request {
         Request { deadline: context::deadline().min(after(limit)), ..self }
     }
@@ -111,7 +114,7 @@ impl Request {
         Request { expected, ..self }
     }
 
-    /// The number of replicas that may have acted on the call.
+    /// Returns the number of replicas that may have acted on the call.
     pub(crate) fn holders(&self) -> usize {
         self.holders.load(Ordering::Relaxed)
     }
@@ -123,6 +126,7 @@ pub(crate) struct Forwarder {
     links: Mutex<HashMap<PeerId, Arc<Link>>>,
     /// The replica of each shard that was the quickest to answer the last call.
     preferred: Mutex<HashMap<ShardAddress, ReplicaIndex>>,
+    /// Hints about which shard has the payment with a given id.
     pub(crate) homes: Homes,
 }
 
@@ -164,6 +168,8 @@ impl Forwarder {
         missed: impl Fn(&R) -> u64,
     ) -> Result<R, RpcError> {
         let is_not_kept = |outcome: &Result<R, RpcError>| matches!(outcome, Err(error) if error.kind == ErrorKind::NotAvailable);
+        // The lowest rank is best. A reply beats the error `pruned`, which beats `not_available`
+        // (the replica keeps no such history). Any other error ends the search.
         let rank = |outcome: &Result<R, RpcError>| match outcome {
             Ok(reply) => (missed(reply), false),
             Err(error) if error.kind == ErrorKind::Pruned || is_not_kept(outcome) => {
@@ -172,11 +178,11 @@ impl Forwarder {
             Err(_) => (0, false),
         };
         let mut outcomes = Vec::new();
-        let take = |answer: &Answer| {
+        let accept = |answer: &Answer| {
             outcomes.push(serde_json::from_slice(&answer.outcome).ok()?);
             outcomes.last().filter(|outcome| rank(outcome).0 == 0).map(drop)
         };
-        let unanswered = self.ask_replicas(shard, request, take).await.err();
+        let unanswered = self.ask_replicas(shard, request, accept).await.err();
         // Report `not_available` only if all replicas have answered. A silent replica may keep what
         // the others lack, and then the client should retry.
         let others = self.committee(shard)?.0.saturating_sub(self.node.is_replica_of(shard).into());
@@ -196,13 +202,13 @@ impl Forwarder {
         request: &Request,
         is_refusal: impl Fn(&RpcError) -> bool,
     ) -> Result<R, RpcError> {
-        let take = |answer: &Answer| {
+        let accept = |answer: &Answer| {
             let outcome: Result<R, RpcError> = serde_json::from_slice(&answer.outcome).ok()?;
-            let is_open = outcome.as_ref().is_err_and(&is_refusal)
+            let has_other_holders = outcome.as_ref().is_err_and(&is_refusal)
                 && request.holders.fetch_sub(1, Ordering::Relaxed) > 1;
-            (!is_open).then_some(outcome)
+            (!has_other_holders).then_some(outcome)
         };
-        self.ask_replicas(shard, request, take).await?
+        self.ask_replicas(shard, request, accept).await?
     }
 
     /// Returns the first answer of a replica of `shard` that passes `check`. One replica's error
@@ -226,8 +232,8 @@ impl Forwarder {
         check: impl Fn(R) -> Option<T>,
     ) -> Result<QuorumRead<T>, RpcError> {
         let mut read = QuorumRead::new(enough, self.committee(shard)?.1);
-        let take = |answer: &Answer| read.add(answer.decode().map(&check)).then_some(());
-        if let Err(unanswered) = self.ask_replicas(shard, request, take).await {
+        let accept = |answer: &Answer| read.add(answer.decode().map(&check)).then_some(());
+        if let Err(unanswered) = self.ask_replicas(shard, request, accept).await {
             read.add(Err(unanswered));
         }
         Ok(read)
@@ -242,8 +248,8 @@ impl Forwarder {
         self.send(node, request, Duration::ZERO).await?.decode()
     }
 
-    /// Asks one replica, and waits a grace period beyond the deadline, so that an answer sent right
-    /// at the deadline still arrives.
+    /// Asks one replica, and waits for `GRACE` beyond the deadline, so that an answer sent right at
+    /// the deadline still arrives.
     pub(crate) async fn ask_patiently<R: DeserializeOwned>(
         &self,
         node: NodeId,
@@ -252,10 +258,12 @@ impl Forwarder {
         self.send(node, request, GRACE).await?.decode()
     }
 
-    /// Asks the shards that may know an id, `likely` first, until one succeeds.
+    /// Searches for a payment or operation whose shard is unknown, by calling `ask` for shard after
+    /// shard until a call succeeds. The order is `likely`, this node's district, then distant
+    /// shards.
     ///
     /// # Errors
-    /// No shard succeeds. The error of each shard is returned.
+    /// Returns the errors of all shards if no call succeeds.
     pub(crate) async fn search<'a, T>(
         &self,
         likely: Option<ShardAddress>,
@@ -269,7 +277,7 @@ impl Forwarder {
                 self.reach_all(&shards).await;
             }
             let mut attempts =
-                Hedged::new(shards.into_iter().map(&ask).collect(), self.round_trips(), usize::MAX);
+                Hedged::new(shards.into_iter().map(&ask).collect(), self.hedge_delay(), usize::MAX);
             while let Some(answer) = attempts.next().await {
                 match answer {
                     Ok(found) => return Ok(found),
@@ -285,14 +293,14 @@ impl Forwarder {
         join_all(shards.iter().map(|shard| self.node.handle.visits.reach(*shard))).await;
     }
 
-    /// Asks the replicas of `shard`, and passes each one's answer to `take` until that returns
-    /// `Some`. Answers from replicas that are behind are passed last, because they may be valid but
-    /// outdated.
+    /// Asks the replicas of `shard`, and passes each answer to `accept` until `accept` returns
+    /// `Some`. Answers from replicas that lag behind their shard are passed last, because those
+    /// answers may be outdated.
     async fn ask_replicas<T>(
         &self,
         shard: ShardAddress,
         request: &Request,
-        mut take: impl FnMut(&Answer) -> Option<T>,
+        mut accept: impl FnMut(&Answer) -> Option<T>,
     ) -> Result<T, RpcError> {
         let (size, one_honest) = self.committee(shard)?;
         self.node.handle.visits.reach(shard).await;
@@ -302,26 +310,26 @@ impl Forwarder {
         };
         let attempts = asking_order(first, size).map(|replica| attempt(replica).boxed()).collect();
         let mut attempts =
-            Hedged::new(attempts, self.round_trips().saturating_add(request.expected), one_honest);
-        let (mut old, mut errors, mut quickest) = (Vec::new(), Vec::new(), None);
+            Hedged::new(attempts, self.hedge_delay().saturating_add(request.expected), one_honest);
+        let (mut outdated, mut errors, mut quickest) = (Vec::new(), Vec::new(), None);
         while let Some((replica, sent)) = attempts.next().await {
             match sent {
-                Ok(answer) if answer.is_behind => old.push(answer),
+                Ok(answer) if answer.is_behind => outdated.push(answer),
                 Ok(answer) => {
                     lock(&self.preferred).insert(shard, *quickest.get_or_insert(replica));
-                    if let Some(taken) = take(&answer) {
+                    if let Some(taken) = accept(&answer) {
                         return Ok(taken);
                     }
                 }
                 Err(error) => errors.push(error),
             }
         }
-        old.iter().find_map(take).ok_or_else(|| unanswered(shard, request, errors))
+        outdated.iter().find_map(accept).ok_or_else(|| unanswered(shard, request, errors))
     }
 
     /// Sends a call to one replica, and waits for the answer until `grace` after the call's
-    /// deadline. If the replica declines the call, its error is returned as `Err`, like a missing
-    /// answer.
+    /// deadline. Returns `Err` if no answer arrives or the replica declines the call. Any other
+    /// error of the replica is returned inside the `Answer`.
     async fn send(
         &self,
         node: NodeId,
@@ -342,7 +350,7 @@ impl Forwarder {
         let link = self.link(peer);
         let turn = if request.is_query { link.await_turn(request.deadline).await? } else { None };
         let answer =
-            link.hand_over(request.method, request.params.clone(), request.deadline, turn)?;
+            link.enqueue(request.method, request.params.clone(), request.deadline, turn)?;
         request.holders.fetch_add(1, Ordering::Relaxed);
         let answer =
             timeout_at(limit, answer).await.map_err(|_| silent("has not answered in time"))?;
@@ -354,8 +362,8 @@ impl Forwarder {
         Ok(answer)
     }
 
-    /// Returns the link to `peer`, opening it if necessary. Before opening a link, it drops those
-    /// to peers that are no longer connected.
+    /// Returns the link to `peer`, opening it if necessary. Opening a link also drops the links to
+    /// peers that are no longer connected.
     fn link(&self, peer: PeerId) -> Arc<Link> {
         let mut links = lock(&self.links);
         if !links.contains_key(&peer) {
@@ -376,12 +384,13 @@ impl Forwarder {
         ))
     }
 
-    fn round_trips(&self) -> Duration {
+    /// Returns how long to wait for an answer before also asking the next replica or shard.
+    fn hedge_delay(&self) -> Duration {
         self.node.handle.timeout(Wait::Forwarded)
     }
 }
 
-/// The error for a call that no replica has answered.
+/// Returns the error for a call that has no usable answer. `errors` tells why the attempts failed.
 fn unanswered(shard: ShardAddress, request: &Request, mut errors: Vec<RpcError>) -> RpcError {
     // These errors promise the client that the call had no effect, so pass them on only if no
     // replica holds the call.
@@ -399,8 +408,9 @@ fn unanswered(shard: ShardAddress, request: &Request, mut errors: Vec<RpcError>)
     )
 }
 
-/// Returns each replica of a committee once, beginning with `first`. Until a node knows the
-/// quickest replica, it passes its own index as `first`, so different nodes ask different replicas.
+/// Returns each replica of a committee once, beginning with `first`. A node that does not know the
+/// quickest replica yet passes its own index as `first`, which spreads the load of different nodes
+/// over the committee.
 fn asking_order(first: ReplicaIndex, size: usize) -> impl Iterator<Item = ReplicaIndex> {
     (0..=u8::MAX).take(size).cycle().skip(first.0.into()).take(size).map(ReplicaIndex)
 }

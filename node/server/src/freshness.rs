@@ -2,12 +2,12 @@
 //! all use this rule.
 //!
 //! A shard makes a cut every epoch, so the age of the newest cut that a node has executed indicates
-//! how much it may have missed. There are three ways to measure that age. Each can underestimate
-//! it, so the highest counts:
+//! how much the node may have missed. The node is *behind* if that age exceeds a limit. There are
+//! three ways to measure the age. Each can underestimate it, so the highest value counts:
 //!
 //! | measure | too low if |
 //! | --- | --- |
-//! | time since the cut was executed here, by the monotonic clock | the node replays old cuts |
+//! | time since the cut was executed here, by the monotonic clock | the node is catching up on old cuts |
 //! | time since the cut's timestamp, by the median of the peers' clocks | that median is slow or not known yet, or timestamps run ahead |
 //! | number of later epochs known to be certified, times the length of an epoch | no peer has sent us their headers |
 //!
@@ -23,10 +23,13 @@ use smt_replica::gauges::Pulse;
 /// Why a node is behind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Behind {
+    /// The node has not yet executed a cut that was made after its start.
     #[error("it has not caught up with its shard since its start")]
     Starting,
+    /// The node is executing cuts, but the newest of them is too old.
     #[error("it is catching up, and its newest cut is {seconds} s old")]
     Replaying { seconds: u64 },
+    /// The node has not executed any cut for too long.
     #[error("it has seen no cut of its shard for {seconds} s")]
     NoCuts { seconds: u64 },
 }
@@ -37,8 +40,11 @@ pub(crate) fn age_max_us(epoch_us: u64) -> u64 {
 }
 
 impl Behind {
-    /// Returns why the node is behind, or `None` if its state is recent. `now_us` is the current
-    /// time by the peers' clocks, as far as they are known.
+    /// Returns why the node is behind, or `None` if its state is recent.
+    ///
+    /// `pulse` has the core thread's measurements: `cut_us` is the newest cut's timestamp,
+    /// `idle_us` the time since that cut was executed, and `behind` the number of later certified
+    /// epochs. `now_us` is the current time by the peers' clocks, as far as they are known.
     pub(crate) fn judge(pulse: &Pulse, now_us: u64, epoch_us: u64) -> Option<Behind> {
         let age_max_us = age_max_us(epoch_us);
         let stamp_age_us = now_us.saturating_sub(pulse.cut_us);

@@ -5,14 +5,16 @@
 //! - A *replay* runs a past operation again.
 //! - A *scan* searches the shard's log.
 //!
-//! A getter may run for 50 ms and use 128 MiB, so the process has a fixed number of low-priority
+//! A getter can run for 50 ms and use 128 MiB, so the process has a fixed number of low-priority
 //! threads for this work.
 //!
-//! Calls wait in *lines*, for example one for each object. Each line has a *virtual time*, which
-//! grows by the running time of its calls. The line with the lowest virtual time is served next
-//! (start-time fair queueing). So a cheap getter does not wait behind all the calls of an expensive
-//! one. Trials have a line per client instead, so that a flood of them does not delay the other
-//! callers of their object.
+//! A cheap getter should not wait behind all the calls of an expensive getter. So calls wait in
+//! separate queues, called *lines*, for example one for each object. Each line has a *virtual
+//! time*, which grows by the running time of its calls. The line with the lowest virtual time is
+//! served next (start-time fair queueing).
+//!
+//! Trials have a line per client instead of per object, so that one client's flood of trials does
+//! not delay the object's other callers.
 
 use crate::clients::{Party, Payer};
 use crate::context;
@@ -34,11 +36,11 @@ type Job = Box<dyn FnOnce() -> Duration + Send>;
 
 /// Identifies the line in which a call waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Turn {
+pub(crate) enum LineId {
     /// The getters of an object.
     Getters(Address),
-    /// Searches for an object's operations or scheduled calls. A search for operations reads those
-    /// of all objects, so it must not delay the object's getters.
+    /// Searches for an object's operations or scheduled calls. They are kept apart from the
+    /// object's getters, because a search is slow: it reads the operations of all objects.
     Scans(Address),
     /// Look-ups by ordinal. They share one line, because the object is known only after a whole
     /// entry of the log has been read.
@@ -50,52 +52,53 @@ pub(crate) enum Turn {
     Receipts,
     /// Queries of the archive, which read and verify whole epochs.
     Archive,
-    /// Reads of whole epochs. Indexers request one after another, and must not delay the other
-    /// queries of the archive.
+    /// Reads of whole epochs. External indexers request epoch after epoch, and must not delay the
+    /// other queries of the archive.
     Epochs,
     /// The trials of one client: the simulations that it requests, and the trial runs of operations
     /// that it submits as a guest. All clients of a forwarding node share one such line.
     Trials(Party),
 }
 
-impl Turn {
-    /// The line for the trials of the running request.
-    pub(crate) fn trials() -> Turn {
-        Turn::Trials(context::payer().widest_party())
+impl LineId {
+    /// Returns the line for the trials of the client whose request is being served.
+    pub(crate) fn trials() -> LineId {
+        LineId::Trials(context::payer().widest_party())
     }
 }
 
-/// The calls of one [`Turn`].
+/// One line of calls.
 #[derive(Default)]
 struct Line {
     /// The waiting calls, ordered by rank (lowest first) and then by arrival.
     jobs: VecDeque<(u32, Job)>,
+    /// The number of this line's calls that are running.
     running: usize,
     /// The line's virtual time. It grows by the running time of each call. When a call is added, it
     /// is raised to at least `Queue::now`, so that a line cannot save up time while it is idle.
-    served: Duration,
+    virtual_time: Duration,
 }
 
 /// All calls that wait.
 #[derive(Default)]
 struct Queue {
-    lines: BTreeMap<Turn, Line>,
+    lines: BTreeMap<LineId, Line>,
     waiting: usize,
     /// The highest virtual time at which any line has been served. New lines start from this value.
     now: Duration,
 }
 
 impl Queue {
-    /// Adds a call to its line. If too many calls are waiting, the last call of the longest line is
-    /// dropped.
-    fn push(&mut self, turn: Turn, rank: u32, job: Job) {
-        let line = self.lines.entry(turn).or_default();
-        line.served = line.served.max(self.now);
+    /// Adds a call to its line, ahead of the calls with a higher `rank`. If too many calls are
+    /// waiting, the last call of the longest line is dropped.
+    fn push(&mut self, line_id: LineId, rank: u32, job: Job) {
+        let line = self.lines.entry(line_id).or_default();
+        line.virtual_time = line.virtual_time.max(self.now);
         line.jobs.insert(line.jobs.partition_point(|(other, _)| *other <= rank), (rank, job));
         if self.waiting < WAITING_MAX {
             self.waiting = self.waiting.saturating_add(1);
         } else if let Some(longest) =
-            self.lines.values_mut().max_by_key(|line| (line.jobs.len(), line.served))
+            self.lines.values_mut().max_by_key(|line| (line.jobs.len(), line.virtual_time))
         {
             longest.jobs.pop_back();
         }
@@ -103,36 +106,38 @@ impl Queue {
 
     /// Takes the next call from the line with the lowest virtual time. Lines that already run
     /// `running_max` calls are skipped.
-    fn pop(&mut self, running_max: usize) -> Option<(Turn, Job)> {
+    fn pop(&mut self, running_max: usize) -> Option<(LineId, Job)> {
         // Remove idle lines, but keep those whose virtual time is still above `now`. Otherwise a
         // line could erase the time that it has used by pausing briefly.
         let (now, is_crowded) = (self.now, self.lines.len() > WAITING_MAX.saturating_mul(2));
         self.lines.retain(|_, line| {
-            !line.jobs.is_empty() || line.running > 0 || (line.served > now && !is_crowded)
+            !line.jobs.is_empty() || line.running > 0 || (line.virtual_time > now && !is_crowded)
         });
         let ready = self
             .lines
             .iter_mut()
             .filter(|(_, line)| !line.jobs.is_empty() && line.running < running_max);
-        let Some((turn, line)) = ready.min_by_key(|(_, line)| line.served) else {
+        let Some((line_id, line)) = ready.min_by_key(|(_, line)| line.virtual_time) else {
             // This thread has nothing to run, so the lines are not competing for threads. Their
             // past usage matters only under competition, so forget the idle lines.
             self.lines.retain(|_, line| line.running > 0);
             return None;
         };
         line.running = line.running.saturating_add(1);
-        (self.now, self.waiting) = (now.max(line.served), self.waiting.saturating_sub(1));
-        Some((*turn, line.jobs.pop_front()?.1))
+        (self.now, self.waiting) = (now.max(line.virtual_time), self.waiting.saturating_sub(1));
+        Some((*line_id, line.jobs.pop_front()?.1))
     }
 
-    fn finish(&mut self, turn: &Turn, took: Duration) {
-        if let Some(line) = self.lines.get_mut(turn) {
-            (line.running, line.served) =
-                (line.running.saturating_sub(1), line.served.saturating_add(took));
+    /// Records that a call has finished, and adds its running time to its line's virtual time.
+    fn finish(&mut self, line_id: &LineId, took: Duration) {
+        if let Some(line) = self.lines.get_mut(line_id) {
+            (line.running, line.virtual_time) =
+                (line.running.saturating_sub(1), line.virtual_time.saturating_add(took));
         }
     }
 }
 
+/// The state that the getter threads share.
 #[derive(Default)]
 struct ThreadPool {
     queue: Mutex<Queue>,
@@ -163,37 +168,43 @@ impl ThreadPool {
         crate::lock(&self.queue)
     }
 
+    /// Runs queued calls forever, as the main loop of a getter thread. At most `running_max` calls
+    /// of one line run at once.
     fn work(&self, running_max: usize) {
         lower_priority();
         let mut queue = self.lock();
         loop {
-            let Some((turn, job)) = queue.pop(running_max) else {
+            let Some((line_id, job)) = queue.pop(running_max) else {
                 queue = self.has_work.wait(queue).unwrap_or_else(PoisonError::into_inner);
                 continue;
             };
             drop(queue);
             let took = job();
             queue = self.lock();
-            queue.finish(&turn, took);
+            queue.finish(&line_id, took);
         }
     }
 }
 
-/// Queues `work` in the line `turn`, runs it on a getter thread, and charges its time to the payer
-/// of the running request. The work is skipped if the future is dropped before it starts.
+/// Queues `work` in the line `line_id`, runs it on a getter thread, and charges its CPU time to the
+/// client of the current request. The work is skipped if the future is dropped before the work
+/// starts.
 ///
 /// # Errors
-/// `overloaded` if too many calls wait; `rate_limited` if the payer's earlier calls have taken too
-/// long.
+/// `overloaded` if too many calls are waiting, and `rate_limited` if the client's earlier calls
+/// have used too much CPU time.
 pub(crate) async fn run<T: Send + 'static>(
-    turn: Turn,
+    line_id: LineId,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, RpcError> {
     let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
     // All clients of a forwarding node share one line for trials, so serve those with the least
     // work in progress first.
-    let rank =
-        if let (Turn::Trials(_), Payer::Peer(remote)) = (turn, &payer) { remote.load } else { 0 };
+    let rank = if let (LineId::Trials(_), Payer::Peer(remote)) = (line_id, &payer) {
+        remote.load
+    } else {
+        0
+    };
     let job = move || {
         if reply.is_closed() {
             return Duration::ZERO;
@@ -204,7 +215,7 @@ pub(crate) async fn run<T: Send + 'static>(
         );
         began.elapsed()
     };
-    THREAD_POOL.lock().push(turn, rank, Box::new(job));
+    THREAD_POOL.lock().push(line_id, rank, Box::new(job));
     THREAD_POOL.has_work.notify_one();
     let Ok(result) = answer.await else {
         let text = format!(
@@ -216,7 +227,7 @@ pub(crate) async fn run<T: Send + 'static>(
     Ok(result?.unwrap_or_else(|panic| resume_unwind(panic)))
 }
 
-/// The number of calls that wait.
+/// Returns the number of calls that are waiting for a thread.
 pub(crate) fn waiting() -> usize {
     THREAD_POOL.lock().waiting
 }
@@ -227,14 +238,14 @@ mod tests {
     use crate::clients::Remote;
     use std::collections::BTreeSet;
 
-    const HONEST: Turn = Turn::Getters(Address([255; 32]));
+    const HONEST: LineId = LineId::Getters(Address([255; 32]));
 
     fn taking(micros: u64) -> Job {
         Box::new(move || Duration::from_micros(micros))
     }
 
     /// Runs the next call, and names its object.
-    fn serve(queue: &mut Queue) -> Turn {
+    fn serve(queue: &mut Queue) -> LineId {
         let (object, job) = queue.pop(1).unwrap();
         queue.finish(&object, job());
         object
@@ -244,18 +255,18 @@ mod tests {
     fn cheap_getter_passes_the_queues_of_expensive_ones() {
         let mut queue = Queue::default();
         (0..1_000).for_each(|number| {
-            queue.push(Turn::Getters(Address([number as u8 % 10; 32])), 0, taking(5_000))
+            queue.push(LineId::Getters(Address([number as u8 % 10; 32])), 0, taking(5_000))
         });
         (0..40).for_each(|_| queue.push(HONEST, 0, taking(100)));
-        let served: Vec<Turn> = (0..50).map(|_| serve(&mut queue)).collect();
+        let served: Vec<LineId> = (0..50).map(|_| serve(&mut queue)).collect();
         assert_eq!(served.iter().filter(|object| **object == HONEST).count(), 40);
     }
 
     #[test]
     fn a_quiet_client_passes_the_trials_of_a_busy_one_of_the_same_node() {
         let mut queue = Queue::default();
-        (1..=100).for_each(|load| queue.push(Turn::Trials(1), load, taking(5_000)));
-        queue.push(Turn::Trials(1), 1, taking(100));
+        (1..=100).for_each(|load| queue.push(LineId::Trials(1), load, taking(5_000)));
+        queue.push(LineId::Trials(1), 1, taking(100));
         serve(&mut queue);
         assert_eq!(queue.pop(1).unwrap().1(), Duration::from_micros(100));
     }
@@ -264,12 +275,12 @@ mod tests {
     fn full_queue_drops_calls_of_the_longest_line() {
         let mut queue = Queue::default();
         (0..2 * WAITING_MAX)
-            .for_each(|_| queue.push(Turn::Getters(Address([1; 32])), 0, taking(5_000)));
+            .for_each(|_| queue.push(LineId::Getters(Address([1; 32])), 0, taking(5_000)));
         queue.push(HONEST, 0, taking(100));
         assert_eq!(queue.lines.values().map(|line| line.jobs.len()).sum::<usize>(), WAITING_MAX);
         assert_eq!(
             (queue.waiting, serve(&mut queue), serve(&mut queue)),
-            (WAITING_MAX, Turn::Getters(Address([1; 32])), HONEST)
+            (WAITING_MAX, LineId::Getters(Address([1; 32])), HONEST)
         );
     }
 
@@ -287,7 +298,7 @@ mod tests {
     #[tokio::test]
     async fn many_calls_run_on_few_threads_and_their_time_is_counted() {
         let call = |number: u8| {
-            run(Turn::Getters(Address([number; 32])), || {
+            run(LineId::Getters(Address([number; 32])), || {
                 std::hint::black_box(blake3::hash(&[0; 1 << 16]));
                 std::thread::current().id()
             })

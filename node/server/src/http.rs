@@ -1,15 +1,15 @@
 //! Serves JSON-RPC 2.0 over HTTP and WebSocket.
 //!
-//! We have our own dispatcher because of one guarantee that libraries do not give: *every* error is
-//! a JSON-RPC error with our stable `data.kind` and `data.retryable`. That includes an invalid or
-//! oversized body, an oversized batch, a call above the rate limit, and a connection above the
-//! limit. With a library, the glue code would be just as long.
+//! The endpoint guarantees that *every* error is a JSON-RPC error with our stable fields
+//! `data.kind` and `data.retryable`. That includes an invalid or oversized body, an oversized
+//! batch, a call above the rate limit, and a connection above the limit. JSON-RPC libraries do not
+//! give this guarantee, and adapting one would take as much code as our own dispatcher.
 //!
 //! | module | purpose |
 //! | --- | --- |
 //! | [`server`], [`socket`], `frames` | HTTP and WebSocket |
 //! | `proxies`, [`origin`], `stall` | identify clients and their web pages; disconnect clients that do not read |
-//! | `request`, [`dispatch`], `subscriptions` | parse a request and pass its calls to the back end |
+//! | `request`, [`dispatch`], `subscriptions` | parse a request and pass its calls to the *back end*, the node's services |
 //! | `login`, `wills` | verify a call's login; keep the operations to submit when a WebSocket ends |
 //! | `pages` | serves the explorer |
 //! | `threads` | the runtime that serves clients |

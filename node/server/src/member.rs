@@ -1,11 +1,12 @@
-//! A *member* is one replica or follower in this process, with its store, core, swarm and endpoint.
+//! Starts and stops a *member*: one replica or follower in this process, with its store, core
+//! thread, libp2p swarm and JSON-RPC endpoint. The commands `run` and `dev` use it.
 //!
 //! [`start::open`] opens the store before any port is used. [`Member::start`] starts the rest, and
 //! [`Member::stop`] stops everything in an order that loses nothing.
 //!
 //! The two methods return boxed futures, so that their code is compiled in this crate. An
-//! `async fn` or a generic function is compiled in the crate that calls it, together with the tasks
-//! that it spawns, and the crate of the commands is compiled without optimisation.
+//! `async fn` would be compiled in the calling crate, together with the tasks that it spawns. That
+//! crate, `smt-node`, is only lightly optimised.
 
 use crate::backend::Services;
 use crate::faucet::Faucet;
@@ -34,12 +35,13 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// How long running requests may take to finish when the member stops.
-const LAST_REQUESTS: Duration = Duration::from_millis(500);
+const SHUTDOWN_GRACE: Duration = Duration::from_millis(500);
 
-/// Longest wait for tasks that still use the store of a stopped member.
-const CLOSING: Duration = Duration::from_secs(30);
+/// The maximum time to wait for tasks that still use the store of a stopped member.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The core's parameters for this epoch length.
+/// Returns the protocol's parameters for an epoch length. A view times out after half an epoch,
+/// limited to between 0.2 and 2 seconds.
 #[must_use]
 pub fn params(epoch_ms: u32) -> Params {
     let epoch_us = u64::from(epoch_ms).saturating_mul(1000);
@@ -75,6 +77,7 @@ pub struct Front {
 /// A running member.
 pub struct Member {
     handle: Arc<ReplicaHandle>,
+    /// The core thread.
     thread: std::thread::JoinHandle<()>,
     /// The background tasks that use the store. They take part in the global cut, run state sync,
     /// monitor the disk and the clock, and delete old epochs.
@@ -98,6 +101,7 @@ impl Member {
         Box::pin(Member::launch(opened, view, front, retention))
     }
 
+    /// Implements `start`: starts the replica, then the background tasks, and finally the endpoint.
     async fn launch(
         opened: Opened,
         view: Arc<NetworkView>,
@@ -108,6 +112,9 @@ impl Member {
         let rpc = listener.local_addr();
         let clients =
             crate::http::threads::handle().map_err(|error| MemberError::Serve(rpc, error))?;
+        // The replica needs a handler for other nodes' requests, and that handler needs the
+        // replica's handle. So the services are built in a callback, and passed out through this
+        // variable.
         let mut answering = None;
         let Started { handle, thread, mut tasks } =
             start::start(opened, view.clone(), |handle| -> Answerer {
@@ -150,7 +157,7 @@ impl Member {
         &self.handle
     }
 
-    /// Whether the member refuses reads because its state may be outdated.
+    /// Returns whether the member refuses reads because its state may be outdated.
     #[must_use]
     pub fn is_behind(&self) -> bool {
         self.router.node.behind().is_some()
@@ -159,10 +166,10 @@ impl Member {
     /// Returns whether the member is ready and, if not, the reasons.
     #[must_use]
     pub fn health(&self) -> Health {
-        self.router.status.signs().health()
+        self.router.status.health_inputs().health()
     }
 
-    /// The endpoint's address.
+    /// Returns the endpoint's address.
     #[must_use]
     pub fn rpc(&self) -> SocketAddr {
         self.server.local_addr()
@@ -174,6 +181,8 @@ impl Member {
         Box::pin(self.shut_down())
     }
 
+    /// Implements `stop`. Before closing the store, it writes the remaining epochs to the archive,
+    /// if the node is configured to archive them promptly.
     async fn shut_down(self) {
         let Member { handle, thread, tasks, server, router } = self;
         for task in tasks {
@@ -182,7 +191,7 @@ impl Member {
         }
         // Give running requests a moment, then stop the core after its last commit, then the
         // network.
-        let graceful = server.shutdown(LAST_REQUESTS).await;
+        let graceful = server.shutdown(SHUTDOWN_GRACE).await;
         if !graceful {
             tracing::debug!(node = %handle.node(), "requests were interrupted");
         }
@@ -199,12 +208,12 @@ impl Member {
     }
 }
 
-/// Waits until no task uses the store, and then closes it. If closing were left to the last task,
-/// it could happen while the process exits, and RocksDB would abort.
+/// Waits until no task uses the store, and then closes the store. If the last task were left to
+/// close it, that could happen while the process exits, and RocksDB would abort.
 async fn close(node: NodeId, store: Arc<Store>) {
     let since = Instant::now();
     while Arc::strong_count(&store) > 1 {
-        if since.elapsed() >= CLOSING {
+        if since.elapsed() >= CLOSE_TIMEOUT {
             return tracing::warn!(%node, "the replica has stopped, but its store is still in use");
         }
         tokio::time::sleep(Duration::from_millis(10)).await;

@@ -1,9 +1,13 @@
-//! Serves `GET /metrics`. All metrics are defined in one table, which the endpoint, the book's
-//! reference page and the test of the dashboard share.
+//! Defines the node's Prometheus metrics, and encodes them for `GET /metrics`. All metrics are in
+//! one table, which the endpoint, the book's reference page and the dashboard's test share.
 //!
-//! Most values are read from counters that the node keeps anyway. Only two things are counted just
-//! for metrics: RPC calls, and the payments that reach each stage. Some values need one query to
-//! the core thread, and are left out if it does not answer within a second.
+//! For each request, the `status` module collects a `Sample`. Each metric in the table has a
+//! function that reads its values from that sample.
+//!
+//! Most values come from counters that the node keeps anyway. Only two things are counted just for
+//! metrics: RPC calls, and the payments that reach each *stage*, such as certified or final. Some
+//! values need a query to the core thread, and are left out if that thread does not answer within a
+//! second.
 
 use crate::signing::Signing;
 use prometheus_client::collector::Collector;
@@ -27,11 +31,12 @@ use std::fmt;
 /// Values that only the core's thread has.
 #[derive(Clone, Debug, Default)]
 pub struct CoreSample {
-    /// How long the query took, seconds.
+    /// How long the core thread took to return these values, in seconds.
     pub answer_s: f64,
     /// Payments in the gateway's queue.
     pub queued: usize,
-    /// The number of batches that are not settled yet, and the number of payments in them.
+    /// The number of batches that cuts have not fully decided yet, and the number of payments in
+    /// them.
     pub live: (usize, usize),
     /// The number of slots (a payer and a seq) for which two different payments are known.
     pub contested: usize,
@@ -51,7 +56,7 @@ pub struct CoreSample {
     pub uncut_bytes: u64,
     /// The number of operations in the mempool.
     pub pooled: usize,
-    /// First epoch of the committee.
+    /// The first epoch of the current committee.
     pub committee_since: u64,
     /// For each seat that has sent a report, the number of changes of seats, rules or budgets that
     /// its newest report approves.
@@ -67,7 +72,7 @@ pub struct PeerSample {
     pub place: String,
     /// Whether it is connected.
     pub connected: bool,
-    /// Last measured round trip, seconds.
+    /// The last measured round-trip time, in seconds.
     pub round_trip_s: Option<f64>,
     /// The number of messages waiting to be sent to the peer.
     pub waiting: usize,
@@ -89,9 +94,9 @@ pub struct Sample {
     /// The number of storage units sold, and the deposit for the next one. It is `None` on a
     /// network without prices.
     pub storage: Option<(u32, Option<u64>)>,
-    /// Age of the newest cut, seconds.
+    /// The age of the newest cut, in seconds.
     pub cut_age_s: f64,
-    /// How far the shard's time is ahead of the peers' clocks, seconds.
+    /// How far the timestamp of the shard's newest cut is ahead of the peers' clocks, in seconds.
     pub time_ahead_s: f64,
     /// The number of reachable replicas in this node's committee, including this one, and the
     /// quorum size.
@@ -111,13 +116,13 @@ pub struct Sample {
     pub waiting: (usize, usize),
     /// Getters and replays that wait for a thread.
     pub getters_waiting: usize,
-    /// Runs of getters.
+    /// The number of times that a getter has run.
     pub getter_runs: usize,
-    /// The number of times that subscriptions have checked for news.
+    /// The number of times that subscriptions have checked for changes.
     pub subscription_lookups: usize,
     /// Memory held for the calls that other nodes have forwarded.
     pub forwarded_bytes: usize,
-    /// Counters of commits.
+    /// The store's counters of commits and written bytes.
     pub store: StoreCounters,
     /// Size of the store's tables.
     pub store_bytes: Option<u64>,
@@ -130,7 +135,7 @@ pub struct Sample {
     pub archive: Option<(u64, u64)>,
     /// Free disk space for the store.
     pub disk_free_bytes: Option<u64>,
-    /// The network's counters.
+    /// The counters of the peer-to-peer network.
     pub swarm: Stats,
     /// The other replicas.
     pub peers: Vec<PeerSample>,
@@ -138,9 +143,9 @@ pub struct Sample {
     pub cut: Option<Summary>,
     /// The number of snapshots received by gossip, by the level of their triangle.
     pub snapshots: Vec<(String, u64)>,
-    /// The seconds since the end of the newest round of the hierarchy that produced a cut.
+    /// The seconds since the end of the newest round that produced a global cut.
     pub hierarchy_age_s: Option<f64>,
-    /// Time since the start of the process, seconds.
+    /// The time since the start of the process, in seconds.
     pub uptime_s: f64,
     /// The resource use of the process.
     pub process: Process,
@@ -192,10 +197,12 @@ fn flag(set: bool) -> f64 {
     f64::from(u8::from(set))
 }
 
+/// Returns the single value of a metric without a label.
 fn one(value: f64) -> Values {
     vec![(String::new(), value)]
 }
 
+/// Returns an integer as the single value of a metric without a label.
 fn count(count: impl TryInto<u64>) -> Values {
     one(float(count))
 }
@@ -206,10 +213,12 @@ fn known(value: Option<f64>) -> Values {
     value.map(one).unwrap_or_default()
 }
 
+/// Collects pairs of a label value and a number.
 fn by<'a>(values: impl IntoIterator<Item = (&'a str, f64)>) -> Values {
     values.into_iter().map(|(label, value)| (label.to_owned(), value)).collect()
 }
 
+/// Collects pairs of a label value and an integer.
 fn counts(counts: &[(&'static str, u64)]) -> Values {
     by(counts.iter().map(|(label, count)| (*label, float(*count))))
 }
@@ -221,11 +230,13 @@ fn silences(sample: &Sample) -> Values {
     sample.seats.iter().map(|seat| (seat.seat.to_string(), seconds(seat))).collect()
 }
 
+/// Returns 1 for the node's current readiness state, and 0 for each other state.
 fn readiness(sample: &Sample) -> Values {
     let now = sample.health.as_ref().map(|health| health.readiness);
     by(Readiness::ALL.iter().map(|state| (state.word(), flag(now == Some(*state)))))
 }
 
+/// Returns the number of payments that have reached each stage, labelled with the stage's name.
 fn stages(sample: &Sample) -> Values {
     by(STAGES_FOLLOWED
         .iter()
@@ -233,18 +244,24 @@ fn stages(sample: &Sample) -> Values {
         .map(|(stage, count)| (stage.word(), float(count))))
 }
 
+/// Returns `value` for each peer that has one, labelled with the peer's shard and index.
 fn peers(sample: &Sample, value: impl Fn(&PeerSample) -> Option<f64>) -> Values {
     by(sample.peers.iter().filter_map(|peer| Some((peer.place.as_str(), value(peer)?))))
 }
 
+/// Returns a value from the core thread, or no value if that thread has not answered.
 fn of_core(sample: &Sample, value: impl Fn(&CoreSample) -> f64) -> Values {
     known(sample.core.as_ref().map(value))
 }
 
+/// Returns the fuel and bytes of the pair that `choose` selects from `CoreSample::budget`.
 fn budget(sample: &Sample, choose: impl Fn([[f64; 2]; 3]) -> [f64; 2]) -> Values {
     by(sample.core.iter().flat_map(|core| ["fuel", "bytes"].into_iter().zip(choose(core.budget))))
 }
 
+/// Returns the money in the newest global cut. `in_flight` has left the payer's shard and is not
+/// credited yet. `early` is credited already, although the cut has a header of the payer's shard
+/// from before the debit.
 fn supply(sample: &Sample) -> Values {
     let of = |cut: &Summary| {
         by([
@@ -256,13 +273,15 @@ fn supply(sample: &Sample) -> Values {
     sample.cut.as_ref().map(of).unwrap_or_default()
 }
 
+/// Builds `METRICS` from entries of the form `Kind "name" by "label": "help", read;`, in which the
+/// label is optional.
 macro_rules! metrics {
     (@read Histogram $read:expr) => { Read::Latencies($read) };
     (@read $kind:ident $read:expr) => { Read::Values($read) };
     (@label) => { None };
     (@label $label:literal) => { Some($label) };
     ($($kind:ident $name:literal $(by $label:literal)?: $help:literal, $read:expr;)*) => {
-        /// All metrics, in the order of the guide.
+        /// All metrics, in the order in which the book lists them.
         pub static METRICS: &[Metric] = &[$(Metric {
             name: $name,
             kind: Kind::$kind,
@@ -580,6 +599,7 @@ metrics! {
 }
 
 impl Metric {
+    /// Writes this metric's description, and its values in `sample`, in the OpenMetrics format.
     fn encode(&self, sample: &Sample, encoder: &mut DescriptorEncoder<'_>) -> fmt::Result {
         // In OpenMetrics, a counter's samples end in `_total`, but the name of its family does not.
         let (family, kind) = match self.kind {
@@ -612,6 +632,8 @@ impl Metric {
         Ok(())
     }
 
+    /// Writes one value of a counter or gauge. Histograms never get here, because `encode` writes
+    /// them.
     fn write(&self, metric: &mut MetricEncoder<'_>, number: f64) -> fmt::Result {
         match self.kind {
             Kind::Counter => {
@@ -639,7 +661,7 @@ pub fn text(sample: Sample) -> String {
     text
 }
 
-/// The table for the book's reference.
+/// Returns a Markdown table of all metrics, for the book's reference.
 #[must_use]
 pub fn markdown() -> String {
     let rows = METRICS.iter().map(|metric| {

@@ -1,14 +1,17 @@
-//! Gives all services access to the local replica or follower. It holds none of the services' own
-//! state.
+//! Gives the RPC services access to the local replica or follower: its core thread, store, archive
+//! and clock. The *store* has the recent epochs, and the optional *archive* keeps older epochs in
+//! files.
 //!
-//! Old epochs are pruned concurrently with queries, so a query may read an epoch that is partly
-//! deleted. To detect that, a service reads its data first, and only *afterwards* checks which
-//! epoch is the first that the node keeps. Pruning raises that epoch before it deletes any row
-//! ([`smt_consensus::prune`]), so the check catches every such read.
+//! A node is *behind* if its newest cut is too old. It then refuses to serve the current state.
+//!
+//! Old epochs are pruned while queries run, so a query may read an epoch that is partly deleted.
+//! Pruning records the new first epoch before it deletes anything ([`smt_consensus::prune`]). So a
+//! service detects such a read by reading its data first, and checking the first kept epoch
+//! *afterwards*.
 
 use crate::context;
 use crate::freshness::Behind;
-use crate::getters::{self, Turn};
+use crate::getters::{self, LineId};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{MethodDef, Needs};
 use smt_api::wire::{AddressText, ShardWord};
@@ -32,10 +35,10 @@ use tokio::sync::Semaphore;
 
 /// The maximum number of client queries in the core's queue. One payment may wake thousands of
 /// subscriptions, and their queries must not crowd out votes.
-const QUESTIONS_MAX: usize = 256;
+const CORE_QUERIES_MAX: usize = 256;
 
-/// The errors that may be wrong if this node is behind, because they could result from something
-/// that it has missed.
+/// The errors that an outdated state can cause. For example, an account may seem unknown only
+/// because this node has missed the first payment to it.
 const MAYBE_MISSED: [ErrorKind; 9] = [
     ErrorKind::UnknownAccount,
     ErrorKind::UnknownTransaction,
@@ -52,13 +55,15 @@ const MAYBE_MISSED: [ErrorKind; 9] = [
 #[derive(Clone)]
 pub(crate) struct Node {
     pub(crate) handle: Arc<ReplicaHandle>,
+    /// What this node knows about the network: its genesis, committees and peers.
     pub(crate) view: Arc<NetworkView>,
-    questions: Arc<Semaphore>,
+    /// Enforces `CORE_QUERIES_MAX`.
+    query_permits: Arc<Semaphore>,
 }
 
 impl Node {
     pub(crate) fn new(handle: Arc<ReplicaHandle>, view: Arc<NetworkView>) -> Node {
-        Node { handle, view, questions: Arc::new(Semaphore::new(QUESTIONS_MAX)) }
+        Node { handle, view, query_permits: Arc::new(Semaphore::new(CORE_QUERIES_MAX)) }
     }
 
     pub(crate) fn id(&self) -> NodeId {
@@ -71,42 +76,49 @@ impl Node {
         self.view.genesis.level
     }
 
-    /// Whether this node belongs to `shard`, as a replica or a follower, and so has its cuts.
+    /// Returns whether this node belongs to `shard`, as a replica or a follower, and so has its
+    /// cuts.
     pub(crate) fn is_in(&self, shard: ShardAddress) -> bool {
         shard == self.id().shard
     }
 
-    /// Whether this node is a replica of the shard. Only replicas know what is not in a cut yet.
+    /// Returns whether this node is a replica of `shard`. Unlike a follower, a replica also knows
+    /// the payments and operations that are not in a cut yet.
     pub(crate) fn is_replica_of(&self, shard: ShardAddress) -> bool {
         self.is_in(shard) && !self.id().is_follower()
     }
 
+    /// Parses an address in a request, which must have this network's prefix.
     pub(crate) fn address(&self, text: &AddressText) -> Result<Address, RpcError> {
         smt_api::convert::address(text, self.view.hrp())
     }
 
-    /// The shard of an account or an object.
+    /// Returns the shard of an account or an object.
     pub(crate) fn home(&self, text: &AddressText) -> Result<ShardAddress, RpcError> {
         Ok(self.address(text)?.shard(self.level()))
     }
 
+    /// Parses a shard's address in a request.
     pub(crate) fn shard(&self, word: &ShardWord) -> Result<ShardAddress, RpcError> {
         smt_api::convert::shard(word, self.level())
     }
 
-    /// Runs `question` on the core's thread, and charges its time.
+    /// Runs `question` on the core thread, and counts its CPU time against the rate limit of the
+    /// current request's client.
     pub(crate) async fn ask<T: Send + 'static>(
         &self,
         question: impl FnOnce(&Replica<ShardLedger>, &Disk) -> T + Send + 'static,
     ) -> Result<T, Unavailable> {
-        let (_turn, payer) = (self.questions.acquire().await, context::payer());
+        let (_permit, payer) = (self.query_permits.acquire().await, context::payer());
         self.handle.ask(move |replica, disk| payer.run(|| question(replica, disk))).await
     }
 
+    /// Returns a reader for the data that the core thread has committed to the store.
     pub(crate) fn committed(&self) -> Committed<'_> {
         Committed(self.handle.store())
     }
 
+    /// Returns the quorum size of this node's shard, or `usize::MAX` if its committee is unknown.
     pub(crate) fn quorum(&self) -> usize {
         self.view
             .network
@@ -149,8 +161,8 @@ impl Node {
         ))
     }
 
-    /// A shard's certified header of an epoch, if it is kept here. The genesis header needs no
-    /// signatures.
+    /// Returns a shard's certified header of an epoch, if this node has it. For epoch 0, that is
+    /// the genesis header, which needs no signatures.
     pub(crate) fn certified(&self, shard: ShardAddress, epoch: Epoch) -> Option<CertifiedHeader> {
         if epoch.0 > 0 {
             return stored::header(&self.committed(), shard, epoch);
@@ -181,8 +193,8 @@ impl Node {
         self.handle.past.first_complete(self.first_in_store())
     }
 
-    /// Searches the archive for a record that is older than the store. `search` runs only if the
-    /// index has the id.
+    /// Runs `search` on a getter thread, to find a record that the store no longer has. Skips the
+    /// search if the archive's index rules out `id`.
     async fn search_archive<T: Send + 'static>(
         &self,
         id: Digest,
@@ -192,10 +204,11 @@ impl Node {
             return Ok(None);
         }
         let handle = self.handle.clone();
-        getters::run(Turn::Archive, move || search(&handle.past)).await
+        getters::run(LineId::Archive, move || search(&handle.past)).await
     }
 
-    /// The record with this id and its epoch, if it is older than the store and in the archive.
+    /// Returns the payment, credit or operation with this id, and its epoch, from the archive.
+    /// Epochs that the store still has are not searched.
     pub(crate) async fn archived(&self, id: Digest) -> Result<Option<(Epoch, Record)>, RpcError> {
         self.search_archive(id, move |past| {
             past.find(&id).map(|(decided, record)| (decided.cut.header.epoch, record))
@@ -213,7 +226,8 @@ impl Node {
         self.search_archive(id, move |past| past.receipt(&id, is_wanted)).await
     }
 
-    /// The error for an unknown payment.
+    /// Returns the error for a payment that was not found. The error is `pruned` if this node lacks
+    /// old epochs, because the payment could be in one of them.
     pub(crate) fn unknown(&self, id: &PaymentId) -> RpcError {
         match self.first_kept() {
             Epoch(0) => RpcError::new(
@@ -231,8 +245,9 @@ impl Node {
         self.view.clock.now().saturating_add_signed(ahead_us.saturating_neg())
     }
 
-    /// Returns the shard's time, in microseconds. That time never goes back, so after the clocks
-    /// have been set back it is ahead of them for a while.
+    /// Returns the shard's time, in microseconds: the peers' time or the newest cut's timestamp,
+    /// whichever is later. Timestamps never decrease, so the cut's is later for a while after the
+    /// clocks have been set back.
     pub(crate) fn shard_time_us(&self) -> u64 {
         self.peers_time_us().max(self.handle.pulse().cut_us)
     }
@@ -243,12 +258,12 @@ impl Node {
         self.view.clock.now().max(self.handle.pulse().cut_us).max(live.time_us())
     }
 
-    /// How far the shard's time is ahead of the peers' clocks, microseconds.
+    /// Returns how far the shard's time is ahead of the peers' clocks, in microseconds.
     pub(crate) fn time_ahead_us(&self) -> u64 {
         self.handle.pulse().cut_us.saturating_sub(self.peers_time_us())
     }
 
-    /// Whether the shard's time is far ahead of the peers' clocks.
+    /// Returns whether the shard's time is far ahead of the peers' clocks.
     pub(crate) fn is_time_ahead(&self) -> bool {
         is_ahead(self.handle.pulse().cut_us, self.peers_time_us())
     }
@@ -315,13 +330,13 @@ pub(crate) fn pruned(what: &str, first: Epoch) -> RpcError {
     RpcError::new(ErrorKind::Pruned, text).with("first_epoch", first)
 }
 
-/// The error for a store that cannot be read.
+/// Returns the error for a store that cannot be read.
 pub(crate) fn store_error(error: smt_store::StoreError) -> RpcError {
     RpcError::new(ErrorKind::Internal, format!("cannot read the store: {error}"))
 }
 
-/// The error for an archive that cannot be read. The details name files, so they go only to the
-/// log.
+/// Returns the error for an archive that cannot be read. The details contain file paths, so they
+/// are logged and not sent to the client.
 pub(crate) fn archive_error(error: smt_archive::ArchiveError) -> RpcError {
     tracing::warn!("cannot answer from the archive: {}", smt_base::output::chain(&error));
     RpcError::new(
@@ -330,8 +345,8 @@ pub(crate) fn archive_error(error: smt_archive::ArchiveError) -> RpcError {
     )
 }
 
-/// Runs `read`, which reads `rows` small rows from the store. For more than a few rows, the
-/// runtime's other tasks move to another thread meanwhile, so that they are not blocked.
+/// Runs `read`, which reads `rows` small key-value pairs from the store. If there are more than a
+/// few, the runtime's other tasks move to another thread meanwhile, so that they are not blocked.
 pub(crate) fn reading<T>(rows: usize, read: impl FnOnce() -> T) -> T {
     if rows > 16 { tokio::task::block_in_place(read) } else { read() }
 }

@@ -5,9 +5,9 @@
 //! which the position can be derived. The *live* objects are the state after the newest entry that
 //! has run here.
 //!
-//! That state may lag behind that of other replicas. To rule this out, a replica can *confirm* its
-//! state. It then waits until a quorum has established that it has run every operation whose
-//! outcome any client has received so far.
+//! The live objects may lag behind those of other replicas. To rule this out, a replica can
+//! *confirm* its state, which takes a round of the log with a quorum. Afterwards the replica has
+//! run every operation whose outcome any client had received before.
 
 mod admission;
 mod errors;
@@ -17,7 +17,7 @@ mod usage;
 pub(crate) use errors::{answer_of, is_unaccepted};
 
 use crate::context;
-use crate::getters::{self, Turn};
+use crate::getters::{self, LineId};
 use crate::live::Query;
 use crate::live::cache::Cache;
 use crate::node::{self, Node};
@@ -43,48 +43,52 @@ use std::time::{Duration, Instant};
 
 /// How long a read waits for this replica to run an operation that the client has already seen
 /// elsewhere.
-const BEHIND: Duration = Duration::from_secs(1);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long a read waits for a quorum to confirm that this replica's state is up to date.
-const CONFIRM: Duration = Duration::from_secs(10);
+const CONFIRM_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A replica confirms its state before it refuses a request for good. These confirmations are
-/// rate-limited: after a burst of `REFUSALS_BURST`, there is about one per `REFUSALS_PAUSE`.
+/// The average interval between confirmations in `confirm_refusal`, once the burst is used up.
 const REFUSALS_PAUSE: Duration = Duration::from_millis(500);
+/// The number of confirmations that `confirm_refusal` allows in quick succession.
 const REFUSALS_BURST: u32 = 16;
 
 /// The maximum number of changed keys that a connection's task checks to validate a cached answer.
 /// If there are more, a getter thread does the check.
-const CHECKED_AT_ONCE: usize = 512;
+const INLINE_CHECK_KEYS_MAX: usize = 512;
 
-/// The limits on the total time and answer size of getters that run together on one state. They
-/// occupy a thread until all have finished.
-const TOGETHER: Duration = Duration::from_millis(250);
-const TOGETHER_BYTES: usize = 2 << 20;
+/// The time limit for all getters of one `evaluate_all`, which occupy a thread until the last has
+/// finished.
+const EVALUATE_ALL_TIME_MAX: Duration = Duration::from_millis(250);
+/// The limit on the total size of the answers of one `evaluate_all`, in bytes.
+const EVALUATE_ALL_BYTES_MAX: usize = 2 << 20;
 
-/// The maximum number of pending messages that are searched for failed replies, and the maximum
-/// number of failed replies that are listed.
+/// The maximum number of pending messages that `failed_replies` examines.
 const PENDING_SCANNED_MAX: usize = 10_000;
+/// The maximum number of failures that `failed_replies` returns.
 const FAILED_LISTED_MAX: usize = 20;
 
 /// Serves the objects of this shard.
 pub(crate) struct Objects {
     node: Node,
+    /// Builds Merkle proofs of the state.
     paths: Arc<Paths>,
+    /// Passes operations to the core, after a trial run if the caller is a guest.
     admission: Admission,
+    /// Recent answers of getters.
     pub(crate) cache: Arc<Cache>,
     replay_lock: tokio::sync::Mutex<()>,
     /// The state of the rate limit in `confirm_refusal`: the time from which it allows a full burst
     /// again.
-    refusals_rested: Mutex<Instant>,
+    burst_refilled_at: Mutex<Instant>,
 }
 
 impl Objects {
     pub(crate) fn new(node: Node, paths: Arc<Paths>) -> Objects {
         let admission = Admission::new(node.clone());
-        let (replay_lock, refusals_rested) =
+        let (replay_lock, burst_refilled_at) =
             (tokio::sync::Mutex::default(), Mutex::new(Instant::now()));
-        Objects { node, paths, admission, cache: Arc::default(), replay_lock, refusals_rested }
+        Objects { node, paths, admission, cache: Arc::default(), replay_lock, burst_refilled_at }
     }
 
     /// Submits an operation on an object of this shard, and waits until it has run or the deadline
@@ -109,6 +113,7 @@ impl Objects {
         }
         let outcome = async {
             match self.admission.submit(signed.clone()).await {
+                // The refusal may be due to an outdated state, so catch up and try once more.
                 Err(rejected) if rejected.needs_confirmation() => {
                     self.confirm_refusal().await?;
                     self.admission.submit(signed.clone()).await
@@ -126,6 +131,8 @@ impl Objects {
         }
     }
 
+    /// Converts the outcome of an operation that has run to the client's reply, or to an error if
+    /// the call failed.
     fn result(&self, done: Done, is_guest: bool) -> Result<schema::OperationResult, RpcError> {
         let Done { id, ordinal, outcome } = done;
         let answer = HexBytes(outcome.map_err(|failure| failed(&failure, ordinal))?);
@@ -139,6 +146,9 @@ impl Objects {
         })
     }
 
+    /// Serves `smt_simulate`: runs a call on the live objects without keeping its effects, and
+    /// returns its outcome and cost. A closed network, where objects' states are private, refuses
+    /// this.
     pub(crate) async fn simulate(
         &self,
         params: schema::SimulateQuery,
@@ -177,9 +187,10 @@ impl Objects {
                 ordinal: Decimal(live.last_ordinal()),
             })
         };
-        getters::run(Turn::trials(), run).await?
+        getters::run(LineId::trials(), run).await?
     }
 
+    /// Serves `smt_getOperation`: finds an operation that has run in this shard by its id.
     pub(crate) async fn get_operation(
         &self,
         params: schema::OperationQuery,
@@ -196,18 +207,22 @@ impl Objects {
         self.newest_log().await?.operation_at(ordinal, object).ok_or_else(unknown)
     }
 
+    /// Serves `smt_getOperationAt`: finds an operation of this shard by its ordinal.
     pub(crate) async fn get_operation_at(
         &self,
         params: schema::OrdinalQuery,
     ) -> Result<OperationRecord, RpcError> {
         let log = self.newest_log().await?;
         let found =
-            getters::run(Turn::Ordinals, move || log.operation_at(params.ordinal.0, None)).await?;
+            getters::run(LineId::Ordinals, move || log.operation_at(params.ordinal.0, None))
+                .await?;
         found.ok_or_else(|| {
             RpcError::new(ErrorKind::UnknownOperation, "no operation with this ordinal is here")
         })
     }
 
+    /// Serves `smt_getOperations`: returns a page of an object's operations. The page runs
+    /// backwards from the ordinal `before` if that is given, and otherwise forwards from `from`.
     pub(crate) async fn get_operations(
         &self,
         params: schema::OperationsQuery,
@@ -228,7 +243,7 @@ impl Objects {
                 0,
             ));
             let log = self.newest_log().await?;
-            return getters::run(Turn::Scans(object), move || {
+            return getters::run(LineId::Scans(object), move || {
                 log.page_back(object, from..before.0.min(end), limit)
             })
             .await?;
@@ -243,7 +258,7 @@ impl Objects {
         }
         let log = self.newest_log().await?;
         let page =
-            getters::run(Turn::Scans(object), move || log.page(object, from, ran, limit)).await?;
+            getters::run(LineId::Scans(object), move || log.page(object, from, ran, limit)).await?;
         page.ok_or_else(|| {
             node::pruned(
                 "older operations were deleted here, or never fetched",
@@ -277,14 +292,18 @@ impl Objects {
         }
     }
 
+    /// Asks the core for the current term, and returns a reader for the stored log.
     async fn newest_log(&self) -> Result<Log, RpcError> {
         Ok(self.log(self.node.ask(|replica, _| replica.log_head().term).await?))
     }
 
+    /// Returns a reader for the stored log. `newest` is the current term.
     fn log(&self, newest: Epoch) -> Log {
         Log { handle: self.node.handle.clone(), hrp: self.node.view.hrp(), newest }
     }
 
+    /// Serves `smt_readObject`: calls a getter, and returns its answer with the ordinal of the last
+    /// operation in the state that it read.
     pub(crate) async fn read_object(
         &self,
         params: schema::ReadObject,
@@ -316,7 +335,8 @@ impl Objects {
         })
     }
 
-    /// Runs several watched getters of an object on one state.
+    /// Runs several watched getters of an object on the same state, so that a subscriber gets
+    /// answers that are consistent with each other.
     pub(crate) async fn evaluate_all(&self, request: Getters) -> Result<Evaluations, RpcError> {
         self.node.check_fresh()?;
         self.until_ran(position_of(request.after).0).await?;
@@ -326,7 +346,7 @@ impl Objects {
             let (live, began) = (objects.borrow().clone(), Instant::now());
             let (ordinal, mut outcomes, mut bytes) = (live.last_ordinal(), Vec::new(), 0_usize);
             for Getter { method, arguments, caller } in request.getters {
-                if bytes > TOGETHER_BYTES || began.elapsed() > TOGETHER {
+                if bytes > EVALUATE_ALL_BYTES_MAX || began.elapsed() > EVALUATE_ALL_TIME_MAX {
                     return Err(RpcError::new(
                         ErrorKind::ResponseTooLarge,
                         "these getters are too many for one call",
@@ -344,7 +364,7 @@ impl Objects {
             }
             Ok(Evaluations { ordinal, outcomes })
         };
-        getters::run(Turn::Getters(object), run).await?
+        getters::run(LineId::Getters(object), run).await?
     }
 
     /// Calls a getter on a state that is at least as recent as the request demands. Returns that
@@ -371,19 +391,19 @@ impl Objects {
     /// getter runs only if the cache has no valid answer.
     pub(crate) async fn query(&self, query: Arc<Query>) -> Result<(u64, Arc<Queried>), RpcError> {
         let live = self.node.handle.live_objects()?;
-        if let Some(queried) = self.cache.get(&query, live.journal(), CHECKED_AT_ONCE) {
+        if let Some(queried) = self.cache.get(&query, live.journal(), INLINE_CHECK_KEYS_MAX) {
             return Ok((live.last_ordinal(), queried));
         }
         drop(live);
-        let (turn, objects, runner) =
-            (Turn::Getters(query.object), self.node.handle.objects.clone(), self.runner());
+        let (line_id, objects, runner) =
+            (LineId::Getters(query.object), self.node.handle.objects.clone(), self.runner());
         let run = move || {
             // Take the state only when the call starts to run, so that waiting calls do not keep
             // old states in memory.
             let live = objects.borrow().clone();
             Ok((live.last_ordinal(), runner(&live, query)?))
         };
-        getters::run(turn, run).await?
+        getters::run(line_id, run).await?
     }
 
     /// Returns a closure for the getter threads, which takes an answer from the cache or else runs
@@ -413,6 +433,8 @@ impl Objects {
         }
     }
 
+    /// Serves `smt_getObject`: returns an object's interface, owner, program and balance, and the
+    /// status of its upgrade, scheduled calls and messages.
     pub(crate) async fn get_object(
         &self,
         params: schema::ObjectQuery,
@@ -461,6 +483,8 @@ impl Objects {
         })
     }
 
+    /// Serves `smt_getProgram`: returns the WebAssembly module with the given hash from the
+    /// registry.
     pub(crate) async fn get_program(
         &self,
         params: schema::ProgramQuery,
@@ -478,6 +502,8 @@ impl Objects {
         Ok(schema::ProgramReply { module: HexBytes(live.program(&program).ok_or_else(unknown)?) })
     }
 
+    /// Serves `smt_getObjectState`: returns a page of the raw keys and values in an object's live
+    /// state.
     pub(crate) async fn get_object_state(
         &self,
         params: schema::ObjectStateQuery,
@@ -498,6 +524,7 @@ impl Objects {
         Ok(schema::ObjectState { entries, ordinal: Decimal(live.last_ordinal()) })
     }
 
+    /// Serves `smt_getScheduledCalls`: lists the next calls that an object has scheduled.
     pub(crate) async fn get_scheduled_calls(
         &self,
         params: schema::ObjectQuery,
@@ -509,9 +536,12 @@ impl Objects {
             let live = objects.borrow().clone();
             next_calls(&live, &object)
         };
-        getters::run(Turn::Scans(object), list).await
+        getters::run(LineId::Scans(object), list).await
     }
 
+    /// Serves `smt_replayOperation`: runs a past operation again, and returns the keys that it
+    /// touched with their values before and after. The replay starts from an earlier state that the
+    /// ledger still has in memory, and first runs the operations in between.
     pub(crate) async fn replay_operation(
         &self,
         params: schema::ReplayQuery,
@@ -520,7 +550,7 @@ impl Objects {
         self.objects_with(&object).await?;
         let (position, _) = position_of(number);
         // Run one replay at a time, because each keeps an old state in memory.
-        let _turn = self.replay_lock.lock().await;
+        let _guard = self.replay_lock.lock().await;
         let found = self.node.ask(move |replica, _| {
             (replica.log_head().term, replica.ledger().objects_before(position))
         });
@@ -548,7 +578,7 @@ impl Objects {
                 object,
             )
         };
-        let replay = getters::run(Turn::Replays, replay).await?.ok_or_else(unknown)?;
+        let replay = getters::run(LineId::Replays, replay).await?.ok_or_else(unknown)?;
         let touched = |(key, before, after): Touched| schema::Touched {
             key: HexBytes(key),
             before: before.map(HexBytes),
@@ -567,7 +597,8 @@ impl Objects {
         }
         self.node.handle.push(Job::Await(position)).await?;
         if let Ok(Ok(_)) =
-            tokio::time::timeout(BEHIND, live.wait_for(|live| live.ran() >= position)).await
+            tokio::time::timeout(CATCH_UP_TIMEOUT, live.wait_for(|live| live.ran() >= position))
+                .await
         {
             return Ok(());
         }
@@ -595,18 +626,18 @@ impl Objects {
         if known.has(object) { Ok(known) } else { Err(unordered(&Unordered::UnknownObject)) }
     }
 
-    /// Confirms that this replica's state is up to date, before a request is refused for good.
+    /// Confirms that this replica's state is up to date, before a request is refused permanently.
     ///
     /// A confirmation needs a log entry, for which nobody pays, so confirmations are rate-limited.
     /// Once the limit is reached, all callers sleep until the same moment, and then share one
     /// confirmation.
     async fn confirm_refusal(&self) -> Result<(), RpcError> {
         let wait = {
-            let (mut rested, now) = (crate::lock(&self.refusals_rested), Instant::now());
-            let ahead = rested.saturating_duration_since(now);
+            let (mut refilled_at, now) = (crate::lock(&self.burst_refilled_at), Instant::now());
+            let ahead = refilled_at.saturating_duration_since(now);
             let wait = ahead.saturating_sub(REFUSALS_PAUSE.saturating_mul(REFUSALS_BURST));
             if wait.is_zero() {
-                *rested = now.checked_add(ahead.saturating_add(REFUSALS_PAUSE)).unwrap_or(now);
+                *refilled_at = now.checked_add(ahead.saturating_add(REFUSALS_PAUSE)).unwrap_or(now);
             }
             wait
         };
@@ -623,7 +654,7 @@ impl Objects {
                 "no quorum has confirmed this replica's state in time",
             )
         };
-        match tokio::time::timeout(CONFIRM, self.node.handle.confirm())
+        match tokio::time::timeout(CONFIRM_TIMEOUT, self.node.handle.confirm())
             .await
             .map_err(late)?
             .ok_or_else(paused)?
@@ -633,6 +664,8 @@ impl Objects {
         }
     }
 
+    /// Serves `smt_getQuota`: returns the storage that a key or object owns and uses in this shard,
+    /// and the price of another unit.
     pub(crate) async fn get_quota(
         &self,
         params: schema::ByAddress,
@@ -656,6 +689,8 @@ impl Objects {
         })
     }
 
+    /// Serves `smt_getGas`: returns the gas balance that pays for a key or object. For an object,
+    /// it also returns the limits within which the object sponsors members and guests.
     pub(crate) async fn get_gas(
         &self,
         params: schema::ByAddress,
@@ -664,6 +699,7 @@ impl Objects {
             (self.node.address(&params.address)?, self.node.handle.live_objects()?);
         let sponsor = live.sponsor(&address);
         let gas = live.gas(&sponsor);
+        // The all-zero address stands for an arbitrary guest.
         let guests = live.funds(
             &address,
             &Address::default(),
@@ -683,13 +719,14 @@ impl Objects {
         })
     }
 
+    /// Serves `smt_getObjectProof`: returns a Merkle proof for a key of an object's state.
     pub(crate) async fn get_object_proof(
         &self,
         params: schema::ObjectProofQuery,
     ) -> Result<schema::Proof, RpcError> {
         let object = self.node.address(&params.object)?;
         // Skip the existence check for the all-zero address, which is not an object. In the first
-        // shard, the ledger keeps its own rows under that address, such as the log's time.
+        // shard, the ledger stores its own values under that address, such as the log's time.
         if object != Address::default() {
             self.objects_with(&object).await?;
         }
@@ -697,6 +734,8 @@ impl Objects {
     }
 }
 
+/// Lists the messages that `object` has sent, and whose replies its program has failed to process.
+/// `hrp` is the network's address prefix.
 fn failed_replies(live: &LiveObjects, object: &Address, hrp: Hrp) -> Vec<schema::FailedReply> {
     let failed = |(number, pending): (Seq, Pending)| {
         let ((method, ordinal, kind), to) =
@@ -716,6 +755,7 @@ fn failed_replies(live: &LiveObjects, object: &Address, hrp: Hrp) -> Vec<schema:
         .collect()
 }
 
+/// Returns the first of an object's scheduled calls, as many as fit into one reply.
 fn next_calls(live: &LiveObjects, object: &Address) -> schema::ScheduledCalls {
     let (mut calls, mut bytes) = (Vec::new(), 0usize);
     for call in live.scheduled_calls(object) {

@@ -1,5 +1,8 @@
-//! Submits payments of any shards: sorts them by home shard, submits or forwards them, and returns
-//! the results in order.
+//! Submits clients' payments, whichever shards they belong to.
+//!
+//! Payments are grouped by their *home*, the payer's shard. Each group goes to the local replica,
+//! or is forwarded to a replica of its home. The client chooses the *stage* to wait for, such as
+//! `certified`, `final` or `credited` (the payee can spend the money).
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -56,13 +59,14 @@ pub(crate) struct Payments {
 }
 
 impl Payments {
-    /// Submits one payment, and waits for a stage until the deadline.
+    /// Submits one payment, and waits until it reaches the stage `wait` or the request's deadline
+    /// passes.
     pub(crate) async fn submit(&self, payment: HexBytes, wait: WaitFor) -> Outcome {
         self.submit_all(vec![payment], wait).await.pop().unwrap_or_else(|| Err(no_result()))
     }
 
-    /// Submits payments, and waits for a stage until the deadline. Returns the results in the order
-    /// of the request.
+    /// Submits payments, and waits until they reach the stage `wait` or the request's deadline
+    /// passes. Returns the results in the order of `payments`.
     pub(crate) async fn submit_all(&self, payments: Vec<HexBytes>, wait: WaitFor) -> Vec<Outcome> {
         let (mut outcomes, mut homes, mut payees) =
             (BTreeMap::new(), ByShard::new(), BTreeMap::new());
@@ -98,6 +102,8 @@ impl Payments {
         outcomes
     }
 
+    /// Decodes a signed payment, and makes the checks that need no state, such as that of its
+    /// network.
     fn decode(&self, bytes: &HexBytes) -> Result<Submission, RpcError> {
         let payment = Submission::from(smt_api::convert::signed_payment(bytes)?);
         smt_api::convert::check_payment(
@@ -108,7 +114,8 @@ impl Payments {
         Ok(payment)
     }
 
-    /// Submits the payments of one shard.
+    /// Submits payments whose payers are in `home`: locally if this node is a replica of that
+    /// shard, and otherwise by forwarding them in chunks.
     async fn submit_to(
         &self,
         home: ShardAddress,
@@ -128,6 +135,8 @@ impl Payments {
         join_all(parts).await.into_iter().flatten().collect()
     }
 
+    /// Forwards a chunk of payments to the replicas of `home`, and returns one outcome per payment.
+    /// If the whole call fails, every payment gets its error.
     async fn forward(
         &self,
         home: ShardAddress,
@@ -196,8 +205,8 @@ impl Payments {
         }
     }
 
-    /// The epochs in which a shard has credited payments, with `None` for those that are not
-    /// credited by the deadline.
+    /// Waits until `shard` has credited the payments `ids`. Returns the epoch of each credit, or
+    /// `None` for a payment that is not credited by the deadline.
     async fn credited_in(
         &self,
         shard: ShardAddress,
@@ -211,6 +220,7 @@ impl Payments {
     }
 }
 
+/// Returns the error for a reply that does not have one outcome for each payment.
 fn no_result() -> RpcError {
     RpcError::new(ErrorKind::Internal, "the payment has no result")
 }

@@ -1,4 +1,6 @@
-//! Serves the requests of other nodes.
+//! Serves the requests of other nodes. There are four kinds: requests for the shard's state or
+//! cuts, calls forwarded for clients, progress reports of a node that is about to take over a seat,
+//! and requests for peers' addresses.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -15,14 +17,14 @@ use smt_replica::ingress::Forwarded;
 use smt_replica::peers::{discovery, forwarded};
 use smt_replica::seat::candidates::Progress;
 use smt_replica::sync;
-use state::Turns;
+use state::StateServer;
 use std::sync::Arc;
 use tokio::runtime::Handle;
 
 /// Answers other nodes from the local replica alone.
 pub(crate) struct Peers {
     router: Arc<Router>,
-    turns: Turns,
+    state_server: StateServer,
     mailboxes: Arc<Mailboxes>,
     /// The runtime that serves clients. Forwarded calls run on it too, because they are work for
     /// clients.
@@ -34,12 +36,12 @@ impl Peers {
         Peers {
             mailboxes: Arc::new(Mailboxes::new(router.clone())),
             router,
-            turns: Turns::default(),
+            state_server: StateServer::default(),
             clients,
         }
     }
 
-    /// The memory that is held for forwarded calls and their answers.
+    /// Returns the bytes of memory that are reserved for forwarded calls and their answers.
     pub(crate) fn held_bytes(&self) -> usize {
         self.mailboxes.held_bytes()
     }
@@ -49,7 +51,7 @@ impl Peers {
     pub(crate) fn answer(&self, request: Forwarded) {
         let node = &self.router.node;
         if let Some(ask) = sync::Ask::decode(&request.body) {
-            self.turns.answer(node.handle.clone(), node.view.clock, ask, request);
+            self.state_server.answer(node.handle.clone(), node.view.clock, ask, request);
         } else if let Some(calls) = forwarded::decode_request(&request.body) {
             let _runtime = self.clients.enter();
             self.mailboxes.deliver(request, calls.into_inner());

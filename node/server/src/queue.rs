@@ -1,9 +1,13 @@
-//! A queue of calls or answers between two nodes, in which light items overtake heavy ones. An
-//! item's weight is its length, unless the caller specifies another weight.
+//! A priority queue for the forwarded RPC calls, or their answers, that wait to be sent to another
+//! node.
 //!
-//! All clients of a node share its link to a replica, so an attacker could fill the link with long
-//! items. Honest calls and their answers are mostly short, and overtake them. The attacker delays
-//! only items that are at least about as long as its own.
+//! All clients of a node share its connection to a replica, so an attacker could fill that
+//! connection with long items. Honest calls and their answers are mostly short, so this queue lets
+//! short items overtake long ones. The attacker then delays only items that are about as long as
+//! its own, or longer.
+//!
+//! Items are ordered by *weight*, lightest first. An item's weight is its length in bytes, unless
+//! the caller specifies another weight.
 
 use std::collections::BTreeMap;
 
@@ -11,9 +15,11 @@ use std::collections::BTreeMap;
 /// Within a class, the order is first in, first out.
 const LIGHT: usize = 4 << 10;
 
+/// The items that wait to be sent to one node.
 pub(crate) struct Queue<T> {
     /// Each item with its length, keyed by its weight class and its arrival number.
     items: BTreeMap<(usize, u64), (usize, T)>,
+    /// The arrival number of the newest item.
     pushed: u64,
 }
 
@@ -30,12 +36,14 @@ impl<T> Queue<T> {
         self.push_weighted(bytes, bytes, item);
     }
 
+    /// Adds an item that occupies `bytes` in a message, and whose priority depends on `weight`.
     pub(crate) fn push_weighted(&mut self, bytes: usize, weight: usize, item: T) {
         self.pushed = self.pushed.wrapping_add(1);
         self.items.insert((class(weight), self.pushed), (bytes, item));
     }
 
-    /// Removes one of the heaviest items, if it is in a class above that of `weight`.
+    /// Removes the newest item of the heaviest class, if that class is above the class of `weight`.
+    /// The caller drops the item to free memory for a lighter one.
     pub(crate) fn pop_heavier_than(&mut self, weight: usize) -> Option<T> {
         Some(
             self.items.last_entry().filter(|heaviest| heaviest.key().0 > class(weight))?.remove().1,
@@ -58,6 +66,7 @@ impl<T> Queue<T> {
     }
 }
 
+/// Returns the class of a weight: the weight rounded up to a power of two, and at least `LIGHT`.
 fn class(weight: usize) -> usize {
     weight.max(LIGHT).checked_next_power_of_two().unwrap_or(usize::MAX)
 }

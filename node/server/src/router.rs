@@ -1,9 +1,15 @@
-//! Decides which node answers a request, and calls the service that has the answer.
+//! Decides which node answers an RPC request, and calls the service that computes the answer.
 //!
-//! Every endpoint serves all shards. It answers a request from the local replica, or forwards it to
-//! a replica of the right shard, which answers from its own data and never forwards it again. The
-//! method table says how a request names its shard. Only the methods that it marks as `Custom` have
-//! a function of their own here.
+//! A client can ask any node about any shard. The node answers from its own data if it can, and
+//! otherwise forwards the request to a replica of the right shard. That replica answers from its
+//! own data, and never forwards the request again.
+//!
+//! Most routing is generated from the *method table*, the macro `for_each_method!` of `smt-api`.
+//! The table specifies which parameter of a request determines its shard, called its *home*.
+//! Methods that the table marks as `Custom` are routed by hand-written functions instead.
+//!
+//! The router also enforces access on a *closed* network, where only an object's owner may see the
+//! object's state and operations.
 
 pub(crate) mod access;
 
@@ -26,7 +32,7 @@ use crate::proofs::paths::Paths;
 use crate::proofs::snapshots::Snapshots;
 use crate::proofs::store::ProofStore;
 use crate::status::Status;
-use crate::status::activity::{GATEWAY, Monitor};
+use crate::status::activity::{GATEWAY_TIMEOUT, Monitor};
 use crate::status::genesis::GenesisFile;
 use crate::status::seats::Committee;
 use access::Access;
@@ -71,6 +77,7 @@ pub(crate) struct Router {
 }
 
 impl Router {
+    /// Creates all services of the node `local`, and connects them to each other.
     pub(crate) fn new(local: &Node, faucet: Faucet) -> Router {
         let (node, forwarder) = (|| local.clone(), Arc::new(Forwarder::new(local.clone())));
         let forward = || forwarder.clone();
@@ -131,49 +138,52 @@ impl Router {
         }
     }
 
-    /// Answers a method from the local replica. Fails if the replica is too far behind for that
-    /// method. On a closed network, it also enforces what the logged-in viewer may see.
+    /// Answers a method from this node's own data. Fails if the node is too far behind its shard
+    /// for that method. On a closed network, it also enforces what the logged-in client may see.
     async fn answer_here<M: Local>(&self, params: M::Params) -> Result<M::Reply, RpcError> {
         let is_closed = self.node.view.genesis.is_closed();
         let answer = async {
-            if let Some(object) =
-                M::owned(&params).filter(|_| is_closed).map(|object| self.node.address(object))
+            if let Some(object) = M::restricted_object(&params)
+                .filter(|_| is_closed)
+                .map(|object| self.node.address(object))
             {
                 access::admit_owner(&self.objects, &object?).await?;
             }
             let mut reply = M::answer(self, params).await?;
             if is_closed {
-                M::screen(&self.node, &mut reply)?;
+                M::filter_reply(&self.node, &mut reply)?;
             }
             Ok(reply)
         };
         self.node.guard::<M>(answer).await
     }
 
-    /// Answers a method here if this node `knows` enough of the shard, and forwards it otherwise.
+    /// Answers a method here if this node `can_answer` for `shard`, and forwards it otherwise.
     async fn answer_in<M: Local>(
         &self,
         shard: ShardAddress,
-        knows: Knows,
+        can_answer: CanAnswer,
         params: M::Params,
     ) -> Result<M::Reply, RpcError> {
-        match knows(&self.node, shard) {
+        match can_answer(&self.node, shard) {
             true => self.answer_here::<M>(params).await,
             false => self.forwarder.forward::<M>(shard, &params).await,
         }
     }
 
-    /// Answers a method that reads account histories, which not every node keeps. It answers here
-    /// if this node `knows` the shard and keeps histories, and forwards otherwise. `missed` is as
-    /// in [`Forwarder::ask_for_longest_past`].
+    /// Answers a method that reads an account's list of past payments, which not every node keeps.
+    ///
+    /// It answers here if this node `can_answer` for `shard` and keeps those lists. Otherwise it
+    /// asks the shard's replicas, and picks the reply that reaches furthest back. `missed` returns
+    /// the number of early epochs that a reply leaves out.
     async fn answer_from_histories<M: Local>(
         &self,
         shard: ShardAddress,
-        knows: Knows,
+        can_answer: CanAnswer,
         params: M::Params,
         missed: impl Fn(&M::Reply) -> u64,
     ) -> Result<M::Reply, RpcError> {
-        if knows(&self.node, shard) && self.node.handle.has_histories {
+        if can_answer(&self.node, shard) && self.node.handle.has_histories {
             return self.answer_here::<M>(params).await;
         }
         self.forwarder.ask_for_longest_past(shard, &Request::of::<M>(&params), missed).await
@@ -181,7 +191,7 @@ impl Router {
 
     /// Returns `answer`, unless it is the error `pruned`. In that case asks the shard's replicas,
     /// because one of them may have an archive.
-    async fn unless_pruned<M: MethodDef>(
+    async fn retry_if_pruned<M: MethodDef>(
         &self,
         shard: ShardAddress,
         params: &M::Params,
@@ -201,12 +211,14 @@ impl Router {
     /// to build a receipt. But it answers itself if its archive may have the payment.
     async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
         let shard = params.id.shard(self).await?;
-        let knows =
+        let can_answer =
             if self.node.handle.past.may_have(&PaymentId::from(params.id).0) { CUTS } else { LIVE };
-        let answer = self.answer_in::<methods::GetReceipt>(shard, knows, params.clone()).await;
-        self.unless_pruned::<methods::GetReceipt>(shard, &params, answer).await
+        let answer = self.answer_in::<methods::GetReceipt>(shard, can_answer, params.clone()).await;
+        self.retry_if_pruned::<methods::GetReceipt>(shard, &params, answer).await
     }
 
+    /// Routes `smt_getEpochs`, which lists the transactions of a shard's epochs. If they have been
+    /// pruned, it looks for a replica with an archive.
     async fn get_epochs(&self, params: schema::EpochsQuery) -> Result<schema::EpochRows, RpcError> {
         let shard = self.node.shard(&params.shard)?;
         let answer = match self.node.is_in(shard) {
@@ -217,9 +229,11 @@ impl Router {
                     .await
             }
         };
-        self.unless_pruned::<methods::GetEpochs>(shard, &params, answer).await
+        self.retry_if_pruned::<methods::GetEpochs>(shard, &params, answer).await
     }
 
+    /// Routes `smt_submitTransactions`: submits each payment to its payer's shard, and waits for
+    /// the requested stage or the timeout. Returns one outcome per payment.
     async fn submit_transactions(
         &self,
         params: schema::SubmitTransactions,
@@ -235,6 +249,9 @@ impl Router {
         Ok(schema::SubmittedAll { outcomes: outcomes.into_iter().map(Into::into).collect() })
     }
 
+    /// Submits a signed operation to its object's shard, and waits for the result. If a remote
+    /// replica refuses the operation for a reason that may not apply at other replicas
+    /// (`is_unaccepted`), such as missing gas, that refusal alone does not fail the call.
     async fn submit_operation(
         &self,
         operation: HexBytes,
@@ -252,6 +269,8 @@ impl Router {
         }
     }
 
+    /// Routes `smt_getOutcome`, which reports how an object has handled a payment to it, to the
+    /// object's shard. A forwarded call can wait there until the request's deadline.
     async fn get_outcome(
         &self,
         params: schema::OutcomeQuery,
@@ -274,6 +293,7 @@ impl Router {
         }
     }
 
+    /// Routes `smt_getAccount` to a replica of the account's shard, which has the live state.
     async fn get_account(&self, params: schema::ByAddress) -> Result<schema::Account, RpcError> {
         let shard = self.node.home(&params.address)?;
         match self.answer_in::<methods::GetAccount>(shard, LIVE, params.clone()).await {
@@ -329,6 +349,8 @@ impl Router {
         }
     }
 
+    /// Routes `smt_getActivity`, which reports recent throughput and latency. If the request names
+    /// no shard, it merges the answers of all shards in this node's district.
     async fn get_activity(
         &self,
         params: schema::ActivityQuery,
@@ -339,7 +361,10 @@ impl Router {
                 return self.answer_here::<methods::GetActivity>(params).await;
             }
             self.forwarder
-                .ask_shard(shard, &Request::of::<methods::GetActivity>(&params).expecting(GATEWAY))
+                .ask_shard(
+                    shard,
+                    &Request::of::<methods::GetActivity>(&params).expecting(GATEWAY_TIMEOUT),
+                )
                 .await
         };
         match params.shard {
@@ -371,6 +396,7 @@ impl Router {
         })
     }
 
+    /// Looks up an operation by its id in this node's own shard.
     async fn get_operation(
         &self,
         params: schema::OperationQuery,
@@ -384,7 +410,8 @@ impl Router {
         self.objects.get_operation(params).await
     }
 
-    /// Answers a call that another node has forwarded. Returns the outcome in JSON.
+    /// Answers a call that another node has forwarded, and returns the outcome in JSON. `is_guest`
+    /// means that the calling node is not a replica, but for example a follower.
     pub(crate) fn serve<'a>(
         &'a self,
         call: &'a Call,
@@ -424,7 +451,7 @@ impl Router {
             forwarded::EVALUATE_ALL => success(&self.objects.evaluate_all(parse(params)?).await?),
             forwarded::CHANGES => success(&self.feeds.serve_changes(parse(params)?).await?),
             forwarded::ACTIVITY => success(&self.feeds.serve_activity(parse(params)?).await?),
-            forwarded::TIMED => success(&self.monitor.timed().await),
+            forwarded::TIMED => success(&self.monitor.gateway_activity().await),
             forwarded::TIME_TO_FINAL => success(&self.monitor.time_to_final(&parse(params)?)),
             forwarded::PROVEN => success(&self.proof_exchange.list_proofs(&parse(params)?)?),
             forwarded::RECEIPTS => {
@@ -452,14 +479,16 @@ impl Router {
     }
 }
 
-/// Whether a node knows enough of a shard to answer a method. `LIVE` requires a replica of the
-/// shard, and `CUTS` also accepts a follower.
-type Knows = fn(&Node, ShardAddress) -> bool;
-const LIVE: Knows = Node::is_replica_of;
-const CUTS: Knows = Node::is_in;
+/// A test of whether a node has the data of a shard that a method needs.
+type CanAnswer = fn(&Node, ShardAddress) -> bool;
+/// The test for methods that need the live state, which only the shard's replicas have.
+const LIVE: CanAnswer = Node::is_replica_of;
+/// The test for methods that need only decided cuts, which the shard's followers have too.
+const CUTS: CanAnswer = Node::is_in;
 
 /// A method that the local replica can answer.
 trait Local: Access {
+    /// Calls the service that computes the reply. `Router::answer_here` adds the checks.
     fn answer(
         router: &Router,
         params: Self::Params,
@@ -567,7 +596,7 @@ implement!(Routed::call(router, params) {
     SubmitTriangleProof => router.proof_exchange.take_from_prover(params),
 });
 
-/// A parameter that names a shard.
+/// A request parameter that determines which shard must answer.
 trait Home {
     fn shard(&self, router: &Router)
     -> impl Future<Output = Result<ShardAddress, RpcError>> + Send;
@@ -607,14 +636,15 @@ macro_rules! route {
     };
     ($def:ident, Live($field:ident)) => { route!($def, $field, LIVE); };
     ($def:ident, Cuts($field:ident)) => { route!($def, $field, CUTS); };
-    ($def:ident, $field:ident, $knows:ident) => {
+    ($def:ident, $field:ident, $can_answer:ident) => {
         implement!(Routed::call(router, params) {
-            $def => router.answer_in::<Self>(params.$field.shard(router).await?, $knows, params),
+            $def => router.answer_in::<Self>(params.$field.shard(router).await?, $can_answer, params),
         });
     };
 }
 
-/// Answers a method for another node, if the table allows that.
+/// Generates the code that answers a method for another node. The second argument is the method
+/// table's column that specifies who may forward the method.
 macro_rules! serve {
     ($def:ident, Never, $router:ident, $params:ident) => {
         std::future::ready(Err(not_served(methods::$def::NAME))).boxed()
@@ -624,6 +654,8 @@ macro_rules! serve {
     };
 }
 
+/// Expands the method table into each method's routing, and into `serve_method`, which dispatches a
+/// forwarded call by its method's name.
 macro_rules! routes {
     (
         backend {
@@ -656,6 +688,7 @@ fn malformed(error: impl ToString) -> RpcError {
     RpcError::new(ErrorKind::InvalidParams, error.to_string())
 }
 
+/// Returns the error for a forwarded method that is unknown, or not allowed for the calling node.
 fn not_served(method: &str) -> RpcError {
     RpcError::new(
         ErrorKind::UnknownMethod,
@@ -663,13 +696,13 @@ fn not_served(method: &str) -> RpcError {
     )
 }
 
-/// The outcome of a forwarded call that has succeeded.
+/// Encodes the reply to a forwarded call as a `Result::Ok` in JSON.
 fn success(reply: &impl Serialize) -> Result<Vec<u8>, RpcError> {
     serde_json::to_vec(&Ok::<_, ()>(reply))
         .map_err(|error| RpcError::new(ErrorKind::Internal, error.to_string()))
 }
 
-/// The outcome of a forwarded call that has failed.
+/// Encodes the error of a forwarded call as a `Result::Err` in JSON.
 pub(crate) fn failure(error: &RpcError) -> Vec<u8> {
     serde_json::to_vec(&Err::<(), _>(error)).unwrap_or_default()
 }

@@ -1,5 +1,5 @@
-//! Determines which seats of the committee have signed recently. `status`, `seat status`, the
-//! explorer, the metrics and the log all report this one figure.
+//! Determines which seats of the committee have signed recently. The commands `status` and
+//! `seat status`, the explorer, the metrics and the log all use this result, so they agree.
 //!
 //! "Recently" is measured by the clock and not in epochs, because epochs do not advance in a dead
 //! shard. Being connected does not count as signing: a replica that has lost its store stays
@@ -42,7 +42,7 @@ pub(crate) fn of_seats(node: &Node) -> Vec<Signing> {
         .collect()
 }
 
-/// The longest time after which a signature still counts as recent.
+/// Returns the maximum age, in microseconds, at which a signature still counts as recent.
 pub(crate) fn silence_max_us(node: &Node) -> u64 {
     freshness::age_max_us(u64::from(node.view.genesis.epoch_ms).saturating_mul(1_000))
 }

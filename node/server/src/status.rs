@@ -1,11 +1,12 @@
-//! Reports on this node.
+//! Serves the RPC methods that describe this node and its peers, such as `smt_nodeInfo`. The
+//! submodules provide the rest of what operators monitor.
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | `health`, [`measure`] | judge its health, and collect its metrics |
+//! | `health`, [`measure`] | determine the node's health, and collect its metrics |
 //! | [`changes`] | log changes of readiness, peers and seats |
-//! | [`seats`], [`genesis`] | report its committee, and serve its genesis |
-//! | [`activity`], `reused` | list the newest payments and operations; clients share one answer for a moment |
+//! | [`seats`], [`genesis`] | report the node's committee, and serve the genesis |
+//! | [`activity`], `reused` | list the newest payments and operations, and cache that list briefly |
 
 pub(crate) mod activity;
 pub(crate) mod changes;
@@ -19,7 +20,7 @@ use crate::forwarder::{Forwarder, Request};
 use crate::node::Node;
 use crate::signing;
 use crate::tasks::disk::DiskWatch;
-use health::Signs;
+use health::HealthInputs;
 use smt_api::backend::Realm;
 use smt_api::error::RpcError;
 use smt_api::methods::GetNodeInfo;
@@ -40,6 +41,7 @@ pub(crate) struct Status {
     pub(crate) node: Node,
     pub(crate) forwarder: Arc<Forwarder>,
     pub(crate) disk: Arc<DiskWatch>,
+    /// The description of this node's faucet, if it runs one.
     pub(crate) faucet: Option<schema::FaucetInfo>,
     /// The endpoint of the network's faucet, if this node has none.
     pub(crate) faucet_url: Option<String>,
@@ -54,7 +56,7 @@ impl Status {
         let asked = self.node.ask(|replica, _| (replica.lamport(), replica.budgets())).await;
         let (lamport, budgets) =
             asked.unwrap_or_else(|_| (Lamport(0), self.node.handle.objects.borrow().budgets()));
-        let health = self.signs().health();
+        let health = self.health_inputs().health();
         let committee = view.network.committee(node.shard);
         let text = |address| smt_api::convert::address_text(&address, view.hrp());
         Ok(schema::NodeInfo {
@@ -89,6 +91,8 @@ impl Status {
         })
     }
 
+    /// Serves `smt_getTime`: returns the current time of this node's shard. The request's object is
+    /// used only to route the call to that shard.
     pub(crate) async fn get_time(
         &self,
         _: schema::ObjectQuery,
@@ -96,6 +100,8 @@ impl Status {
         Ok(schema::ShardTime { time_us: Decimal(self.node.shard_time_us()) })
     }
 
+    /// Returns the identity of the network and of this node, and the current time. The endpoint
+    /// checks what clients have signed, such as logins, against these values.
     pub(crate) fn realm(&self) -> Realm {
         Realm {
             network: self.node.view.genesis.network,
@@ -108,6 +114,7 @@ impl Status {
         }
     }
 
+    /// Describes the shard's budgets, and its prices if the network has any, for `smt_nodeInfo`.
     fn limits_info(&self, budgets: Budgets) -> schema::LimitsInfo {
         let (genesis, shard) = (&self.node.view.genesis, self.node.id().shard);
         let prices =
@@ -128,11 +135,11 @@ impl Status {
         }
     }
 
-    /// Collects the facts for health checks. It reads only values that are already published, so it
-    /// never blocks.
-    pub(crate) fn signs(&self) -> Signs {
+    /// Collects the facts from which the node's health is derived. It does not wait for the core
+    /// thread, but reads only values that are already published.
+    pub(crate) fn health_inputs(&self) -> HealthInputs {
         let follows = self.node.id().is_follower();
-        Signs {
+        HealthInputs {
             status: self.node.handle.status(),
             pulse: self.node.handle.pulse(),
             now_us: self.node.view.clock.now(),
@@ -147,6 +154,8 @@ impl Status {
         }
     }
 
+    /// Serves `smt_getReplica`: returns the `smt_nodeInfo` of any replica of the network,
+    /// connecting to its shard first if necessary.
     pub(crate) async fn get_replica(
         &self,
         params: schema::ReplicaQuery,
@@ -160,13 +169,14 @@ impl Status {
         self.forwarder.ask_replica(node, &Request::of::<GetNodeInfo>(&schema::Empty {})).await
     }
 
+    /// Serves `smt_getPeers`: lists this node's peers and the state of each connection.
     pub(crate) async fn get_peers(&self, _: schema::Empty) -> Result<schema::Peers, RpcError> {
         let view = &self.node.view;
         let status = self.node.handle.swarm().peers();
         let peers = status.iter().map(|peer| {
             let node = view.peer_book.node(&peer.peer);
-            // Prefer the address that the replica has announced in its own record, because the
-            // address book may be out of date.
+            // Prefer the network address that the replica itself has announced, because the
+            // configured address may be out of date.
             let announced =
                 node.and_then(|node| view.records.of(node)?.multiaddrs().into_iter().next());
             schema::Peer {
@@ -185,6 +195,8 @@ impl Status {
         Ok(schema::Peers { peers: peers.collect() })
     }
 
+    /// Serves `smt_getBootnodes`: returns signed records with the network addresses of replicas in
+    /// this node's district, through which a new node can join.
     pub(crate) async fn get_bootnodes(
         &self,
         _: schema::Empty,
@@ -193,6 +205,8 @@ impl Status {
         Ok(schema::Bootnodes { records: records.into_iter().map(HexBytes).collect() })
     }
 
+    /// Serves `smt_getDevelopmentAccounts`: lists the funded test accounts of a development
+    /// network.
     pub(crate) async fn get_development_accounts(
         &self,
         _: schema::Empty,

@@ -1,9 +1,11 @@
-//! Starts and ends subscriptions. Each one sleeps until a [feed](crate::feeds) reports a change
-//! that may concern it.
+//! Runs clients' subscriptions. A client subscribes to a *topic*, such as an account or a payment,
+//! and a task then sends it that topic's events. Between events, the task sleeps until a
+//! [feed](crate::feeds), which is a stream of notifications about one shard, reports a change.
 //!
-//! A subscription must not silently miss events while its shard makes progress. So it ends with
-//! `behind` in two cases: its events come from this node's own state and this node is behind, or
-//! they come from another shard and no replica of that shard can answer.
+//! A subscription must not silently miss events while its shard makes progress. So the node ends it
+//! with the reason `behind` in two cases. Either its events come from this node's own state, and
+//! this node lags behind its shard. Or they come from another shard, and no replica of that shard
+//! can answer.
 
 mod answers;
 mod epochs;
@@ -37,7 +39,7 @@ use tokio::sync::Notify;
 /// The shortest time between two lookups of a payment or an account, and the pause before a retry.
 const LOOKUP_PAUSE: Duration = Duration::from_millis(100);
 
-/// Least time between two searches for new operations of an object.
+/// The minimum time between two searches for new operations of an object.
 const SCAN_PAUSE: Duration = Duration::from_millis(20);
 
 /// Interval at which the node checks whether it is behind, for all subscriptions together.
@@ -59,8 +61,10 @@ fn unless_behind<T>(result: Result<T, RpcError>) -> Result<Result<T, RpcError>, 
 pub(crate) struct Subscriptions {
     node: Node,
     router: Arc<Router>,
+    /// Serves the subscriptions to getters.
     answers: Arc<Answers>,
     lookups: AtomicUsize,
+    /// Notified while this node is behind, to end the subscriptions that use its state.
     fell_behind: Notify,
 }
 
@@ -70,7 +74,7 @@ impl Subscriptions {
         Subscriptions { node, router, answers, lookups: 0.into(), fell_behind: Notify::new() }
     }
 
-    /// Returns the number of times that subscriptions have checked for news.
+    /// Returns the number of times that subscriptions have checked for new events, for the metrics.
     pub(crate) fn lookups(&self) -> usize {
         self.lookups.load(Ordering::Relaxed).wrapping_add(self.answers.runs.load(Ordering::Relaxed))
     }
@@ -86,7 +90,9 @@ impl Subscriptions {
         }
     }
 
-    /// Sends the events of a topic to `sink` from now on.
+    /// Validates a request, and spawns the task that sends the topic's events to `sink`. The task's
+    /// CPU time is charged to the client. On a *closed* network, where objects are private, only an
+    /// object's owner may subscribe to its operations.
     pub(crate) async fn start(
         self: &Arc<Self>,
         request: schema::Subscribe,
@@ -104,7 +110,7 @@ impl Subscriptions {
             let owner = GetObject::call(&self.router, schema::ObjectQuery { object }).await?.owner;
             check_owner(owner.map(|owner| self.node.address(&owner)).transpose()?)?;
         }
-        let (is_fed_here, follow) = match request.topic {
+        let (uses_local_state, follow) = match request.topic {
             Topic::Epochs => {
                 let shard = request.shard.map(|shard| self.node.shard(&shard)).transpose()?;
                 let shard = shard.unwrap_or(self.node.id().shard);
@@ -180,7 +186,7 @@ impl Subscriptions {
                 (is_here, self.answers.clone().follow_answer(query, events).boxed())
             }
         };
-        if is_fed_here {
+        if uses_local_state {
             self.node.check_fresh()?;
         }
         let payer = context::payer()
@@ -192,7 +198,7 @@ impl Subscriptions {
         tokio::spawn(async move {
             let is_behind = tokio::select! {
                 ended = context.scope(payer.meter(follow)) => ended.is_err(),
-                () = this.fell_behind.notified(), if is_fed_here => true,
+                () = this.fell_behind.notified(), if uses_local_state => true,
                 () = sink.closed() => false,
             };
             if is_behind {
@@ -205,9 +211,9 @@ impl Subscriptions {
     /// Sends each stage of a payment in order, until the payment is credited or has failed. Stages
     /// that it passed between two lookups are sent too.
     async fn follow_payment(&self, id: PaymentId, sink: &EventSink) -> Result<(), RpcError> {
-        const WAY: [Stage; 5] =
+        const STAGES: [Stage; 5] =
             [Stage::Received, Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited];
-        let (mut sent, mut is_proven, mut patience) = (0, false, LOOKUP_PAUSE);
+        let (mut sent, mut is_proven, mut poll_interval) = (0, false, LOOKUP_PAUSE);
         let near = district(self.node.id().shard).shards(self.node.level());
         let mut feeds: Vec<_> =
             near.map(|shard| (shard, self.router.feeds.activity(shard))).collect();
@@ -236,40 +242,40 @@ impl Subscriptions {
                     epoch: found.epoch.filter(|_| rank(stage) >= rank(Stage::Final)),
                     credited_epoch: found.credited_epoch.filter(|_| stage == Stage::Credited),
                 };
-                let is_end = rank(found.stage) > rank(Stage::Proven);
+                let has_failed = rank(found.stage) > rank(Stage::Proven);
                 let reached = match found.stage {
                     _ if found.credited_epoch.is_some() => Stage::Credited,
                     Stage::Proven => Stage::Snapshotted,
                     // A payment that has failed was at least received, so send that stage first if
                     // it has not been sent yet.
-                    _ if is_end => Stage::Received,
+                    _ if has_failed => Stage::Received,
                     stage => stage,
                 };
-                let way = WAY.iter().take_while(|stage| rank(**stage) <= rank(reached));
-                let mut stages: Vec<Stage> = way.skip(sent).copied().collect();
+                let passed = STAGES.iter().take_while(|stage| rank(**stage) <= rank(reached));
+                let mut stages: Vec<Stage> = passed.skip(sent).copied().collect();
                 sent = sent.saturating_add(stages.len());
-                if is_end
+                if has_failed
                     || (found.stage == Stage::Proven && !std::mem::replace(&mut is_proven, true))
                 {
                     stages.push(found.stage);
                 }
                 if !stages.into_iter().all(|stage| sink.send(Event::Transaction(event(stage))))
-                    || is_end
-                    || sent == WAY.len()
+                    || has_failed
+                    || sent == STAGES.len()
                 {
                     return Ok(());
                 }
             }
             tokio::time::sleep(LOOKUP_PAUSE).await;
-            let news = feeds
+            let changes = feeds
                 .iter_mut()
                 .map(|(_, feed)| feed.changed(|activity| activity.payments).boxed());
             // No feed reports that a payment was received or proven, so also poll, with exponential
             // backoff.
-            let late = tokio::time::sleep(patience).map(Ok).boxed();
-            let (woken, index, others) = select_all(news.chain([late])).await;
+            let late = tokio::time::sleep(poll_interval).map(Ok).boxed();
+            let (woken, index, others) = select_all(changes.chain([late])).await;
             let is_late = index == others.len();
-            patience = if is_late { patience.saturating_mul(2) } else { LOOKUP_PAUSE };
+            poll_interval = if is_late { poll_interval.saturating_mul(2) } else { LOOKUP_PAUSE };
             woken?;
         }
     }
@@ -305,7 +311,7 @@ impl Subscriptions {
             let found = unless_behind(
                 self.counted_lookup(|| GetAccount::call(&self.router, params)).await,
             )?;
-            let is_settled = !found.as_ref().is_err_and(|error| error.retryable);
+            let needs_no_retry = !found.as_ref().is_err_and(|error| error.retryable);
             if let Ok(account) = found
                 && sent != Some((account.balance, account.next_seq))
             {
@@ -320,7 +326,7 @@ impl Subscriptions {
                 }
             }
             tokio::time::sleep(LOOKUP_PAUSE).await;
-            if is_settled {
+            if needs_no_retry {
                 feed.changed(|activity| activity.payments).await?;
             }
         }

@@ -3,8 +3,9 @@
 //! The steps run in this order. A step is skipped if an earlier failure makes it pointless.
 //!
 //! 1. *store*: checks the version file, and which replica the store belongs to.
-//! 2. *log*: uses the marks that [`smt_store`] keeps to detect whether synced writes are missing.
-//! 3. *tables*: reads each row once, which verifies the checksum of its block.
+//! 2. *log*: checks that RocksDB's write-ahead log has lost no synced writes. [`smt_store`] records
+//!    how far the log was synced for that purpose.
+//! 3. *tables*: reads each key-value pair (*row*) once, which makes RocksDB verify its checksums.
 //! 4. *state*: rebuilds the trie from the saved accounts and compares its root with the newest
 //!    snapshot header.
 //! 5. *seats*: verifies that each shard's hand-overs form a chain from its genesis committee. This
@@ -51,6 +52,7 @@ pub(super) struct Check {
 }
 
 impl Check {
+    /// Checks the store and prints the findings. The exit code is 1 if any step has found a fault.
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
         let Check { state, genesis, json } = self;
         let findings = check(state, genesis)?;
@@ -83,15 +85,17 @@ pub struct Finding {
 }
 
 /// The description of a step's result: `Ok` if the step passed, `Err` if it found a fault.
-type Outcome = Result<String, String>;
+type StepResult = Result<String, String>;
 
-fn record_finding(findings: &mut Vec<Finding>, part: &'static str, outcome: Outcome) -> bool {
+/// Appends the result of the step named `part` to `findings`. Returns whether the step passed.
+fn record_finding(findings: &mut Vec<Finding>, part: &'static str, outcome: StepResult) -> bool {
     let sound = outcome.is_ok();
     findings.push(Finding { part, sound, text: outcome.unwrap_or_else(|text| text) });
     sound
 }
 
-/// Checks the store in `state` against the genesis file.
+/// Checks the store in the directory `state` against the genesis file, and returns the result of
+/// each step. Damage is reported as a finding, not as an error.
 ///
 /// # Errors
 /// The genesis file cannot be read, or a node is using the store.
@@ -105,7 +109,7 @@ pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
             return Err(error.into());
         }
         Err(error) => {
-            record_finding(&mut findings, "store", Err(chain(&error)));
+            record_finding(&mut findings, "store", Err(format_error(&error)));
             return Ok(findings);
         }
     };
@@ -117,6 +121,8 @@ pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
         "store",
         owner.map(|node| format!("of replica {node}, genesis {genesis_hash}")),
     );
+    // A *tear* is an incomplete write in the write-ahead log. If intact records follow it
+    // (`behind`), the node must remove them before the remaining steps can run.
     let log = match &tear {
         None => "complete".to_owned(),
         Some(tear) => format!(
@@ -134,21 +140,22 @@ pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
     if tear.is_some_and(|tear| tear.behind) {
         return Ok(findings);
     }
-    let batches = tables(&store, &mut findings);
+    let batches = check_tables(&store, &mut findings);
     if let Some((node, batches)) = node.zip(batches) {
-        contents(store, node, &network, &batches, &mut findings);
+        check_contents(store, node, &network, &batches, &mut findings);
     }
     Ok(findings)
 }
 
 /// Formats an error and its causes as one line.
-fn chain(error: &(dyn std::error::Error + 'static)) -> String {
+fn format_error(error: &(dyn std::error::Error + 'static)) -> String {
     let causes = std::iter::successors(Some(error), |error| error.source());
     causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }
 
-/// Decodes a store's identity into the replica that owns the store. The error text completes the
-/// phrase "the store is …".
+/// Returns the node that a store belongs to, and checks that it is a node of this network. The
+/// store's `identity` is the genesis hash followed by the node's id, in hex. The error text
+/// completes the phrase "the store is …".
 pub(crate) fn owner(
     identity: &str,
     network: &Network,
@@ -177,8 +184,8 @@ pub(crate) fn owner(
 type Batches = BTreeSet<[u8; 32]>;
 
 /// Reads every row, and returns the digests of all batches. Returns `None` if a row cannot be read.
-fn tables(store: &Store, findings: &mut Vec<Finding>) -> Option<Batches> {
-    let (mut rows, mut bytes, mut whole) = (0u64, 0u64, true);
+fn check_tables(store: &Store, findings: &mut Vec<Finding>) -> Option<Batches> {
+    let (mut rows, mut bytes, mut is_intact) = (0u64, 0u64, true);
     let mut batches = Batches::new();
     for &column in Column::ALL {
         let visited = store.visit(column, &KeyRange::all(), Order::Ascending, |key, value| {
@@ -190,17 +197,17 @@ fn tables(store: &Store, findings: &mut Vec<Finding>) -> Option<Batches> {
             ControlFlow::Continue(())
         });
         if let Err(error) = visited {
-            whole = record_finding(findings, "tables", Err(chain(&error)));
+            is_intact = record_finding(findings, "tables", Err(format_error(&error)));
         }
     }
-    whole.then(|| {
+    is_intact.then(|| {
         record_finding(findings, "tables", Ok(format!("{rows} rows, {} MiB", bytes >> 20)));
         batches
     })
 }
 
 /// Runs the steps from *state* to *payments*, reading the store as a starting node would.
-fn contents(
+fn check_contents(
     store: Store,
     node: NodeId,
     network: &Network,
@@ -220,7 +227,7 @@ fn contents(
             return;
         }
         Err(error) => {
-            record_finding(findings, "state", Err(chain(&error)));
+            record_finding(findings, "state", Err(format_error(&error)));
             return;
         }
     };
@@ -255,11 +262,11 @@ fn contents(
         "state",
         state.and_then(|sound| ledger.audit_objects().map(|()| sound)),
     );
-    if let Some(outcome) = seats(&disk, network) {
+    if let Some(outcome) = check_hand_overs(&disk, network) {
         record_finding(findings, "seats", outcome);
     }
-    record_finding(findings, "headers", headers(&disk, node, network, newest, own));
-    record_finding(findings, "payments", payments(&disk, batches));
+    record_finding(findings, "headers", check_headers(&disk, node, network, newest, own));
+    record_finding(findings, "payments", check_payments(&disk, batches));
     if let Some(reason) = stored::retired(&disk) {
         record_finding(
             findings,
@@ -268,19 +275,20 @@ fn contents(
         );
     }
     if let Some(error) = disk.failure() {
-        record_finding(findings, "tables", Err(chain(&error)));
+        record_finding(findings, "tables", Err(format_error(&error)));
     }
 }
 
-/// Checks the hand-overs of all shards; `None` if the store has none.
-fn seats(disk: &Disk, network: &Network) -> Option<Outcome> {
+/// Runs the step *seats*: verifies the hand-overs of all shards. Returns `None` if the store has no
+/// hand-overs.
+fn check_hand_overs(disk: &Disk, network: &Network) -> Option<StepResult> {
     let mut sound = 0usize;
     for genesis in &network.committees {
         let (shard, stored) = (genesis.shard(), stored::hand_overs(disk, genesis.shard()));
         if let Err(error) = Succession::verify(genesis.clone(), &stored, &RealChecker) {
             return Some(Err(format!(
                 "a hand-over of shard {shard} is invalid: {}",
-                chain(&error)
+                format_error(&error)
             )));
         }
         sound = sound.saturating_add(stored.len());
@@ -296,7 +304,7 @@ fn seats(disk: &Disk, network: &Network) -> Option<Outcome> {
 
 /// Checks that the batches of each cut exist, from the first retained epoch on. Cuts that were
 /// fetched by state sync are exempt, because they come without batches.
-fn payments(disk: &Disk, batches: &Batches) -> Outcome {
+fn check_payments(disk: &Disk, batches: &Batches) -> StepResult {
     let first = stored::first_kept(disk);
     let mut cuts = 0u64;
     for (key, value) in stored::rows(disk, Column::Cut, &[], &stored::epoch_key(first)) {
@@ -316,14 +324,15 @@ fn payments(disk: &Disk, batches: &Batches) -> Outcome {
     Ok(format!("all kept from {from} on, in {cuts} cuts"))
 }
 
-/// Follows the headers from the newest one back to genesis, or to where the store begins.
-fn headers(
+/// Runs the step *headers*: follows the hash chain from `newest` back to genesis, or to where the
+/// store begins. `own` returns the header that this node has computed for an epoch.
+fn check_headers(
     disk: &Disk,
     node: NodeId,
     network: &Network,
     newest: SnapshotHeader,
     own: impl Fn(Epoch) -> Option<SnapshotHeader>,
-) -> Outcome {
+) -> StepResult {
     let succession = stored::succession(disk, network.committee(node.shard).ok_or("no committee")?);
     let top = newest.epoch;
     let first = stored::first_kept(disk);
@@ -350,9 +359,11 @@ fn headers(
             return match older.filter(|(key, _)| before >= first && *key < stored::epoch_key(epoch))
             {
                 Some(_) => Err(format!("the header of epoch {before} is missing")),
-                None => {
-                    Ok(signed(certified, top, &format!("epoch {epoch}, where this store begins")))
-                }
+                None => Ok(describe_chain(
+                    certified,
+                    top,
+                    &format!("epoch {epoch}, where this store begins"),
+                )),
             };
         };
         if header.predecessor != previous.digest() {
@@ -363,10 +374,12 @@ fn headers(
         }
         header = previous;
     }
-    Ok(signed(certified, top, "genesis"))
+    Ok(describe_chain(certified, top, "genesis"))
 }
 
-fn signed(certified: Option<Epoch>, top: Epoch, end: &str) -> String {
+/// Describes an intact chain of headers from the epoch `top` back to `end`. `certified` is the
+/// epoch whose signatures were verified.
+fn describe_chain(certified: Option<Epoch>, top: Epoch, end: &str) -> String {
     let by = certified.map_or("none is certified yet".to_owned(), |epoch| {
         format!("a quorum has signed that of {epoch}")
     });

@@ -1,4 +1,5 @@
-//! `smt-node config show`: the settings of `smt-node run` and their sources.
+//! `smt-node config show`: prints the settings that `smt-node run` would use, and where each value
+//! comes from.
 
 use crate::run::RunCommand;
 use clap::{Args, Subcommand};

@@ -27,7 +27,8 @@ use std::sync::Arc;
 /// The size of the block cache and write buffers, in bytes.
 const CACHE_BYTES: usize = 128 << 20;
 
-/// The number of deletion steps (slices) between two progress reports.
+/// Database rows are deleted in small commits, called *slices*. This is the number of slices
+/// between two progress reports.
 const REPORT_SLICES: u64 = 4096;
 
 #[derive(Debug, Args)]
@@ -47,6 +48,8 @@ pub(super) struct Prune {
 }
 
 impl Prune {
+    /// Prunes a copy of the store, replaces the original with it, and prints the sizes before and
+    /// after.
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
         let Prune { state, genesis, retain_epochs, .. } = self;
         check_retained(*retain_epochs)
@@ -79,8 +82,9 @@ impl Prune {
         Ok(ExitCode::SUCCESS)
     }
 
-    /// Copies the store without old epochs and checks the copy. Returns the first remaining epoch
-    /// and the size of the tables in bytes.
+    /// Copies the store, deletes the old epochs from the copy, and checks the copy. Epochs that the
+    /// node's archive still lacks are kept, unless `--also-unarchived` is given. Returns the first
+    /// remaining epoch and the size of the copy's RocksDB tables in bytes.
     fn prune_copy(
         &self,
         node: NodeId,
@@ -125,7 +129,8 @@ fn epoch_and_root(node: NodeId, store: &Arc<Store>) -> anyhow::Result<(Epoch, Di
     Ok((ledger.epoch(), ledger.state_root()))
 }
 
-/// Deletes old epochs and rewrites the tables without them. Returns the first remaining epoch.
+/// Deletes all but the last `retained` epochs up to `decided`, and compacts the store to free their
+/// disk space. Returns the first remaining epoch.
 fn delete_old(
     node: NodeId,
     store: &Arc<Store>,

@@ -1,8 +1,12 @@
 //! `smt-node seat`, `smt-node rules` and `smt-node budgets`: how operators change their shard's
 //! keys, rules and budgets.
 //!
-//! Each operator talks only to their own node. An approval is a file in that node's state directory
-//! ([`smt_replica::seat::approvals`]).
+//! A change takes effect once the operators of a quorum have approved it. Each operator talks only
+//! to their own node. An approval is a file in that node's state directory
+//! ([`smt_replica::seat::approvals`]), and the node passes it on to the committee.
+//!
+//! New keys for a seat begin with a *request*, a file with the new public keys. Operators
+//! authenticate it by the key's short *fingerprint*, which they get over a separate channel.
 
 mod node;
 pub(super) mod shard;
@@ -24,7 +28,7 @@ use std::path::{Path, PathBuf};
 
 /// If a seat has signed within this many epochs, replacing its keys requires the flag
 /// `--although-it-votes`. Development networks are exempt.
-const VOTES_EPOCHS: u64 = 60;
+const RECENT_EPOCHS: u64 = 60;
 
 /// Give a seat of a committee new keys, after a lost disk or as a planned change.
 ///
@@ -156,7 +160,7 @@ enum BudgetsAction {
 }
 
 impl SeatCommand {
-    /// Runs the command.
+    /// Requests new keys for a seat, adds or withdraws an approval of them, or prints the seats.
     ///
     /// # Errors
     /// A file cannot be used, the node does not answer, or the change is refused.
@@ -180,7 +184,7 @@ impl SeatCommand {
 }
 
 impl RulesCommand {
-    /// Runs the command.
+    /// Previews new rules and approves them if confirmed, or withdraws an approval.
     ///
     /// # Errors
     /// The node does not answer, or the change is refused.
@@ -190,7 +194,7 @@ impl RulesCommand {
                 let (node, rules) = (OwnNode::find(&own.state)?, Rules(*rules));
                 node.shard.check_rules(rules)?;
                 let change = Reconfiguration::Rules(rules);
-                print(&node.shard.forecast(&change))?;
+                print(&node.shard.preview(&change))?;
                 print(&if *confirm {
                     node.approve(change)?
                 } else {
@@ -205,7 +209,7 @@ impl RulesCommand {
 }
 
 impl BudgetsCommand {
-    /// Runs the command.
+    /// Previews new budgets and approves them if confirmed, or withdraws an approval.
     ///
     /// # Errors
     /// The node does not answer, or the change is refused.
@@ -222,7 +226,11 @@ impl BudgetsCommand {
                     ));
                 };
                 let change = Reconfiguration::Budgets(budgets);
-                print(&format!("{}\n{}", node.shard.forecast(&change), node.bounds(budgets)))?;
+                print(&format!(
+                    "{}\n{}",
+                    node.shard.preview(&change),
+                    node.describe_resource_needs(budgets)
+                ))?;
                 print(&if *confirm {
                     node.approve(change)?
                 } else {
@@ -243,14 +251,16 @@ impl BudgetsCommand {
 const UNCHANGED: &str = "Nothing was changed. To approve,";
 
 impl Approve {
+    /// Checks a request for a seat and prints what it would change. Approves it only if the
+    /// operator has confirmed it, and has explicitly allowed replacing a seat that still signs.
     fn run(&self) -> anyhow::Result<()> {
         let (request, node) = (Request::read(&self.request)?, OwnNode::find(&self.own.state)?);
         let (shard, file) = (&node.shard, self.request.display());
         let change = Reconfiguration::Seat(Box::new(shard.check_request(&request)?));
-        print(&shard.forecast(&change))?;
+        print(&shard.preview(&change))?;
         let needs_override = !shard.is_development()
             && !self.although_it_votes
-            && shard.has_signed_within(request.node.replica.0, VOTES_EPOCHS);
+            && shard.has_signed_within(request.node.replica.0, RECENT_EPOCHS);
         if self.confirm.is_none() && !self.yes {
             let more = if needs_override { ", and --although-it-votes" } else { "" };
             return print(&format!(
@@ -269,7 +279,7 @@ impl Approve {
         );
         ensure!(
             !needs_override,
-            "seat {} has signed in the last {VOTES_EPOCHS} epochs. If its operator wants the \
+            "seat {} has signed in the last {RECENT_EPOCHS} epochs. If its operator wants the \
              change, or its key is stolen, add --although-it-votes",
             request.node
         );

@@ -1,4 +1,8 @@
-//! `smt-node snapshot`: exports a shard's state to a file and creates a store from one.
+//! `smt-node snapshot`: exports a shard's state at one cut to a file, and creates a new node's
+//! store from such a file.
+//!
+//! An export reads either from running replicas, by state sync, or from the store of a stopped
+//! node. It writes to a temporary file ending in `.part`, which is renamed once it is complete.
 
 use crate::run::replica_files::ReplicaFiles;
 use crate::run::settings::bootnode;
@@ -27,7 +31,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// How long to wait for the replicas given with --from to answer.
-const PATIENCE: Duration = Duration::from_secs(30);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The size of a store's block cache and write buffers, in bytes.
 const CACHE_BYTES: usize = 64 << 20;
@@ -105,7 +109,7 @@ struct ImportCommand {
 }
 
 impl SnapshotCommand {
-    /// Runs the command.
+    /// Exports or imports a snapshot.
     ///
     /// # Errors
     /// Missing or unwritable files, and data that fails a check.
@@ -117,9 +121,9 @@ impl SnapshotCommand {
     }
 }
 
-/// Reads the files of the replica with the key file `keys`, or of a follower of `shard` if there is
-/// no key file.
-fn files(
+/// Reads the genesis and the node's identity. The node is the replica with the key file `keys`, or
+/// a follower of `shard` if there is no key file.
+fn read_node_files(
     genesis: &Path,
     keys: Option<&Path>,
     shard: Option<&str>,
@@ -132,6 +136,8 @@ fn files(
 }
 
 impl ExportCommand {
+    /// Writes the snapshot to a temporary file, gives that file its final name, and prints a
+    /// summary.
     fn run(&self) -> anyhow::Result<()> {
         ensure!(
             fs::symlink_metadata(&self.file).is_err(),
@@ -142,7 +148,8 @@ impl ExportCommand {
         part.push(".part");
         let part = PathBuf::from(part);
         let state = self.state.clone().or(self.identity.clone()).unwrap_or_default();
-        let files = files(&self.genesis, self.keys.as_deref(), self.shard.as_deref(), &state)?;
+        let files =
+            read_node_files(&self.genesis, self.keys.as_deref(), self.shard.as_deref(), &state)?;
         let (shard, epoch, accounts) = match &self.state {
             Some(_) => export_from_store(files, &state, &part)?,
             None => process::block_on(None, self.fetch(files, &part))?,
@@ -192,7 +199,7 @@ impl ExportCommand {
         }
         // Drain the events, which would block the swarm otherwise.
         tokio::spawn(async move { while events.recv().await.is_some() {} });
-        let is_here = || {
+        let is_shard_connected = || {
             swarm
                 .connected()
                 .iter()
@@ -200,9 +207,9 @@ impl ExportCommand {
                 .any(|at| at.shard == node.shard)
         };
         let started = Instant::now();
-        while !(learn_committees(&swarm, &peer_book, &roster).await && is_here()) {
+        while !(learn_committees(&swarm, &peer_book, &roster).await && is_shard_connected()) {
             ensure!(
-                started.elapsed() < PATIENCE,
+                started.elapsed() < CONNECT_TIMEOUT,
                 "no replica of shard {} answers at {}",
                 node.shard,
                 self.from.join(", ")
@@ -279,6 +286,7 @@ fn export_from_store(
     let opened = start::open(replica, &StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2));
     let (mut replica, disk) =
         opened.context("to export from a running node, use --from")?.into_parts();
+    // Pin the state of the newest cut, so that it can be read in chunks.
     replica.ledger_mut().hold();
     let (shard, epoch) = (node.shard, replica.decided());
     let signed = stored::header(&disk, shard, epoch).zip(stored::decision(&disk, epoch));
@@ -296,12 +304,15 @@ fn export_from_store(
         .filter(|hand_over| hand_over.header.epoch <= epoch);
     let succession = Succession::restore(committee, hand_overs);
     let mut output = Writer::begin(part, succession.hand_overs(), &head)?;
+    // Write the state's tries chunk by chunk. `coverage` verifies each chunk, and tracks which are
+    // still missing.
     let mut coverage = Coverage::new(head);
     while let Some((tree, path)) = coverage.first_missing() {
         let chunk = ledger.held_chunk(tree, &path).context("a held cut lacks a chunk")?;
         coverage.take(&chunk, Some((tree, path)))?;
         output.append(&Part::Chunk(chunk))?;
     }
+    // For each channel, write the credits that its destination is not known to have consumed.
     for link in coverage.head().opening.links.0.iter().filter(|link| link.sent.count > 0) {
         let shown_by = links::own_header_for(&disk, shard, link.peer);
         let outbox =
@@ -328,6 +339,7 @@ fn export_from_store(
 }
 
 impl ImportCommand {
+    /// Verifies the snapshot against the genesis, and creates a new store with its state.
     fn run(&self) -> anyhow::Result<()> {
         let state = &self.state;
         ensure!(
@@ -335,7 +347,8 @@ impl ImportCommand {
             "{} already has a store, which is not overwritten",
             state.display()
         );
-        let files = files(&self.genesis, self.keys.as_deref(), self.follow.as_deref(), state)?;
+        let files =
+            read_node_files(&self.genesis, self.keys.as_deref(), self.follow.as_deref(), state)?;
         let ReplicaFiles { network, genesis_hash, node, .. } = files;
         let snapshot = ShardState::read(&self.file, &network, &RealChecker)?;
         let found = snapshot.ledger.shard();

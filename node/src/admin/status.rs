@@ -37,6 +37,8 @@ pub struct Asked {
 }
 
 impl Asked {
+    /// Returns an RPC client for the node that `--state` or `--rpc` names, or by default for a node
+    /// on this machine.
     pub(super) fn client(&self) -> anyhow::Result<Client> {
         let url = match &self.state {
             Some(state) => Admin::read(state)?.rpc.clone(),
@@ -89,6 +91,8 @@ fn connected(peers: &Peers) -> usize {
     peers.peers.iter().filter(|peer| peer.connected).count()
 }
 
+/// Formats the text output of `smt-node status`. The optional arguments are `None` if the node did
+/// not answer the corresponding call.
 fn describe(
     info: &NodeInfo,
     peers: &Peers,
@@ -185,6 +189,7 @@ impl PeersCommand {
     }
 }
 
+/// Returns the table that `smt-node peers` prints: the column titles, and then one row per peer.
 fn peer_rows(peers: &[Peer]) -> Vec<[String; 6]> {
     let head = ["replica", "connected", "wire version", "round trip", "waiting", "peer"]
         .map(str::to_owned);

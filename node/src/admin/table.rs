@@ -1,4 +1,4 @@
-//! Formats tables as aligned text.
+//! Formats tables as aligned text, for the output of commands.
 
 use smt_base::output::one_line;
 

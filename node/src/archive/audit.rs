@@ -1,5 +1,12 @@
-//! `smt-node archive receipt`, `statement` and `verify-statement`: makes and verifies proofs that
-//! can be checked without the archive.
+//! `smt-node archive receipt`, `statement` and `verify-statement`: extracts proofs from an archive,
+//! which an auditor can then verify without that archive.
+//!
+//! A history receipt proves one payment or operation. A *statement*, like a bank statement, lists
+//! an account's opening balance, payments and closing balance, and proves that no payment is left
+//! out.
+//!
+//! An archive has one *folder* of history files per shard. Each file, a *segment*, covers a range
+//! (`Span`) of epochs.
 
 use super::common::{Dates, Local, Pinned, Progress, check_new, digest, explain, print};
 use crate::admin::table::columns;
@@ -34,6 +41,8 @@ pub(super) struct MakeReceipt {
 }
 
 impl MakeReceipt {
+    /// Searches the archive's shards for the payment or operation, and writes its receipt. If it is
+    /// not found, the error names the epochs that the archive lacks.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         check_new(&self.out)?;
         let (mut arrival, mut gaps) = (None, String::new());
@@ -66,6 +75,8 @@ impl MakeReceipt {
         })?)
     }
 
+    /// Searches the epochs of `span` that `folder` has for the wanted id. If the id is found,
+    /// verifies the payers' signatures in that epoch, and builds the receipt.
     fn search(&self, folder: &Folder, span: Span) -> Result<Option<HistoryReceipt>, ArchiveError> {
         let progress = Progress::new("searching", folder, span.last);
         for epoch in span.among(&folder.listing().epochs()).into_iter().flat_map(Span::epochs) {
@@ -80,6 +91,7 @@ impl MakeReceipt {
         Ok(None)
     }
 
+    /// Writes the receipt to `--out`, and prints the shard and epoch in which the record was found.
     fn write(&self, receipt: &HistoryReceipt) -> anyhow::Result<()> {
         write(&self.out, &receipt.to_bytes())?;
         let (shard, epoch) = (receipt.header.shard, receipt.proof.slot.epoch);
@@ -118,6 +130,8 @@ pub(super) struct MakeStatement {
 }
 
 impl MakeStatement {
+    /// Builds the statement from the history of the account's shard, verifies it, writes it to the
+    /// file, and prints it.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         check_new(&self.out)?;
         let known = self.pinned.open(&self.dir)?;
@@ -163,6 +177,7 @@ pub(super) struct VerifyStatement {
 }
 
 impl VerifyStatement {
+    /// Reads the statement's file, verifies it, and prints what it proves.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let read = std::fs::File::open(&self.file).and_then(|mut file| Statement::read(&mut file));
         let statement = read.map_err(ArchiveError::file(&self.file))?;
@@ -170,7 +185,8 @@ impl VerifyStatement {
     }
 }
 
-/// Verifies a statement and formats what it proves. `origin` is the path to name in errors.
+/// Verifies a statement against the trusted genesis hash in `pinned`, and formats what it proves as
+/// a table or as JSON. `origin` is the path to name in errors.
 fn report(
     statement: &Statement,
     pinned: &Pinned,

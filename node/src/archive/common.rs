@@ -1,7 +1,9 @@
 //! Arguments and helpers that the `smt-node archive` commands share.
 //!
-//! An archive has one *folder* per shard. A folder holds *segments*, which are files with
-//! consecutive epochs, and *checkpoints*, which hold the balances at one epoch.
+//! An archive is a directory with the network's genesis, and one *folder* of history per shard. A
+//! folder holds *segments*, which are files with a range (`Span`) of epochs, and *checkpoints*,
+//! which hold all balances at one epoch. Its *listing* names these files. Its *extent* is the range
+//! from its first to its last epoch, including any gaps.
 
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
@@ -31,8 +33,8 @@ pub(super) fn digest(text: &str) -> Result<Digest, &'static str> {
     Digest::from_hex(smt_base::text::without_0x(text)).ok_or("expected 64 hex digits")
 }
 
-/// A network whose genesis has the pinned hash.
-pub(super) struct Known {
+/// A network whose genesis has the hash that the user has given with `--genesis-hash`.
+pub(super) struct VerifiedNetwork {
     pub(super) genesis: Arc<Genesis>,
     network: Network,
 }
@@ -44,7 +46,7 @@ impl Pinned {
         &self,
         bytes: &[u8],
         origin: &dyn std::fmt::Display,
-    ) -> anyhow::Result<Known> {
+    ) -> anyhow::Result<VerifiedNetwork> {
         let invalid = || {
             format!(
                 "the genesis in {origin} is damaged; replace it with a copy from any node or \
@@ -58,11 +60,11 @@ impl Pinned {
             "{origin} belongs to the network with genesis {found}, not to {}",
             self.genesis_hash
         );
-        Ok(Known { genesis: Arc::new(genesis), network })
+        Ok(VerifiedNetwork { genesis: Arc::new(genesis), network })
     }
 
     /// Verifies the genesis of the archive in `dir`.
-    pub(super) fn open(&self, dir: &Path) -> anyhow::Result<Known> {
+    pub(super) fn open(&self, dir: &Path) -> anyhow::Result<VerifiedNetwork> {
         let path = dir.join(GENESIS);
         let bytes = std::fs::read(&path).with_context(|| {
             format!("{} is no archive: cannot read {}", dir.display(), path.display())
@@ -71,14 +73,15 @@ impl Pinned {
     }
 }
 
-impl Known {
-    /// The shard that `word` names, or all shards.
+impl VerifiedNetwork {
+    /// Parses `word`, the value of `--shard`. Returns all shards if the flag is absent.
     pub(super) fn shards(&self, word: Option<&str>) -> anyhow::Result<Vec<ShardAddress>> {
         let Some(word) = word else { return Ok(ShardAddress::all(self.genesis.level).collect()) };
         let shard = smt_api::convert::shard(&word.to_owned().into(), self.genesis.level);
         Ok(vec![shard.map_err(|error| anyhow::anyhow!("--shard {word}: {}", error.message))?])
     }
 
+    /// Returns the root of trust for a shard's files: its genesis header and its first committee.
     pub(super) fn trust(&self, shard: ShardAddress) -> anyhow::Result<Trust> {
         Trust::new(&self.network, shard).context("the genesis has no such shard")
     }
@@ -240,7 +243,8 @@ pub(super) fn explain(folder: &Folder, error: ArchiveError) -> anyhow::Error {
     }
 }
 
-/// Whether a pruned archive lacks the checkpoint of the epoch before its start.
+/// Returns whether a pruned archive lacks its opening balances, which are in the checkpoint of the
+/// epoch before its start.
 pub(super) fn lacks_opening(folder: &Folder) -> bool {
     let listing = folder.listing();
     listing.start > 1 && !listing.checkpoints.contains(&listing.start.saturating_sub(1))
@@ -268,13 +272,16 @@ pub(super) fn check_new(path: &Path) -> anyhow::Result<()> {
 
 /// Displays the progress of work on a span of epochs. Work that finishes quickly displays nothing.
 pub(super) struct Progress {
+    /// The label, such as "verifying shard 0".
     what: String,
     last: u64,
+    /// When progress was last displayed, or at first when the work began.
     shown: Cell<Instant>,
     is_terminal: bool,
 }
 
 impl Progress {
+    /// Starts tracking work on `folder` that ends at the epoch `last`. `verb` begins the label.
     pub(super) fn new(verb: &str, folder: &Folder, last: u64) -> Progress {
         let what = format!("{verb} shard {}", folder.trust().shard());
         Progress {
@@ -300,6 +307,7 @@ impl Progress {
 }
 
 impl Drop for Progress {
+    /// Erases the progress line from the terminal.
     fn drop(&mut self) {
         if self.is_terminal {
             output::overwrite("");

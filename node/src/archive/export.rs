@@ -1,7 +1,9 @@
-//! `smt-node archive export`: writes verified tables of an archive as CSV or JSON Lines.
+//! `smt-node archive export`: verifies the history in an archive, and writes it as a table in CSV
+//! or JSON Lines, for spreadsheets and databases. The archive has one `Folder` per shard, and a
+//! `Span` is a range of epochs.
 //!
-//! An export to a file first writes `FILE.part`, and saves its progress in a *note*,
-//! `FILE.progress`, so that an interrupted run can continue.
+//! An export to a file first writes `FILE.part`, and renames it when it is complete. Meanwhile it
+//! saves its progress in `FILE.progress`, the *note*, so that an interrupted run can continue.
 
 use super::common::{Dates, Local, Progress, check_new, explain};
 use anyhow::Context as _;
@@ -23,7 +25,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// The interval at which progress is saved.
-const NOTE: Duration = Duration::from_secs(2);
+const SAVE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Write a table of an archive as CSV or JSON Lines.
 ///
@@ -69,6 +71,7 @@ enum Format {
 }
 
 impl Table {
+    /// Returns the names of the table's columns, in their order in a CSV file.
     fn columns(self) -> impl Iterator<Item = &'static str> {
         let own = match self {
             Table::Payments | Table::Credits => "id kind payer seq payee amount fee memo",
@@ -109,6 +112,8 @@ impl Table {
     }
 }
 
+/// Builds a row of the table `postings`: an account's opening balance, or one change of its
+/// balance. `amount` is negative for a debit, and `id` names the payment that caused the change.
 fn posting(
     folder: &Folder,
     cut: &Cut,
@@ -122,8 +127,10 @@ fn posting(
     })
 }
 
-/// Adds fields that show CBOR values as JSON texts, which SQL can query.
+/// Adds each of `fields`, a column name with a CBOR value, to `row` as JSON text, which SQL can
+/// query. Values that are absent or invalid are left out.
 fn with_json<const N: usize>(mut row: Value, fields: [(&str, Option<&HexBytes>); N]) -> Value {
+    /// Converts CBOR to JSON. Byte strings, which JSON lacks, become hex text.
     fn convert(value: Cbor) -> Value {
         match value {
             Cbor::Bytes(bytes) => format!("0x{}", hex::encode(bytes)).into(),
@@ -155,7 +162,7 @@ struct Note {
     reached: Option<(u32, u64)>,
 }
 
-/// Where the rows go.
+/// The destination of the rows: a file or standard output.
 struct Output {
     table: Table,
     format: Format,
@@ -163,7 +170,7 @@ struct Output {
     /// The unfinished file, and the path of its note.
     file: Option<(File, PathBuf)>,
     note: Note,
-    noted: Instant,
+    saved_at: Instant,
 }
 
 impl Output {
@@ -198,7 +205,7 @@ impl Output {
             writer: BufWriter::new(writer),
             file,
             note,
-            noted: Instant::now(),
+            saved_at: Instant::now(),
         };
         if output.note.bytes > 0 {
             say("continuing an interrupted export");
@@ -208,6 +215,7 @@ impl Output {
         Ok(output)
     }
 
+    /// Appends `rows`, which are JSON objects, in the chosen format.
     fn write(&mut self, rows: impl Iterator<Item = Value>) -> io::Result<()> {
         if self.format == Format::Jsonl {
             // `one_line` escapes terminal control characters, without changing the JSON value.
@@ -222,15 +230,18 @@ impl Output {
         self.writer.write_all(&text.into_inner().map_err(csv::IntoInnerError::into_error)?)
     }
 
-    /// Records that all rows up to `epoch` of `shard` are written. The note is saved at most once
-    /// per `NOTE` interval.
-    fn reach(&mut self, shard: u32, epoch: u64) -> io::Result<()> {
-        let Some((file, path)) = self.file.as_ref().filter(|_| self.noted.elapsed() >= NOTE) else {
+    /// Records in the note that all rows up to `epoch` of `shard` are written. The rows are synced
+    /// first, so that the note is never ahead of the file. Does nothing if the last save was less
+    /// than `SAVE_INTERVAL` ago, or if the rows go to standard output.
+    fn save_progress(&mut self, shard: u32, epoch: u64) -> io::Result<()> {
+        let Some((file, path)) =
+            self.file.as_ref().filter(|_| self.saved_at.elapsed() >= SAVE_INTERVAL)
+        else {
             return Ok(());
         };
         self.writer.flush()?;
         file.sync_data()?;
-        (self.note.bytes, self.note.reached, self.noted) =
+        (self.note.bytes, self.note.reached, self.saved_at) =
             (file.metadata()?.len(), Some((shard, epoch)), Instant::now());
         durable::replace(path, &serde_json::to_vec(&self.note)?)
     }
@@ -262,6 +273,8 @@ fn cell(column: &str, value: Option<&Value>) -> String {
 }
 
 impl Export {
+    /// Checks that each shard has the requested dates without gaps, and then writes the table shard
+    /// by shard.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let path = self.out.as_deref();
         path.map_or(Ok(()), check_new)?;
@@ -293,6 +306,8 @@ impl Export {
         }
     }
 
+    /// Writes one shard's rows for the epochs in `span`, skipping those that an interrupted run has
+    /// already written. The table `postings` begins with the balances just before `span`.
     fn write_shard(&self, folder: &Folder, span: Span, output: &mut Output) -> anyhow::Result<()> {
         let (shard, progress) =
             (folder.trust().shard().index(), Progress::new("exporting", folder, span.last));
@@ -318,7 +333,7 @@ impl Export {
         for decided in folder.read(Span { first, ..span }) {
             let decided = decided.map_err(|error| explain(folder, error))?;
             output.write(self.table.rows(folder, &decided))?;
-            output.reach(shard, decided.cut.epoch())?;
+            output.save_progress(shard, decided.cut.epoch())?;
             progress.reach(decided.cut.epoch());
         }
         Ok(())

@@ -1,5 +1,9 @@
-//! `smt-node archive fetch`: copies missing files from an archive on a web server, and verifies
-//! each.
+//! `smt-node archive fetch`: copies the files that a local archive lacks from a *mirror*, an
+//! archive on a web server, and verifies each file.
+//!
+//! An archive has one *folder* per shard, whose *listing* names its files. A *segment* is a file
+//! with the history of a range (`Span`) of epochs, and a full-length segment is called a *window*.
+//! A *checkpoint* is a file with all balances at one epoch.
 
 use super::common::{Pinned, Progress, print, time_of};
 use anyhow::{bail, ensure};
@@ -40,6 +44,8 @@ pub(super) struct Fetch {
 }
 
 impl Fetch {
+    /// Verifies the mirror's genesis, and copies each requested shard that the mirror has. Fails at
+    /// the end if a file could not be copied or a gap remains.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let known = self.pinned.check(&self.mirror.genesis()?, &self.mirror)?;
         let (mut shards, mut failed, mut has_gaps) = (0usize, 0usize, false);
@@ -66,8 +72,8 @@ impl Fetch {
         Ok(())
     }
 
-    /// Copies the missing files of one shard. Returns an error for each file that could not be
-    /// copied.
+    /// Copies the missing files of one shard, and prints a summary. `listing` is the mirror's list
+    /// of files. Returns an error for each file that could not be copied.
     fn copy_shard(
         &self,
         folder: &Folder,
@@ -130,6 +136,7 @@ impl Fetch {
         let wanted = Span { last: listing.extent().last, ..own.extent() };
         let progress = Progress::new("copying", folder, wanted.last);
         let should_continue = |epoch| progress.reach(epoch);
+        // Copy a window even if we have all its epochs in shorter segments.
         let is_lacking = |span: &Span| {
             !span.without(if span.is_window() { &windows } else { &epochs }).is_empty()
         };

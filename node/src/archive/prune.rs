@@ -1,5 +1,9 @@
-//! `smt-node archive prune`: deletes an archive's oldest segments, after saving the balances at the
-//! new start in a checkpoint.
+//! `smt-node archive prune`: deletes the oldest history from an archive.
+//!
+//! An archive has one *folder* per shard. The history is in *segments*, files that each cover one
+//! fixed *window* of 256 epochs. Balances are computed by applying that history to the genesis or
+//! to a *checkpoint*, a file with all balances at one epoch. So before the command deletes any
+//! segments, it writes a checkpoint for the archive's new start.
 
 use super::common::{Local, Moment, Progress, explain, moment, print, time_of};
 use anyhow::bail;
@@ -26,6 +30,7 @@ pub(super) struct Prune {
 }
 
 impl Prune {
+    /// Prunes each shard's folder, and prints one line about it.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         for folder in self.archive.folders()? {
             let report = self.prune(&folder)?;
@@ -34,6 +39,8 @@ impl Prune {
         Ok(())
     }
 
+    /// Deletes the segments of one shard that lie entirely before `--before`, and returns a message
+    /// for the user. Without `--yes`, it only describes what it would delete.
     fn prune(&self, folder: &Folder) -> anyhow::Result<String> {
         let (listing, extent) = (folder.listing(), folder.listing().extent());
         let last_old = match folder.epoch_before(self.before.begins_us) {

@@ -1,10 +1,11 @@
 //! `smt-node archive verify`: verifies all files of an archive.
 //!
-//! A *segment* is a file with consecutive epochs of one shard, and a *checkpoint* holds the
-//! balances at one epoch. A *window* is a full-length segment, and a *piece* is a shorter one that
-//! the node later merges into a window.
+//! An archive has one *folder* of history per shard. A *segment* is a file with a range (`Span`) of
+//! epochs, and a *checkpoint* is a file with all balances at one epoch. A *window* is a segment of
+//! the full length, 256 epochs. A *piece* is a shorter segment, which the node later merges into a
+//! window.
 //!
-//! Progress is saved in a *note*, so that an interrupted run can continue.
+//! Progress is saved in a small file, the *note*, so that an interrupted run can continue.
 
 use super::common::{Local, Progress, lacks_opening, print, time_of};
 use anyhow::ensure;
@@ -22,7 +23,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// The interval at which progress is saved.
-const NOTE: Duration = Duration::from_secs(2);
+const SAVE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Verify every segment and checkpoint of an archive, and name those that are damaged, forged or
 /// missing.
@@ -40,8 +41,8 @@ pub(super) struct Verify {
 }
 
 /// The progress of an earlier run that found no problem. For each shard, it holds the last verified
-/// epoch and a hash of the [file metadata](stamp) of all windows up to that epoch. The hash reveals
-/// whether any of those files has changed since.
+/// epoch and a hash of the [file metadata](file_fingerprint) of all windows up to that epoch. The
+/// hash reveals whether any of those files has changed since.
 ///
 /// The note is kept in the user's cache, because a file in the archive could be forged.
 type Note = BTreeMap<String, (u64, String)>;
@@ -49,20 +50,23 @@ type Note = BTreeMap<String, (u64, String)>;
 /// One run of the command.
 struct Run {
     note: Note,
+    /// Where the note is saved, or `None` if no path could be determined.
     path: Option<PathBuf>,
-    noted: Instant,
+    saved_at: Instant,
     set_aside: bool,
     problems: usize,
 }
 
 impl Verify {
+    /// Verifies each shard's folder, continuing an interrupted run if there was one. Fails at the
+    /// end if any problem was found.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let (folders, path) = (self.archive.folders()?, self.note_path());
         let earlier =
             path.as_ref().and_then(|path| serde_json::from_slice(&std::fs::read(path).ok()?).ok());
         let note = earlier.unwrap_or_default();
         let mut run =
-            Run { note, path, noted: Instant::now(), set_aside: self.set_aside, problems: 0 };
+            Run { note, path, saved_at: Instant::now(), set_aside: self.set_aside, problems: 0 };
         folders.iter().try_for_each(|folder| run.verify(folder))?;
         // Ignore an error, because most runs are too short to write a note.
         drop(run.path.map(std::fs::remove_file));
@@ -75,6 +79,8 @@ impl Verify {
         Ok(())
     }
 
+    /// Returns the path of the note in the user's cache directory. Each combination of archive and
+    /// genesis hash has its own note.
     fn note_path(&self) -> Option<PathBuf> {
         let cache = std::env::var_os("XDG_CACHE_HOME")
             .map(PathBuf::from)
@@ -93,16 +99,22 @@ impl Verify {
 }
 
 impl Run {
+    /// Verifies one shard's segments and checkpoints, and looks for gaps. Prints and counts each
+    /// problem, or prints a summary if there is none.
     fn verify(&mut self, folder: &Folder) -> anyhow::Result<()> {
         let (listing, shard, before) = (folder.listing(), folder.trust().shard(), self.problems);
         let extent = listing.extent();
         let progress = Progress::new("verifying", folder, extent.last);
-        let (verified, mut stamps) = (self.verified(folder), Hasher::new());
+        let (verified, mut fingerprints) = (self.last_verified(folder), Hasher::new());
         for span in listing.segments(Span { first: 1, ..extent }) {
-            stamps.update(&stamp(folder, span));
+            fingerprints.update(&file_fingerprint(folder, span));
             if span.last > verified || !span.is_window() {
-                self.check(folder, &segment_name(span), verify_segment(folder, span, &progress))?;
-                self.note(folder, span, &stamps);
+                self.report_problem(
+                    folder,
+                    &segment_name(span),
+                    verify_segment(folder, span, &progress),
+                )?;
+                self.save_progress(folder, span, &fingerprints);
             }
         }
         drop(progress);
@@ -119,7 +131,7 @@ impl Run {
                 Err(_) => Ok(()),
                 Ok(_) => Balances::load(folder, *epoch).map(drop),
             };
-            self.check(folder, &checkpoint_name(*epoch), loaded)?;
+            self.report_problem(folder, &checkpoint_name(*epoch), loaded)?;
         }
         let gaps = extent.without(&listing.epochs()).into_iter().map(|gap| gap.to_string());
         for missing in gaps
@@ -143,7 +155,7 @@ impl Run {
 
     /// Counts and prints the problem if a file has failed verification, and sets the file aside if
     /// the user asked for that.
-    fn check(
+    fn report_problem(
         &mut self,
         folder: &Folder,
         name: &str,
@@ -163,17 +175,17 @@ impl Run {
 
     /// Returns the last epoch that an interrupted run has verified, or 0 if there was no such run
     /// or the files have changed since.
-    fn verified(&self, folder: &Folder) -> u64 {
+    fn last_verified(&self, folder: &Folder) -> u64 {
         let Some((last, hash)) = self.note.get(&folder.trust().shard().to_string()) else {
             return 0;
         };
-        let (listing, mut stamps) = (folder.listing(), Hasher::new());
+        let (listing, mut fingerprints) = (folder.listing(), Hasher::new());
         for window in
             listing.segments(Span { first: 1, last: *last }).filter(|span| span.is_window())
         {
-            stamps.update(&stamp(folder, window));
+            fingerprints.update(&file_fingerprint(folder, window));
         }
-        if stamps.finalize().to_string() != *hash {
+        if fingerprints.finalize().to_string() != *hash {
             return 0;
         }
         say(&format!(
@@ -184,16 +196,18 @@ impl Run {
     }
 
     /// Records that all windows up to the end of `span` are verified, unless a problem has been
-    /// found. The note is saved to disk at most once per `NOTE` interval.
-    fn note(&mut self, folder: &Folder, span: Span, stamps: &Hasher) {
+    /// found. The note is saved to disk at most once per `SAVE_INTERVAL`.
+    fn save_progress(&mut self, folder: &Folder, span: Span, fingerprints: &Hasher) {
         let Some(path) = self.path.as_ref().filter(|_| self.problems == 0 && span.is_window())
         else {
             return;
         };
-        self.note
-            .insert(folder.trust().shard().to_string(), (span.last, stamps.finalize().to_string()));
-        if self.noted.elapsed() >= NOTE {
-            self.noted = Instant::now();
+        self.note.insert(
+            folder.trust().shard().to_string(),
+            (span.last, fingerprints.finalize().to_string()),
+        );
+        if self.saved_at.elapsed() >= SAVE_INTERVAL {
+            self.saved_at = Instant::now();
             let written = path
                 .parent()
                 .map_or(Ok(()), durable::make_dir)
@@ -206,7 +220,7 @@ impl Run {
 
 /// Returns bytes that change whenever a segment's file is written or replaced. They include the
 /// inode's change time, because users cannot set it back.
-fn stamp(folder: &Folder, span: Span) -> Vec<u8> {
+fn file_fingerprint(folder: &Folder, span: Span) -> Vec<u8> {
     let file = std::fs::metadata(folder.path(&segment_name(span))).ok();
     smt_types::codec::to_bytes(&(
         span,
@@ -214,6 +228,8 @@ fn stamp(folder: &Folder, span: Span) -> Vec<u8> {
     ))
 }
 
+/// Verifies the signatures and contents of the segment with the epochs `span`, and that its headers
+/// form one chain with those of the adjacent segments.
 fn verify_segment(folder: &Folder, span: Span, progress: &Progress) -> Result<(), ArchiveError> {
     let segment = match folder.segment(span) {
         // The node has merged this piece into a larger segment since the files were listed.

@@ -1,4 +1,8 @@
-//! The command line of `smt-node dev`.
+//! The command line of `smt-node dev`. It reads the settings, starts a development network in this
+//! process, prints how to use it, and runs it until the user interrupts it.
+//!
+//! The network's *shape* is the set of parameters from which its genesis and keys are derived, such
+//! as the seed and the number of shards.
 
 use super::network::{DevNetwork, DevOptions};
 use super::origin;
@@ -24,7 +28,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// How long the network may take to become ready.
-const READY: Duration = Duration::from_secs(60);
+const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Run a whole network in one process, for development: shards, replicas, JSON-RPC endpoints and a
 /// faucet.
@@ -167,7 +171,7 @@ impl DevCommand {
         Layered::load(self.config.as_deref(), std::env::vars_os(), given.collect())
     }
 
-    /// Runs until interrupted.
+    /// Runs the network until it is interrupted. With `--print-config`, only prints the settings.
     ///
     /// # Errors
     /// Anything that prevents the start, or a store that fails later.
@@ -187,6 +191,9 @@ impl DevCommand {
         ended
     }
 
+    /// Creates or resumes the network, waits until it is ready, starts the prover, and prints the
+    /// endpoints. Then monitors the network, and stops it on a signal or when a replica fails.
+    /// `started` is when the command began, for reporting the startup time.
     async fn serve(
         self,
         layered: &Layered<DevSettings>,
@@ -260,13 +267,13 @@ impl DevCommand {
             network = DevNetwork::start_with(genesis, options, state) => network?,
             () = interrupts.next() => return Ok(ExitCode::from(130)),
         };
-        let patience = READY.max(Duration::from_secs(network.endpoints().len() as u64));
+        let timeout = READY_TIMEOUT.max(Duration::from_secs(network.endpoints().len() as u64));
         let ended = tokio::select! {
-            ready = network.wait_ready(patience) => ready.err().map(Err),
+            ready = network.wait_ready(timeout) => ready.err().map(Err),
             () = interrupts.next() => Some(Ok(ExitCode::SUCCESS)),
         };
         if let Some(ended) = ended {
-            // The stores have to be closed before the process ends, also after an error.
+            // The stores have to be closed before the process exits, even after an error.
             process::end(network.stop(), &mut interrupts).await;
             return Ok(ended?);
         }
@@ -323,7 +330,8 @@ fn stop_with_parent() {
     rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::TERM).ok();
 }
 
-/// The endpoint's URL for clients on this machine.
+/// Returns an endpoint's URL for clients on this machine. A wildcard address, such as 0.0.0.0, is
+/// replaced with the loopback address.
 fn url(addr: SocketAddr) -> String {
     let ip = match addr.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
@@ -372,6 +380,8 @@ fn notes(network: &DevNetwork, settings: &DevSettings) -> Vec<String> {
     moved.into_iter().chain(open).chain(slow).chain(unoptimised).collect()
 }
 
+/// Prints the line of `--json`, from which scripts learn that the network is ready, and what its
+/// endpoints and funded keys are.
 fn print_json(network: &DevNetwork, proofs: &Proofs) -> anyhow::Result<()> {
     let rpc: Vec<_> = network
         .endpoints()
@@ -403,6 +413,7 @@ fn print_json(network: &DevNetwork, proofs: &Proofs) -> anyhow::Result<()> {
     print(&line.to_string()).context("writing to standard output")
 }
 
+/// Prints the startup banner, with the network's identity, endpoints and funded keys.
 fn print_human(network: &DevNetwork, started: Instant, proofs: &Proofs) -> anyhow::Result<()> {
     let mut text = String::new();
     let resumed = if network.state().is_resumed() { "resumed" } else { "new" };

@@ -1,5 +1,9 @@
-//! A development network that runs in this process. Its *shape* is the set of parameters from which
-//! its genesis and keys are derived, such as the seed and the numbers of shards and replicas.
+//! Starts, connects and stops the replicas of a development network, which all run in this process.
+//! `smt-node dev` and the tests use it.
+//!
+//! The network's *shape* is the set of parameters from which its genesis and keys are derived, such
+//! as the seed and the numbers of shards and replicas. A `Member` is one running replica with its
+//! RPC endpoint.
 
 use super::state::StateDir;
 use smt_api::config::RpcConfig;
@@ -52,7 +56,7 @@ pub struct DevOptions {
     pub rpc: RpcConfig,
     /// How much history each replica keeps.
     pub retention: Retention,
-    /// The archive into which the first replica of each shard seals its epochs.
+    /// The directory in which the first replica of each shard archives the shard's history.
     pub archive: Option<PathBuf>,
     /// MiB of disk space to keep free.
     pub disk_reserve_mib: u32,
@@ -76,7 +80,7 @@ pub enum DevError {
         #[source]
         source: Box<StartError>,
     },
-    /// The file that permits the first start cannot be written or deleted.
+    /// The marker file that lets new replicas start without a store cannot be written or deleted.
     #[error("cannot write to {}", .0.display())]
     FirstStart(PathBuf, #[source] std::io::Error),
     /// There is too little disk space.
@@ -107,12 +111,12 @@ pub enum DevError {
     /// The network did not become ready.
     #[error("the network is not ready after {0:?}: {1}")]
     NotReady(Duration, String),
-    /// Too few replicas of a shard may vote.
+    /// Too many replicas of a shard have permanently stopped voting.
     #[error("a shard has no quorum any more: {0}")]
     NoQuorum(String),
 }
 
-/// A replica, running or stopped. Its addresses stay the same.
+/// A replica, running or stopped. It keeps its addresses for peers and for RPC across restarts.
 struct DevReplica {
     listen: Multiaddr,
     rpc: SocketAddr,
@@ -122,6 +126,7 @@ struct DevReplica {
 /// A development network in this process.
 pub struct DevNetwork {
     shape: Shape,
+    /// The genesis, committees, peer addresses and clock, which all replicas share.
     view: Arc<NetworkView>,
     context: StoreContext,
     rpc: RpcConfig,
@@ -138,7 +143,7 @@ impl DevNetwork {
     /// Opens all stores, starts all replicas, connects them and serves their endpoints.
     ///
     /// # Errors
-    /// [`DevError`]. Replicas that have started end with the process.
+    /// [`DevError`]. Replicas that have already started stop when the process exits.
     pub async fn start(options: DevOptions, state: StateDir) -> Result<DevNetwork, DevError> {
         DevNetwork::start_with(state.shape().genesis(), options, state).await
     }
@@ -199,10 +204,10 @@ impl DevNetwork {
         };
         // Bind the ports first, so that a busy port is reported before a store is created.
         let listeners = dev.bind_all(options.host, options.rpc_port, options.next_port)?;
-        // A replica may start without a store only while a file permits its first start. One such
-        // file covers all replicas here, and it stays if the process crashes while their stores are
-        // being created. Afterwards the file is deleted, and from then on a missing store counts as
-        // lost.
+        // A replica that has lost its store must not vote, because it could contradict its earlier
+        // votes. So a marker file tells new replicas that having no store is expected. One marker
+        // covers all replicas here. It is deleted only once all stores exist, so a crash while they
+        // are being created does no harm.
         let unwritable = |source| DevError::FirstStart(dir.clone(), source);
         if !shape.nodes().into_iter().any(|node| Store::exists(&dev.state.replica(node))) {
             first_start::permit(&dir).map_err(unwritable)?;
@@ -245,7 +250,7 @@ impl DevNetwork {
     }
 
     /// Returns the configuration with which the replica `node` is opened and started.
-    fn plan(&self, node: NodeId, listen: Multiaddr) -> StartReplica {
+    fn replica_config(&self, node: NodeId, listen: Multiaddr) -> StartReplica {
         let mut params = params(self.shape.epoch_ms);
         // Allow at least half an epoch per view, because all shards cut at the same moment on the
         // same few cores.
@@ -291,7 +296,7 @@ impl DevNetwork {
             let threads: Vec<_> = nodes
                 .iter()
                 .map(|node| {
-                    let (plan, context) = (self.plan(*node, any_port()), &self.context);
+                    let (plan, context) = (self.replica_config(*node, any_port()), &self.context);
                     (*node, scope.spawn(move || start::open(plan, context)))
                 })
                 .collect();
@@ -311,6 +316,8 @@ impl DevNetwork {
         })
     }
 
+    /// Starts a replica from its opened store, with its own faucet and an RPC endpoint on
+    /// `listener`, and records it as running.
     async fn launch(
         &mut self,
         node: NodeId,
@@ -340,6 +347,7 @@ impl DevNetwork {
         Ok(())
     }
 
+    /// Gives a running replica the addresses of its partners, so that it connects to them.
     fn connect(&self, node: NodeId) {
         let Some(running) = self.members.get(&node).and_then(|member| member.running.as_ref())
         else {
@@ -363,16 +371,16 @@ impl DevNetwork {
 
     /// Waits until the network is ready for clients.
     ///
-    /// Each running replica must be connected to its running committee members and gossip partners,
-    /// and must be voting. A replica that has stopped voting for good only has to be connected: its
-    /// shard works as long as a quorum of the others votes. This then waits for the first cuts,
-    /// which replicas need before they answer reads.
+    /// Each running replica must be connected to its running partners, and must be voting. A
+    /// replica that has stopped voting for good only has to be connected: its shard works as long
+    /// as a quorum of the others votes. The function then waits for the first cuts, which replicas
+    /// need before they answer reads.
     ///
     /// # Errors
-    /// [`DevError::NotReady`] after `patience`, or [`DevError::NoQuorum`] at once if too few
-    /// replicas of a shard may vote.
-    pub async fn wait_ready(&self, patience: Duration) -> Result<(), DevError> {
-        let deadline = after(patience);
+    /// [`DevError::NotReady`] after `timeout`, or [`DevError::NoQuorum`] at once if too few
+    /// replicas of a shard can still vote.
+    pub async fn wait_ready(&self, timeout: Duration) -> Result<(), DevError> {
+        let deadline = after(timeout);
         loop {
             if let Some(reason) = self.lost_quorum() {
                 return Err(DevError::NoQuorum(reason));
@@ -403,7 +411,7 @@ impl DevNetwork {
             match waiting {
                 None => break,
                 Some(reason) if Instant::now() >= deadline => {
-                    return Err(DevError::NotReady(patience, reason));
+                    return Err(DevError::NotReady(timeout, reason));
                 }
                 Some(_) => tokio::time::sleep(Duration::from_millis(10)).await,
             }
@@ -465,8 +473,9 @@ impl DevNetwork {
             return Ok(());
         };
         let (listen, rpc) = (member.listen.clone(), member.rpc);
-        let opened =
-            tokio::task::block_in_place(|| start::open(self.plan(node, listen), &self.context))?;
+        let opened = tokio::task::block_in_place(|| {
+            start::open(self.replica_config(node, listen), &self.context)
+        })?;
         let listener = server::bind(rpc)?;
         self.launch(node, opened, listener).await?;
         self.connect(node);
@@ -491,13 +500,15 @@ impl DevNetwork {
         Ok(())
     }
 
+    /// Stops all running replicas concurrently, and waits until they have stopped.
     async fn stop_replicas(&mut self) {
         let running: Vec<Member> =
             self.members.values_mut().filter_map(|member| member.running.take()).collect();
         futures::future::join_all(running.into_iter().map(Member::stop)).await;
     }
 
-    /// Tells clients that a prover runs, or why none does.
+    /// Records for `smt_getProofStatus` that a prover runs (`Ok`), or why none does (`Err`). Only
+    /// the first call has an effect.
     pub(super) fn announce_prover(&self, prover: Result<(), String>) {
         self.view.about.prover.get_or_init(|| prover);
     }
@@ -526,19 +537,19 @@ impl DevNetwork {
         &self.state
     }
 
-    /// The endpoints of all replicas, in shard and replica order.
+    /// Returns the RPC addresses of all replicas, in shard and replica order.
     #[must_use]
     pub fn endpoints(&self) -> Vec<(NodeId, SocketAddr)> {
         self.members.iter().map(|(node, member)| (*node, member.rpc)).collect()
     }
 
-    /// A running replica.
+    /// Returns the handle of the replica `node`, or `None` if it is not running.
     #[must_use]
     pub fn replica(&self, node: NodeId) -> Option<&Arc<ReplicaHandle>> {
         self.members.get(&node)?.running.as_ref().map(Member::replica)
     }
 
-    /// The first replica that has stopped by itself, with the reason.
+    /// Returns the first replica that has stopped by itself, with the reason.
     #[must_use]
     pub fn failure(&self) -> Option<(NodeId, String)> {
         self.members.iter().find_map(|(node, member)| {
@@ -548,6 +559,8 @@ impl DevNetwork {
     }
 }
 
+/// Lists the funded accounts `dev0`, `dev1`, … for `smt_getDevelopmentAccounts`. Their secret keys
+/// are included, since anybody can derive them from the seed.
 fn funded_accounts(shape: &Shape) -> Vec<DevelopmentAccount> {
     let accounts =
         shape.accounts().into_iter().enumerate().map(|(number, account)| DevelopmentAccount {
@@ -559,13 +572,14 @@ fn funded_accounts(shape: &Shape) -> Vec<DevelopmentAccount> {
     accounts.collect()
 }
 
-/// The instant after `wait`.
+/// Returns the instant that is `wait` from now.
 fn after(wait: Duration) -> Instant {
     let now = Instant::now();
     // The addition overflows only for a wait of centuries.
     now.checked_add(wait).unwrap_or(now)
 }
 
+/// Returns a loopback address with port 0, which lets the system choose a free port.
 fn any_port() -> Multiaddr {
     static ANY: OnceLock<Multiaddr> = OnceLock::new();
     ANY.get_or_init(|| "/ip4/127.0.0.1/tcp/0".parse().unwrap_or_else(|_| Multiaddr::empty()))

@@ -1,5 +1,9 @@
-//! Creates the genesis of a development network. It is derived from the network's *shape* (seed,
-//! number of shards and so on) and, with `--from`, continues a copy of another network.
+//! Creates the genesis of a network for `smt-node dev`.
+//!
+//! Usually the genesis is derived only from the network's *shape*: its seed, its number of shards
+//! and so on. With `--from`, the network instead starts as a copy of another network. That
+//! network's state is read from *exports*, files that `smt-node genesis export` writes from the
+//! stores of stopped nodes.
 
 use super::state::StateDir;
 use crate::run::replica_files::read_genesis;
@@ -13,8 +17,9 @@ use smt_restart::{Choices, LastCut, Report};
 use smt_types::{Canonical as _, Genesis};
 use std::path::PathBuf;
 
-/// Executes the last cut of the network whose exports are in `paths`. Returns `None` if there are
-/// no paths.
+/// Computes the final state of the network whose exports are in `paths`, and prints a report. It
+/// executes one last cut, which settles the payments and operations that were in no cut yet.
+/// Returns `None` if there are no paths.
 pub(super) fn last_cut(paths: &[PathBuf]) -> anyhow::Result<Option<LastCut>> {
     if paths.is_empty() {
         return Ok(None);

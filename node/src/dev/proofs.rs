@@ -1,5 +1,5 @@
-//! Decides whether a development network is proven, and starts its prover as soon as the circuits
-//! are there.
+//! Starts the prover process for `smt-node dev`, if proofs are enabled, as soon as the compiled
+//! circuits are available.
 //!
 //! Compiling a circuit takes minutes, and payments do not need it. So if the directory of
 //! `--circuits` still lacks one, the network starts anyway and the prover joins it later.
@@ -24,8 +24,8 @@ pub(super) enum Proofs {
 
 impl Proofs {
     /// Starts a prover for the endpoint at `url` if proofs are enabled and the circuits are
-    /// available. Unless it has to wait for circuits, it also tells the network's clients whether a
-    /// prover runs.
+    /// available. Unless it has to wait for circuits, it also records for `smt_getProofStatus` that
+    /// a prover runs, or why none does.
     pub(super) fn start(network: &DevNetwork, settings: &DevSettings, url: &str) -> Proofs {
         let provable = if settings.prove {
             child::provable(network.genesis(), settings.circuits.as_deref())
@@ -63,7 +63,7 @@ impl Proofs {
         names.iter().all(|name| find_circuit(Some(folder), name).is_ok())
     }
 
-    /// The circuit of the global proof, if the prover runs.
+    /// Returns the name of the circuit that proves the whole network, if the prover runs.
     pub(super) fn circuit(&self) -> Option<&'static str> {
         match self {
             Proofs::On { circuit, .. } => Some(circuit),

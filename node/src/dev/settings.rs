@@ -1,4 +1,5 @@
-//! Settings of `smt-node dev`.
+//! The settings of `smt-node dev`, which runs a whole network in one process, with their defaults
+//! and their validation. Users set them in a file, in environment variables or with flags.
 
 use crate::run::settings::check_retained;
 use serde::{Deserialize, Serialize};
@@ -32,7 +33,7 @@ pub struct DevSettings {
     pub balance: u64,
     /// Use the limits and prices of a public network.
     pub public_limits: bool,
-    /// Run a closed network.
+    /// Run a closed network, where only an object's owner sees its state, log and events.
     pub closed: bool,
     /// The name and decimals of money, such as `GOLD:6`; plain base units if unset.
     pub currency: Option<CurrencyText>,
@@ -120,6 +121,9 @@ impl DevSettings {
 const IN_PROCESS_MAX: u32 = 243;
 
 impl Settings for DevSettings {
+    /// Checks that the network's size and retention are valid, that its replicas fit into one
+    /// process, and that its accounts fit into a genesis. The error names the first invalid
+    /// setting.
     fn check(&self) -> Result<(), Broken> {
         check_size(self.shards, self.replicas, self.epoch_ms())?;
         let count = u32::from(self.shards).saturating_mul(self.replicas.into());

@@ -1,4 +1,5 @@
-//! The state directory of a development network.
+//! Creates, locks and deletes the directory in which `smt-node dev` keeps a network's genesis and
+//! the stores of its replicas.
 //!
 //! The directory records the network's *shape*, the parameters from which its genesis is derived,
 //! so that a later start can check that its flags describe the same network.
@@ -107,7 +108,7 @@ impl StateDir {
     ) -> Result<StateDir, StateError> {
         let shape = *shape;
         let Some(dir) = dir else {
-            sweep(&std::env::temp_dir());
+            remove_abandoned(&std::env::temp_dir());
             let dir = new_temporary()?;
             let lock = lock(&dir)?;
             let state = StateDir { dir, shape, temporary: true, resumed: false, _lock: lock };
@@ -175,8 +176,8 @@ impl StateDir {
         self.resumed
     }
 
-    /// The directory with the genesis file, and with the start states if the network continues
-    /// another one.
+    /// Returns the directory with the genesis file. If the network is a copy of another network,
+    /// the shards' initial states are there too.
     #[must_use]
     pub fn genesis_dir(&self) -> PathBuf {
         self.dir.join(GENESIS_DIR)
@@ -199,9 +200,9 @@ impl Drop for StateDir {
     }
 }
 
-/// Deletes unlocked temporary directories in `parent`, which killed networks left. Directories with
-/// foreign files stay.
-fn sweep(parent: &Path) {
+/// Deletes the temporary directories in `parent` that killed networks have left behind. Such a
+/// directory has our name prefix and a shape file, but no process holds its lock.
+fn remove_abandoned(parent: &Path) {
     let Ok(entries) = fs::read_dir(parent) else { return };
     for entry in entries.filter_map(Result::ok) {
         let (name, dir) = (entry.file_name(), entry.path());
@@ -228,6 +229,7 @@ fn replica_dirs(shape: &Shape) -> Vec<String> {
     shape.nodes().into_iter().map(replica_dir).collect()
 }
 
+/// Deletes a directory with its contents. A missing directory is not an error.
 fn remove(path: &Path) -> Result<(), StateError> {
     match fs::remove_dir_all(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {
@@ -237,6 +239,8 @@ fn remove(path: &Path) -> Result<(), StateError> {
     }
 }
 
+/// Creates a temporary directory that only this user can access. Dropping the `StateDir` deletes
+/// it.
 fn new_temporary() -> Result<PathBuf, StateError> {
     let made = tempfile::Builder::new()
         .prefix(TEMPORARY)
@@ -249,6 +253,7 @@ fn new_temporary() -> Result<PathBuf, StateError> {
     })
 }
 
+/// Locks `dir` for this process. If it is already locked, the error names the lock's holder.
 fn lock(dir: &Path) -> Result<LockFile, StateError> {
     LockFile::acquire(dir).map_err(|error| match error {
         StoreError::Locked { dir, pid } => {
@@ -270,6 +275,7 @@ fn is_foreign(dir: &Path) -> bool {
     !shape && !names.iter().all(|name| name.to_str().is_some_and(ours))
 }
 
+/// Reads a network's shape from the file `name` in `dir`. Returns `None` if there is no such file.
 fn read_shape(dir: &Path, name: &str) -> Result<Option<Shape>, StateError> {
     let file = dir.join(name);
     match fs::read(&file) {
@@ -281,6 +287,7 @@ fn read_shape(dir: &Path, name: &str) -> Result<Option<Shape>, StateError> {
     }
 }
 
+/// Writes the shape file atomically, which marks `dir` as holding a development network.
 fn write_shape(dir: &Path, shape: &Shape) -> Result<(), StateError> {
     let file = dir.join(SHAPE_FILE);
     let text = serde_json::to_vec_pretty(shape).unwrap_or_default();
@@ -310,13 +317,13 @@ mod tests {
             write_shape(dir, &shape).unwrap();
         }
         let lock = lock(&held).unwrap();
-        sweep(parent.path());
+        remove_abandoned(parent.path());
         assert_eq!(
             [&dead, &held, &young, &foreign].map(|dir| dir.exists()),
             [false, true, true, true]
         );
         drop(lock);
-        sweep(parent.path());
+        remove_abandoned(parent.path());
         assert!(!held.exists());
     }
 }

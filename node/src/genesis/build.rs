@@ -1,4 +1,12 @@
-//! `smt-node genesis build`: builds a genesis and an address book from public files.
+//! `smt-node genesis build`: builds a network's genesis and its *address book*, which lists each
+//! replica's operator and address.
+//!
+//! The inputs are the network's *description*, a TOML file written by a coordinator, and one file
+//! from each operator with the public keys that it offers for seats. All inputs are public, so
+//! every operator can repeat the build and compare the genesis hash.
+//!
+//! A new network can also continue a stopped one. The old state is then read from *exports*, files
+//! that `genesis export` writes from the stores of the stopped nodes.
 
 use super::{print, publish, words};
 use crate::admin::table::columns;
@@ -36,6 +44,8 @@ pub(super) struct BuildCommand {
 }
 
 impl BuildCommand {
+    /// Builds the genesis, checks it against `--genesis-hash` if that is given, writes the files,
+    /// and prints a summary of the network.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let description = Description::read(&self.description)?;
         let old = self.last_cut(&description)?;
@@ -73,8 +83,9 @@ impl BuildCommand {
         print(&parts.concat())
     }
 
-    /// Executes the last cut of the old network that the description continues. Returns `None` for
-    /// a new network.
+    /// Computes the final state of the old network from its exports, by executing one last cut with
+    /// the payments and operations that were in no cut yet. Fails unless the description names that
+    /// network. Returns `None` if no network is continued.
     fn last_cut(&self, description: &Description) -> anyhow::Result<Option<LastCut>> {
         if self.from.is_empty() && description.restart.is_none() {
             return Ok(None);
@@ -123,8 +134,8 @@ impl BuildCommand {
     }
 }
 
-/// Formats a table of the operators, with each one's fingerprint, number of seats, and key files
-/// that got no seat.
+/// Formats a table of the operators. Each row has the operator's fingerprint (a short hash by which
+/// operators compare their inputs), its number of seats, and its key files that got no seat.
 fn operators(description: &Description, book: &AddressBook) -> String {
     let row = |(operator, _): &(Operator, PathBuf)| {
         let seats =

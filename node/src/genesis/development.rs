@@ -1,5 +1,6 @@
 //! `smt-node genesis --seed`: writes the files of a development network whose replicas run as
-//! separate processes.
+//! separate processes. These are the genesis, a key file for each replica, and the *address book*,
+//! which lists the replicas' network addresses. All keys are derived from the seed.
 
 use super::{print, publish, words};
 use anyhow::{Context, bail, ensure};
@@ -130,7 +131,7 @@ impl Development {
         }
         let hosts = self.hosts(nodes.len())?;
         let made = plan.make(progress(started))?;
-        let book = book(&made, hosts)?;
+        let book = address_book(&made, hosts)?;
         durable::make_dir(&keys).with_context(|| format!("making {}", keys.display()))?;
         for (node, member) in &made.members {
             let file = KeyFile {
@@ -149,6 +150,8 @@ impl Development {
         print(&report(&made, out)?)
     }
 
+    /// Validates the flags, and returns the parameters from which the genesis and keys are
+    /// generated.
     fn plan(&self) -> anyhow::Result<Plan> {
         let seed = self.seed.context(
             "a development network needs --seed N. For a network with secret keys, each operator \
@@ -186,6 +189,7 @@ impl Development {
         })
     }
 
+    /// Returns the budgets and prices that the flags request. Prices require `--public-limits`.
     fn limits(&self) -> anyhow::Result<Wanted> {
         let Development {
             fuel_per_second,
@@ -203,9 +207,9 @@ impl Development {
         Ok(Wanted { is_public, fuel_per_second, bytes_per_second, fee, unit_price, units_max })
     }
 
-    /// Assigns a host and a port to each of `count` replicas. The ports start over after
-    /// `PER_HOST_MAX` replicas. If the user gave a single IPv4 address, each such lap uses the next
-    /// address.
+    /// Assigns a host and a port to each of `count` replicas. The ports start over after every
+    /// `PER_HOST_MAX` replicas, which is one *lap*. If the user gave a single IPv4 address, each
+    /// lap uses the next higher address.
     fn hosts(&self, count: usize) -> anyhow::Result<Vec<Host>> {
         let ports = |lap: u32| {
             (self.base_port..u16::MAX).step_by(2).take(PER_HOST_MAX).map(move |port| (lap, port))
@@ -233,7 +237,9 @@ impl Development {
     }
 }
 
-fn book(made: &Made, hosts: Vec<Host>) -> anyhow::Result<AddressBook> {
+/// Builds the address book of the generated network `made`, with each replica's peer id and its
+/// addresses for peers and RPC. `hosts` has one element per replica, in the same order.
+fn address_book(made: &Made, hosts: Vec<Host>) -> anyhow::Result<AddressBook> {
     let mut places = BTreeMap::new();
     for ((node, member), host) in made.members.iter().zip(hosts) {
         let identity = smt_gossip::keypair_from_seed(&mut member.seeds.identity.clone());
@@ -253,6 +259,8 @@ fn book(made: &Made, hosts: Vec<Host>) -> anyhow::Result<AddressBook> {
     })
 }
 
+/// Formats the command's output: a summary of the network, where its fee accounts' keys are, and
+/// how to start a replica from the files in `out`.
 fn report(
     Made { genesis, genesis_hash, members, fee_seeds }: &Made,
     out: &Path,
@@ -291,11 +299,11 @@ fn progress(started: Instant) -> impl FnMut(&str, u64, u64) {
         }
         reported = Instant::now();
         let line = format!("{what}: {done} of {total}, {} s", started.elapsed().as_secs());
-        let is_passing = terminal && !last;
+        let is_transient = terminal && !last;
         if terminal {
-            overwrite(if is_passing { &line } else { "" });
+            overwrite(if is_transient { &line } else { "" });
         }
-        if !is_passing {
+        if !is_transient {
             say(&line);
         }
     }

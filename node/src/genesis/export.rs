@@ -35,6 +35,8 @@ pub(super) struct ExportCommand {
 }
 
 impl ExportCommand {
+    /// Writes one export file for each state directory. An export has the shard's state at the
+    /// store's last cut, and the payments and operations that came after that cut.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let (genesis, network, hash, _) = network_from(&self.genesis, None)?;
         let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
@@ -47,8 +49,8 @@ impl ExportCommand {
                 .map_err(|text| anyhow!("{} has a store {text}", state.display()))?;
             let disk = Disk::new(Arc::new(store));
             let export = Export::read(&disk, &network, node, credit_bytes);
-            // An unreadable row looks like a missing one to `Export::read`, so check for a storage
-            // error first.
+            // `Export::read` cannot tell an unreadable database record from a missing one, so check
+            // for a storage error first.
             disk.failure()
                 .map_or(Ok(()), Err)
                 .with_context(|| format!("reading {}", state.display()))?;

@@ -1,5 +1,8 @@
-//! `smt-node genesis operator`: generates an operator's secret keys, and the public file that
-//! offers them for a new network.
+//! `smt-node genesis operator`: prepares a node operator to take part in founding a network.
+//!
+//! The command writes a secret key file for each replica that the operator offers to run. It also
+//! writes one public *operator file*, with the public keys and addresses of these replicas. The
+//! genesis is later built from the operator files of all founders.
 
 use super::{print, publish, words};
 use anyhow::{Context as _, anyhow, ensure};
@@ -33,6 +36,8 @@ pub(super) struct OperatorCommand {
 }
 
 impl OperatorCommand {
+    /// Generates the keys, writes all files, and prints their paths and the operator file's
+    /// fingerprint. Fails before writing anything if one of the files exists.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let (dir, public) =
             (self.out.join(KEYS_DIR), self.out.join(format!("{}.operator", self.name)));
@@ -69,6 +74,8 @@ impl OperatorCommand {
         ))
     }
 
+    /// Returns the address of each replica. If only one address is given, the replicas get every
+    /// second port starting at that address, because each needs the next port for JSON-RPC.
     fn hosts(&self) -> anyhow::Result<Vec<Host>> {
         let (seats, given) = (self.seats.unwrap_or(self.addresses.len()), self.addresses.len());
         ensure!((1..=SEATS_MAX).contains(&seats), "--seats {seats}: must be 1 to {SEATS_MAX}");

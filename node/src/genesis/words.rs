@@ -1,5 +1,11 @@
-//! Describes a genesis in text for the user. Each function returns one section, and every section
-//! but the first begins with an empty line.
+//! Formats the summary of a genesis that the `smt-node genesis` commands print for review.
+//!
+//! The summary has the sections `network`, `restart`, `limits`, `accounts`, `seats` and `start`,
+//! each returned by the function of that name. All but `network` begin with an empty line, so
+//! callers can simply concatenate them.
+//!
+//! The *address book* is a file that accompanies the genesis. It lists each seat's network address
+//! (`places`), and each seat's operator and key file (`holders`).
 
 use crate::admin::table::columns;
 use smt_base::host::socket_addr;
@@ -24,7 +30,8 @@ use std::path::Path;
 /// The maximum number of accounts that are listed with their balances.
 const ACCOUNTS_MAX: usize = 20;
 
-/// Returns the fingerprint that operators compare to confirm that they have the same operator file.
+/// Returns the fingerprint of the public file in which an operator offers replicas for a new
+/// network. Operators compare fingerprints to confirm that they have the same file.
 pub(super) fn fingerprint(operator: &Operator) -> Fingerprint {
     Fingerprint::of(operator.digest().as_bytes())
 }
@@ -115,7 +122,9 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
     Ok(columns(&rows.into_iter().chain(continued).collect::<Vec<_>>()))
 }
 
-/// Describes a restart: the epoch at which each old shard ended, and what the last cut did.
+/// Describes a restart, in which a new genesis continues a stopped network. Lists the epoch at
+/// which each old shard ended, and what the *last cut* did. That cut is computed offline from data
+/// exported from the old replicas' stores, and completes whatever was still in flight.
 pub(crate) fn restart(report: &Report) -> String {
     let row = |end: &ShardEnd| {
         let seats: Vec<String> =
@@ -155,7 +164,8 @@ pub(super) fn limits(genesis: &Genesis) -> String {
     )
 }
 
-/// Lists the largest balances, and the accounts that collect fees.
+/// Lists the largest balances, and the accounts that collect fees. Returns an empty string if the
+/// genesis continues an older network, because the accounts then come from that network's state.
 pub(super) fn accounts(genesis: &Genesis) -> String {
     if genesis.predecessor.is_some() {
         return String::new();
@@ -226,7 +236,7 @@ pub(super) fn seats(genesis: &Genesis, book: Option<&AddressBook>) -> String {
     }
     let size = genesis.committees.first().map_or(0, |committee| committee.len());
     let risks = holders.map(|holders| risks(holders, size)).unwrap_or_default();
-    format!("\n{}{risks}{}", columns(&rows), book.and_then(unreachable).unwrap_or_default())
+    format!("\n{}{risks}{}", columns(&rows), book.and_then(loopback_warning).unwrap_or_default())
 }
 
 /// Explains how to start a replica with the key file `keys`.
@@ -246,6 +256,8 @@ pub(super) fn start(genesis: &Genesis, dir: &Path, keys: &str) -> String {
 /// Describes which operators could stop or fork which shards alone, given committees of `size`
 /// seats.
 fn risks(holders: &BTreeMap<NodeId, Holder>, size: usize) -> String {
+    // Group the operators who could do the same harm to the same shards, to warn about them in one
+    // line.
     let mut alike: BTreeMap<_, Vec<String>> = BTreeMap::new();
     for ((power, name), shards) in
         powers(holders.iter().map(|(node, holder)| (*node, &holder.operator)))
@@ -290,7 +302,7 @@ fn risks(holders: &BTreeMap<NodeId, Holder>, size: usize) -> String {
 }
 
 /// Returns a warning if some replicas have a loopback address and others do not.
-fn unreachable(book: &AddressBook) -> Option<String> {
+fn loopback_warning(book: &AddressBook) -> Option<String> {
     let is_loopback = |text: String| {
         socket_addr(&text).map_or(text.contains("/localhost/"), |addr| addr.ip().is_loopback())
     };
@@ -306,6 +318,7 @@ fn unreachable(book: &AddressBook) -> Option<String> {
 /// Returns whether fees are burned, which is the case if they go to the default accounts for which
 /// no key exists.
 fn burns_fees(genesis: &Genesis) -> bool {
+    // Obtain the default fee accounts by building an empty genesis for the same network.
     let empty = Genesis::development(
         genesis.network,
         genesis.level,
@@ -315,6 +328,7 @@ fn burns_fees(genesis: &Genesis) -> bool {
     empty.with_limits(genesis.limits).fee_accounts == genesis.fee_accounts
 }
 
+/// Formats a number with a noun in the singular or plural, such as `3 accounts`.
 fn count(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }

@@ -1,4 +1,8 @@
-//! The command line of `smt-node join`.
+//! The command line of `smt-node join`, which starts a node from an endpoint's URL and a trusted
+//! genesis hash.
+//!
+//! The command fetches and verifies the genesis and the addresses of some replicas, fills in the
+//! settings that the user has left out, and then runs the node as `smt-node run` does.
 
 use super::endpoint::{self, Verified};
 use super::progress::Progress;
@@ -70,7 +74,8 @@ impl JoinCommand {
         self.run.settings(log)
     }
 
-    /// Runs until interrupted.
+    /// Obtains the genesis and the bootnodes, completes the settings, saves the network in the
+    /// wallet, and runs the node until it is interrupted.
     ///
     /// # Errors
     /// The endpoint is unusable or belongs to another network, or `smt-node run` fails.
@@ -87,6 +92,8 @@ impl JoinCommand {
         let kept = kept_file.exists().then(|| self.read(&kept_file)).transpose()?;
         let is_kept = kept.is_some();
         let given = settings.genesis.as_deref().map(|file| self.read(file)).transpose()?;
+        // With a local genesis file, one request is enough to compare the endpoint's hash.
+        // Otherwise download the whole file, which can take several requests.
         let reply = if is_kept || given.is_some() {
             client.call::<GetGenesis>(&GenesisQuery::default())
         } else {
@@ -97,6 +104,7 @@ impl JoinCommand {
         admission::check(&settings, &verified.genesis, &state)?;
 
         let shard = shard(&verified, &state)?;
+        // Choose a shard to follow, unless a key file determines the node's shard.
         if settings.keys.is_none() && settings.next_keys.is_none() && settings.faucet_key.is_none()
         {
             settings.follow.get_or_insert_with(|| shard.to_string());
@@ -145,6 +153,7 @@ impl JoinCommand {
         })
     }
 
+    /// Reads a genesis file, and verifies it against `--genesis-hash`.
     fn read(&self, file: &Path) -> anyhow::Result<Verified> {
         let bytes = durable::read(file, MAX_GENESIS_BYTES)
             .with_context(|| format!("cannot read {}", file.display()))?;
@@ -184,6 +193,7 @@ impl JoinCommand {
     }
 }
 
+/// Prints a summary of the network that is being joined, and the node's state directory.
 fn describe(Verified { genesis, hash, .. }: &Verified, state: &Path) -> anyhow::Result<()> {
     let shards = ShardAddress::count(genesis.level);
     say(&format!("genesis  {hash}, verified\nnetwork  kind: {}, shards: {shards}", genesis.kind()));
@@ -198,6 +208,8 @@ fn describe(Verified { genesis, hash, .. }: &Verified, state: &Path) -> anyhow::
 /// spreads followers over the committees.
 fn shard(verified: &Verified, state: &Path) -> anyhow::Result<ShardAddress> {
     let (identity, random) = (Store::identity(state)?, RandomState::new());
+    // A store records the network and the node that it belongs to. Compare that record with the one
+    // that a follower of this shard would have written.
     let is_followed = |shard| {
         identity == Some(hex::encode(start::identity(verified.hash, NodeId::follower(shard))))
     };

@@ -1,4 +1,8 @@
-//! Fetches the genesis and the bootnodes from an endpoint that is not trusted.
+//! Fetches the genesis and the bootnodes for `smt-node join`, from an endpoint that is not trusted.
+//!
+//! The genesis is verified against the hash that the user has given. The bootnodes are the replicas
+//! that the new node dials first. They are taken from *address records*, in each of which a replica
+//! has signed its own network addresses.
 
 use anyhow::{Context as _, bail, ensure};
 use smt_api::methods::{GetBootnodes, GetHandOvers};
@@ -19,16 +23,18 @@ use std::collections::BTreeSet;
 /// The maximum number of replicas to use as bootnodes. The node stays connected to them.
 const BOOTNODES_MAX: usize = 8;
 
-/// A genesis with the hash that the user has given.
+/// A genesis that has been verified against the hash that the user has given.
 pub(super) struct Verified {
+    /// The bytes of the genesis file.
     pub(super) file: Vec<u8>,
     pub(super) genesis: Genesis,
+    /// The shards and committees at genesis.
     pub(super) network: Network,
     pub(super) hash: Digest,
 }
 
 impl Verified {
-    /// Computes the hash of a genesis file, and compares it with `hash`.
+    /// Decodes a genesis file. Fails unless its genesis hash equals `hash`.
     pub(super) fn new(file: Vec<u8>, hash: Digest) -> anyhow::Result<Verified> {
         let genesis = Genesis::from_bytes(&file, MAX_GENESIS_BYTES)
             .context("it is no genesis file, or one that needs a newer release")?;
@@ -50,16 +56,16 @@ pub(super) fn genesis(
     kept: Option<Verified>,
     given: Option<Verified>,
 ) -> anyhow::Result<Verified> {
-    match check_claim(url, &reply, hash) {
+    match check_reported_hash(url, &reply, hash) {
         Err(error) if kept.is_some() => say(&format!("warning: {error}")),
         claim => claim?,
     }
-    kept.or(given).map_or_else(|| fetched(url, reply, hash), Ok)
+    kept.or(given).map_or_else(|| genesis_from_reply(url, reply, hash), Ok)
 }
 
 /// Fails if the endpoint reports a genesis hash other than `hash`. An endpoint that has not
 /// answered passes this check.
-fn check_claim(
+fn check_reported_hash(
     url: &str,
     reply: &Result<GenesisReply, ClientError>,
     hash: Digest,
@@ -76,7 +82,8 @@ fn check_claim(
     Ok(())
 }
 
-fn fetched(
+/// Extracts the genesis file from the endpoint's reply, and verifies it against `hash`.
+fn genesis_from_reply(
     url: &str,
     reply: Result<GenesisReply, ClientError>,
     hash: Digest,
@@ -142,7 +149,8 @@ fn signed_records(
 /// Chooses the replicas to use as bootnodes, preferring those of `shard`, and returns their
 /// addresses.
 fn choose(mut records: Vec<AddressRecord>, shard: ShardAddress) -> Vec<PeerAddr> {
-    // A loopback address helps only if the whole network runs on this machine.
+    // A loopback address helps only if the whole network runs on this machine. So prefer the
+    // records that other machines can dial, which is what `is_plain(false)` tests.
     if records.iter().any(|record| record.is_plain(false)) {
         records.retain(|record| record.is_plain(false));
     }

@@ -1,5 +1,5 @@
-//! Reports a joining node's progress on standard error, as a bar on a terminal and as occasional
-//! lines elsewhere.
+//! Reports the progress of `smt-node join` on standard error, until the node has caught up with its
+//! shard. A terminal gets one line that is updated in place, and a log gets occasional new lines.
 
 use smt_api::schema::Readiness;
 use smt_base::output::{duration, overwrite, say};
@@ -7,6 +7,7 @@ use smt_server::member::Member;
 use std::io::{self, IsTerminal as _};
 use std::time::{Duration, Instant};
 
+/// The width of the progress bar, in characters.
 const BAR_CELLS: usize = 20;
 
 /// The maximum length of a line on a terminal, in characters. A longer line might wrap, and then
@@ -16,9 +17,10 @@ const LINE_MAX: usize = 79;
 /// Shortest interval between lines in a log.
 const LOG_PAUSE: Duration = Duration::from_secs(2);
 
-/// How long the node may be without a quorum before the user gets advice.
-const ALONE: Duration = Duration::from_secs(15);
+/// How long after the start the user gets advice if the node cannot reach a quorum of replicas.
+const ADVICE_DELAY: Duration = Duration::from_secs(15);
 
+/// The state of the progress display.
 pub(super) struct Progress {
     started: Instant,
     is_terminal: bool,
@@ -26,10 +28,12 @@ pub(super) struct Progress {
     shown: Option<(String, Instant)>,
     /// Advice for the case that the node cannot connect. It is `None` once it has been printed.
     advice: Option<String>,
+    /// Whether the node has become ready, which ends the reports.
     is_done: bool,
 }
 
 impl Progress {
+    /// Starts timing the join. `bootnodes` is only used in the advice about connection problems.
     pub(super) fn new(bootnodes: &[String]) -> Progress {
         let advice = format!(
             "smt-node: too few replicas answer; still trying. They may not have started yet, a \
@@ -47,7 +51,8 @@ impl Progress {
         }
     }
 
-    /// Reports the node's state. Does nothing once the node has become ready.
+    /// Prints the progress of the running node `member`. This is called several times a second. It
+    /// prints a final line when the node becomes ready, and nothing afterwards.
     pub(super) fn report(&mut self, member: &Member) {
         if self.is_done {
             return;
@@ -56,15 +61,16 @@ impl Progress {
         if health.readiness == Readiness::Ready {
             let (shard, took) = (member.replica().node().shard, duration(self.started.elapsed()));
             self.is_done = true;
-            return self.keep(&format!(
+            return self.print_permanent(&format!(
                 "smt-node: joined in {took}: shard {shard} is verified up to epoch {}. Leave this \
                  running; Ctrl-C stops it",
                 status.epoch
             ));
         }
-        let is_alone = health.readiness == Readiness::NoQuorum && self.started.elapsed() >= ALONE;
+        let is_alone =
+            health.readiness == Readiness::NoQuorum && self.started.elapsed() >= ADVICE_DELAY;
         if let Some(advice) = self.advice.take_if(|_| is_alone) {
-            self.keep(&advice);
+            self.print_permanent(&advice);
         }
         self.show(match status.syncing.zip(status.fetched_percent) {
             Some((text, percent)) => format!("{} {percent:3} % {text}", bar(percent)),
@@ -73,13 +79,15 @@ impl Progress {
     }
 
     /// Prints a line that later progress reports do not overwrite.
-    fn keep(&self, line: &str) {
+    fn print_permanent(&self, line: &str) {
         if self.is_terminal {
             overwrite("");
         }
         say(line);
     }
 
+    /// Prints a progress line if it differs from the previous line. In a log, the line is also
+    /// skipped if the previous one is more recent than `LOG_PAUSE`.
     fn show(&mut self, line: String) {
         let is_due = |(shown, at): &(String, Instant)| {
             *shown != line && (self.is_terminal || at.elapsed() >= LOG_PAUSE)

@@ -1,11 +1,18 @@
-//! The command line of `smt-node light`.
+//! The command line of `smt-node light`, the light client. This file also implements the offline
+//! subcommands `verify`, `audit` and `export`.
 //!
-//! A proof file holds a recursive proof of the network's state. That state consists of one header
-//! for each shard. The headers can differ in age, so the proof also states the time of the *oldest
-//! header*.
+//! A proof file holds a recursive proof of the network's state, which consists of one header for
+//! each shard. The proof shows that the *sums of money* that the shards have sent and received add
+//! up. The headers can differ in age, so the proof also states the time of the *oldest header*. The
+//! sums are only known to be right up to that time.
 //!
-//! The file may also hold a *path*, a Merkle proof that leads from the proven root through one
-//! shard's header to an account, a payment or an entry of an object's state.
+//! The file can also hold a *path*, a Merkle proof that leads from the proven root through one
+//! shard's header to an account, a payment or an entry of an object's state. A path can include a
+//! *link*, which proves that its shard's state continues the state in an earlier file.
+//!
+//! Proofs are checked with the network's own verifying keys, which are in its genesis and in its
+//! file `light.key`. Development networks use built-in keys instead, under which anybody can forge
+//! proofs.
 
 use super::fetch::{Fetch, fetch};
 use super::file::{path_of, read, refused};
@@ -113,6 +120,7 @@ struct Gap {
     max_gap: Option<MaxGap>,
 }
 
+/// Parses the value of `--max-gap`, which is a duration or `any`.
 fn parse_gap(text: &str) -> Result<MaxGap, humantime::DurationError> {
     if text == "any" {
         return Ok(MaxGap::ANY);
@@ -170,7 +178,7 @@ impl LightCommand {
     }
 }
 
-/// Reads a network's own verifying keys.
+/// Reads a network's own verifying keys from its file `light.key`.
 fn light_key(file: &Path) -> Result<LightKey, Failure> {
     let bytes = durable::read(file, 2 * VERIFYING_KEY_BYTES)
         .map_err(|error| Failure::file(file, &error))?;
@@ -182,8 +190,10 @@ fn light_key(file: &Path) -> Result<LightKey, Failure> {
 type Key = Option<LightKey>;
 
 impl Kind {
-    /// Returns the verifying key that the flags select. Without such flags, it returns the key of a
-    /// network that the wallet has pinned, together with that network.
+    /// Returns the verifying key that `--key` or `--development` selects. Without these flags,
+    /// takes the key from the wallet's stored copy of the genesis, and returns that network too.
+    /// The network is selected by the hash `genesis`, or else by `choice` (`--network` or the
+    /// wallet's default).
     fn key(
         &self,
         choice: &Choice,
@@ -215,10 +225,13 @@ struct Checker {
     key: Key,
     /// The fee of each payment, if the wallet has the genesis.
     fee: Option<u64>,
+    /// How much newer the header in a file's path is allowed to be than the proof's oldest header.
     max_gap: MaxGap,
 }
 
 impl Checker {
+    /// Builds a checker from the flags. Whatever they leave out comes from the wallet's copy of the
+    /// genesis.
     fn new(
         choice: &Choice,
         genesis: Option<Digest>,
@@ -242,6 +255,8 @@ impl Checker {
         })
     }
 
+    /// Verifies the bytes of a proof file, and returns what they prove. The error is a message for
+    /// the user.
     fn verify(&self, bytes: &[u8]) -> Result<Verified, String> {
         let verified = match &self.key {
             None => smt_verify::verify_development_within(bytes, &self.genesis.0, self.max_gap),
@@ -270,6 +285,7 @@ impl Checker {
         Ok((path_of(file, verified.path)?, verified.state.oldest_us))
     }
 
+    /// Returns who could forge proofs under this key, and so has to be trusted.
     fn trust(&self) -> Trust {
         self.key.as_ref().map_or(Trust::Everybody, |key| key.trust)
     }
@@ -360,6 +376,8 @@ fn text(bytes: &[u8]) -> String {
     str::from_utf8(bytes).map_or_else(|_| hex::encode(bytes), |text| format!("{text:?}"))
 }
 
+/// Runs `light verify`: verifies one file, and reports what it proves and how old that state is.
+/// With `--after`, also checks that the state continues the state in the earlier file.
 fn verify(choice: &Choice, flags: &Verify) -> Result<Report, Failure> {
     let checker = Checker::new(choice, flags.genesis, &flags.kind, &flags.gap)?;
     let bytes = read(&flags.file)?;
@@ -417,6 +435,7 @@ struct Date {
 }
 
 impl Date {
+    /// Formats a time in microseconds since 1970. The time 0 stands for the genesis.
     fn of(time_us: u64) -> Date {
         let old = "this state is old and may have changed since";
         if time_us == 0 {
@@ -442,6 +461,11 @@ impl Date {
     }
 }
 
+/// Runs `light audit`: checks that an account's balance has fallen by no more than its own payments
+/// and their fees explain.
+///
+/// Exactly two of the files must prove the account, at the start and at the end of the period. The
+/// others must prove the payments that the account has made in between.
 fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
     let checker = Checker::new(choice, flags.genesis, &flags.kind, &flags.gap)?;
     let (mut accounts, mut payments) = (Vec::new(), Vec::new());
@@ -459,6 +483,8 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
         }
     }
     accounts.sort_by_key(|(account, ..)| account.epoch);
+    // Each of the two is a tuple of the account, its path, and the time of its proof's oldest
+    // header.
     let [before, after] = accounts.as_slice() else {
         return Err(refused(format!("expected two files of the account, got {}", accounts.len())));
     };
@@ -477,6 +503,8 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
         }
     }
     payments.sort_by_key(|(payment, ..)| payment.seq);
+    // Drop a second file for the same payment, but only if its link is valid, so that the audit
+    // still sees any invalid link.
     payments.dedup_by(|(one, _, path), (other, ..)| one == other && path.follows(&after.1).is_ok());
     let payments: Vec<_> = payments.into_iter().map(|(.., path)| path).collect();
     let fee = flags
@@ -529,10 +557,15 @@ fn fee_of(file: &Path, hash: Digest) -> Result<u64, Failure> {
     Ok(smt_wallet::network::read_genesis(&bytes, Some(hash))?.0.limits.fee().0)
 }
 
+/// Runs `light export`: writes a file's Groth16 proof, its public input and the verifying key as
+/// JSON for snarkjs, an independent verifier. The proof is not verified here, and any path is left
+/// out.
 fn export(choice: &Choice, flags: &Export) -> Result<Report, Failure> {
     let bytes = read(&flags.file)?;
     let bundle = bytes.get(..smt_verify::PROOF_FILE_BYTES).unwrap_or(&bytes);
     let proven = ProofFile::from_bytes(bundle).map_err(|_| refused("this is no proof file"))?;
+    // The file states the hash of its network's verifying keys. Find the keys with that hash, and
+    // take the one that verifies proofs of the top triangle.
     let keys = &proven.state.keys;
     let top = match flags.kind.key(choice, None)?.0 {
         Some(key) => (key.hash.as_bytes() == keys).then(|| (*key.bytes.top(), key.trust)),

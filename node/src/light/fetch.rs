@@ -1,9 +1,10 @@
 //! `smt-node light fetch`: assembles a proof file from a node's answers. It does not verify the
 //! proof, which is left to `light verify`.
 //!
-//! A file holds the proof of the network's state and optionally a *path* from the proven root to an
-//! account, a payment or a value. With `--after`, it also holds a *link* from an earlier file's
-//! shard header to this file's.
+//! A file holds the recursive proof of the network's state. It can also hold a *path*, a Merkle
+//! proof from the proven root to an account, a payment or a value in an object's state. With
+//! `--after`, a *link* is inserted between the proof and the path. The link proves that the shard's
+//! header in this file continues the header in an earlier file.
 
 use super::file::{path_of, read, refused};
 use crate::object::cli::Signer;
@@ -75,6 +76,8 @@ fn prefix(client: &Client) -> Result<Hrp, Failure> {
 }
 
 impl Subject {
+    /// Returns the subject that the flags name, or `None` if they name none. If `--account` is not
+    /// an address, it is looked up as the name of a key in the wallet.
     fn of_flags(
         choice: &Choice,
         flags: &Fetch,
@@ -96,6 +99,8 @@ impl Subject {
         Ok(account.map(Subject::Account).or(payment).or(value.map(Subject::Value)))
     }
 
+    /// Returns the subject of an earlier file, given what its path proves (`shown`), so that the
+    /// same subject can be fetched again.
     fn of_file(shown: &Shown, client: &Client) -> Result<Subject, Failure> {
         let hrp = prefix(client)?;
         Ok(match shown {
@@ -134,6 +139,8 @@ impl Subject {
     }
 }
 
+/// Runs `light fetch`: downloads the newest proof with the requested path and link, and writes the
+/// file. `choice` selects the wallet and the network, and `rpc` is the endpoint from `--rpc`.
 pub(super) fn fetch(
     choice: &Choice,
     rpc: Option<String>,
@@ -156,6 +163,7 @@ pub(super) fn fetch(
         (None, Some(earlier)) => Some(Subject::of_file(&earlier.shown, &client)?),
         (subject, _) => subject,
     };
+    // A closed network serves an object's state only to the object's owner, so log in there.
     if let Some(Subject::Value(_)) = subject {
         let info = client.call::<methods::GetNodeInfo>(&Empty {}).map_err(failed)?;
         if info.closed {
@@ -174,6 +182,7 @@ pub(super) fn fetch(
             PROOF_FILE_BYTES..PROOF_FILE_BYTES,
             link(&client, &earlier.header, &later.header)?,
         );
+        // Check the path again, now with the link in front of it.
         drop(
             smt_verify::verify_path(split(&bytes).map_err(invalid)?.1, &state.global_root)
                 .map_err(invalid)?,

@@ -5,10 +5,13 @@ use smt_base::output::{Exit, Failure};
 use smt_verify::PROOF_FILE_VERSION;
 use std::path::Path;
 
+/// Builds the error with which a command rejects a proof file.
 pub(super) fn refused(error: impl std::fmt::Display) -> Failure {
     Failure::text(Exit::Failed, "proof_refused", error.to_string())
 }
 
+/// Reads a proof file without verifying it. Fails if the file is too large, or if its version is
+/// newer than this release supports.
 pub(super) fn read(file: &Path) -> Result<Vec<u8>, Failure> {
     let bytes = durable::read(file, smt_verify::FILE_BYTES_MAX)
         .map_err(|error| Failure::file(file, &error))?;

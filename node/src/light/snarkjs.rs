@@ -1,19 +1,23 @@
-//! Exports a proof for snarkjs, an independent verifier.
+//! Converts a Groth16 proof and its verifying key to the JSON of snarkjs, an independent verifier.
+//! `smt-node light export` writes the result to files.
 
 use ark_bn254::{Bn254, Fr, G1Affine, G2Affine};
 use ark_groth16::{Proof, VerifyingKey};
 use serde_json::{Value, json};
 
+/// Encodes a G1 point as decimal projective coordinates with z = 1.
 fn g1(point: &G1Affine) -> Value {
     json!([point.x.to_string(), point.y.to_string(), "1"])
 }
 
+/// Encodes a G2 point like `g1`. Each coordinate is a pair of field elements.
 fn g2(point: &G2Affine) -> Value {
     let pair = |value: ark_bn254::Fq2| json!([value.c0.to_string(), value.c1.to_string()]);
     json!([pair(point.x), pair(point.y), ["1", "0"]])
 }
 
 /// Returns the names and contents of `proof.json`, `public.json` and `verification_key.json`.
+/// `claim` is the proof's only public input.
 pub(super) fn files(
     proof: &Proof<Bn254>,
     claim: Fr,

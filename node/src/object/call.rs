@@ -1,12 +1,20 @@
 //! `object call`: lists an object's methods, or calls one of them.
 //!
-//! A *getter* only reads the object. A *mutator* changes it, and a call of a mutator can carry
-//! money or can be merely simulated.
+//! How a method is called depends on its kind and on the flags:
+//!
+//! - A getter is answered by the node, without a signed operation.
+//! - A mutator is signed and submitted as an operation. On a network with prices, the object
+//!   normally pays the gas. The caller pays with `--own-gas`, and for calls of the registry.
+//! - With `--pay`, the call is sent as a payment to the object, with the method and the arguments
+//!   in the memo.
+//! - With `--simulate`, the node only reports what the mutator would answer and cost.
+//!
+//! An object's *description* lists the names, ids and types of its methods and events.
 
 use super::cli::Call;
 use super::operate::Signing;
-use super::purchase::provide_gas;
-use super::session::{Known, Session, method, usage};
+use super::purchase::buy_missing_gas;
+use super::session::{FoundObject, Session, method, usage};
 use super::{gas, ownership, preview, storage};
 use crate::wallet::commands::pay;
 use serde_json::json;
@@ -24,8 +32,10 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 /// How long a call may take before the command tells the user that it is waiting.
-const SILENCE: Duration = Duration::from_secs(2);
+const WAIT_NOTICE_DELAY: Duration = Duration::from_secs(2);
 
+/// Runs `object call` in one of the ways that the module header lists. `key` loads the signing key,
+/// and is called only for a mutator.
 pub(super) fn run(
     session: &Session,
     flags: &Call,
@@ -33,9 +43,11 @@ pub(super) fn run(
 ) -> Result<Report, Failure> {
     let mut object = session.find(&flags.object)?;
     let Some(name) = &flags.method else { return Ok(list_interface(&object)) };
-    let patience = Duration::from_secs(flags.timeout.into());
+    let timeout = Duration::from_secs(flags.timeout.into());
+    // Verify the description before signing. With a forged description, the node could map the name
+    // to the id of another method.
     if method(&object.description, name)?.kind != MethodKind::Getter && !flags.simulate {
-        (object, _) = session.verified(&flags.object, patience)?;
+        (object, _) = session.verified(&flags.object, timeout)?;
     }
     let method = method(&object.description, name)?;
     let arguments = values::arguments(method, &flags.arguments, session.hrp).map_err(usage)?;
@@ -55,7 +67,7 @@ pub(super) fn run(
             again,
             ..Request::new(object.address, amount, memo)
         };
-        return call_paying(session, &key()?, method, &request, patience);
+        return call_paying(session, &key()?, method, &request, timeout);
     }
     if flags.once.idempotency_key.is_some() || flags.once.again {
         return Err(usage(
@@ -69,8 +81,8 @@ pub(super) fn run(
         )));
     }
     if method.kind == MethodKind::Getter {
-        let answer = session.reading(&flags.signer, |session| {
-            session.ask(&object, method, arguments.clone(), flags.confirmed)
+        let answer = session.read_with_login(&flags.signer, |session| {
+            session.call_getter(&object, method, arguments.clone(), flags.confirmed)
         })?;
         return Ok(Report::new(text(&method.returns, &answer), json!({ "answer": answer })));
     }
@@ -91,11 +103,11 @@ pub(super) fn run(
     let effect =
         if is_registry { confirm_registry_call(session, &signer, method.id, flags)? } else { None };
     if pays_itself {
-        provide_gas(session, &signer, (None, flags.yes))?;
+        buy_missing_gas(session, &signer, (None, flags.yes))?;
         signer = signer.with_own_gas();
     }
     signer.announce(&method.name);
-    let operate = || signer.operate((object.address, method.id, &arguments), patience);
+    let operate = || signer.operate((object.address, method.id, &arguments), timeout);
     let done = if is_sponsored {
         noting_delay(flags.timeout, operate)
             .map_err(|failure| gas::advise(session, &object.address, failure))?
@@ -107,12 +119,14 @@ pub(super) fn run(
     Ok(Report::new(effect.unwrap_or_else(|| text(&method.returns, &answer)), json))
 }
 
-/// Runs `call`, and prints a note if it takes long. The client library gives no sign while it waits
-/// for the object's gas rate to allow the call.
+/// Runs `call`, and prints a note if it takes long. An object spends only a limited amount of gas
+/// per second on a caller, and the client library waits silently when that limit is reached.
+/// `timeout` is in seconds, and is only quoted in the note.
 fn noting_delay<T>(timeout: u32, call: impl FnOnce() -> T) -> T {
+    // Returning drops `_running`, which wakes the thread and cancels the note.
     let (_running, ended) = mpsc::channel::<()>();
     std::thread::spawn(move || {
-        if ended.recv_timeout(SILENCE) == Err(RecvTimeoutError::Timeout) {
+        if ended.recv_timeout(WAIT_NOTICE_DELAY) == Err(RecvTimeoutError::Timeout) {
             say(&format!(
                 "Waiting up to {timeout} s in all. The object's rate of gas for this caller may \
                  be used up."
@@ -126,7 +140,7 @@ fn noting_delay<T>(timeout: u32, call: impl FnOnce() -> T) -> T {
 fn simulate(
     session: &Session,
     signer: &Signing,
-    (object, method, arguments): (&Known, &Method, &[u8]),
+    (object, method, arguments): (&FoundObject, &Method, &[u8]),
     warning: Option<String>,
 ) -> Result<Report, Failure> {
     warning.iter().for_each(|text| say(&format!("warning: {text}")));
@@ -148,13 +162,14 @@ fn simulate(
     ))
 }
 
-/// Sends the call as a payment, through the wallet's journal, and prints the verified answer.
+/// Sends a call with money as a payment, and reports the method's verified answer. The wallet's
+/// journal records the payment, so repeating an interrupted command does not pay twice.
 fn call_paying(
     session: &Session,
     signer: &Signing,
     method: &Method,
     request: &Request,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<Report, Failure> {
     let network = session.pinned()?;
     let fee = if network.fee() > Amount::ZERO {
@@ -163,13 +178,13 @@ fn call_paying(
         String::new()
     };
     signer.announce(&format!("{} and a payment of {}{fee}", method.name, request.amount));
-    let (mut report, answer) = pay(network, &session.remote, &signer.key, request, patience)
+    let (mut report, answer) = pay(network, &session.remote, &signer.key, request, timeout)
         .map_err(|mut failure| {
             let is_poor = [ErrorKind::InsufficientFunds, ErrorKind::UnknownAccount]
                 .iter()
                 .any(|kind| failure.kind == kind.word());
             if is_poor && failure.reported.is_none() {
-                let key = session.show(&signer.key.public().address());
+                let key = session.format_address(&signer.key.public().address());
                 failure.message.push_str(&format!(
                     "\nsend money to {key}, or sign with another key (--from NAME)"
                 ));
@@ -208,7 +223,7 @@ fn confirm_registry_call(
         }
         [object] if method == RegistryMethod::Remove as u32 => {
             let question = preview::removal(session, &session.parse(object)?)?;
-            provide_gas(session, signer, (Some(&question), flags.yes)).map(|()| None)
+            buy_missing_gas(session, signer, (Some(&question), flags.yes)).map(|()| None)
         }
         [object, program] if method == RegistryMethod::Upgrade as u32 => {
             let program = Digest::from_hex(&without_0x(program).to_ascii_lowercase());
@@ -250,12 +265,13 @@ fn define(of: &Type, lines: &mut Vec<String>) {
     }
 }
 
+/// Formats fields or arguments as `name: type, name: type`.
 fn listed(all: &[Named]) -> String {
     all.iter().map(|Named { name, of }| format!("{name}: {of}")).collect::<Vec<_>>().join(", ")
 }
 
 /// Lists an object's methods and events, and the types that they use.
-fn list_interface(object: &Known) -> Report {
+fn list_interface(object: &FoundObject) -> Report {
     let description = &object.description;
     let method = |method: &Method| {
         let kind = match method.kind {

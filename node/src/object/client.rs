@@ -2,10 +2,10 @@
 //! `smt-client`, so the command also writes a copy of that library, unless the user's project
 //! already has it as a package.
 
-use super::build::described;
+use super::build::compile_program;
 use super::cli::Client;
 use super::files::relative;
-use super::operate::PATIENCE;
+use super::operate::CALL_TIMEOUT;
 use super::registry::confirm;
 use super::session::{Session, usage};
 use super::template::{library_files, write};
@@ -19,18 +19,25 @@ use std::path::{Path, PathBuf};
 /// The library's name in npm, PyPI and crates.io.
 const PACKAGE: &str = "smt-client";
 
+/// Runs `object client` for a program's folder or for an existing object. Either one provides the
+/// *description* of the program's methods and types, from which the client is generated. `session`
+/// connects to a node, and is called only for an object.
 pub(super) fn run(
     flags: &Client,
     session: impl Fn() -> Result<Session, Failure>,
 ) -> Result<Report, Failure> {
     let folder = Path::new(&flags.source);
     if folder.is_dir() {
-        return write_for_folder(flags, &described(folder)?.1);
+        return write_for_folder(flags, &compile_program(folder)?.1);
     }
     // Verify the description, because the generated client will sign calls based on it.
     let session = session()?;
-    let (object, _) = session.verified(&flags.source, PATIENCE)?;
-    write_client(flags, &object.description, &format!("at {}", session.show(&object.address)))
+    let (object, _) = session.verified(&flags.source, CALL_TIMEOUT)?;
+    write_client(
+        flags,
+        &object.description,
+        &format!("at {}", session.format_address(&object.address)),
+    )
 }
 
 /// Writes the client of a program whose folder has been compiled.
@@ -39,10 +46,14 @@ pub(super) fn write_for_folder(
     description: &Description,
 ) -> Result<Report, Failure> {
     // Use a relative path, so that the generated file is the same in every checkout.
-    let way = relative(&resolved(&flags.out), &resolved(flags.source.as_ref()));
-    write_client(flags, description, &format!("in the folder ./{}", way.display()))
+    let relative_path = relative(&resolved(&flags.out), &resolved(flags.source.as_ref()));
+    write_client(flags, description, &format!("in the folder ./{}", relative_path.display()))
 }
 
+/// Generates the client's file in `--out`, and copies the library there if necessary.
+///
+/// `place` tells where the program came from, such as `at ADDRESS`. It goes into a `Source:`
+/// comment on the file's last line, by which a later run recognises a client of the same program.
 fn write_client(flags: &Client, description: &Description, place: &str) -> Result<Report, Failure> {
     let (out, language) = (flags.out.as_path(), flags.language);
     let library = flags.library.unwrap_or(if has_package(out, language) {
@@ -86,6 +97,10 @@ fn write_client(flags: &Client, description: &Description, place: &str) -> Resul
 /// The program chooses the file's name, so the file may be one that the user wrote, which is an
 /// error. It may also be the client of another program with different method ids, in which case the
 /// user is asked.
+///
+/// `code` is the new client. `label` begins the comment on a client's last line, and `source` is
+/// the rest of that line in the new client. Nothing is asked if the code or the source is
+/// unchanged.
 fn confirm_replacing(
     path: &Path,
     code: &str,
@@ -111,7 +126,7 @@ fn confirm_replacing(
     confirm("Replace it?", yes)
 }
 
-/// Where the copy of the library goes.
+/// Returns the folder in `out` that the library is copied to.
 fn copy_in(out: &Path, language: Language) -> PathBuf {
     out.join(if matches!(language, Language::Python) { "smt_client" } else { PACKAGE })
 }
@@ -201,7 +216,7 @@ fn python_has(folder: &Path) -> Option<bool> {
     Some(declared.chain(listed.map(str::to_owned)).any(|text| names_package(&text)))
 }
 
-/// Whether requirements name the package, in any spelling or as a wheel's file.
+/// Returns whether Python requirements name the package, in any spelling or as a wheel's file name.
 fn names_package(text: &str) -> bool {
     let text = text.to_ascii_lowercase().replace('_', "-");
     let words =

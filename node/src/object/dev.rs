@@ -2,6 +2,10 @@
 //! page for it. Saving a source file upgrades the object and keeps its state.
 //!
 //! The *workbench* is the built-in page with which a developer inspects and calls the object.
+//!
+//! A *module* is the program compiled to WebAssembly, and its *description* lists its methods and
+//! stored fields. A program *fits* an object if it is compatible with the object's current program,
+//! so that the object can be upgraded.
 
 mod network;
 mod owner;
@@ -44,6 +48,11 @@ struct Remembered {
     object: String,
 }
 
+/// Runs `object dev` until it is interrupted.
+///
+/// First builds the program, connects to a network, creates or upgrades the folder's object, and
+/// starts the web server. Then loops, printing the object's operations and upgrading the object
+/// whenever a source file changes. A failed build or upgrade is reported, and the loop continues.
 pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report, Failure> {
     let folder = flags.folder.as_path();
     let mut sources = Sources::new(folder);
@@ -52,13 +61,14 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     let _bundler = page::Bundler::start(folder)?;
     let (session, own_network) = connect(remote, choice, flags)?;
     let signer = &Signing::of(choice.dir()?, &session, &flags.signer)?;
-    take_money(&session, signer)?;
-    let (object, mut program) = start(&session, signer, flags, &module)?;
+    top_up_from_faucet(&session, signer)?;
+    let (object, mut program) = create_or_upgrade(&session, signer, flags, &module)?;
     say(&gas::labelled(gas::summary(&session, &object).0));
     let site = site(&session, signer, flags, object, own_network.is_some())?;
     let mut version = 0u32;
+    // Tells the web pages where the object is and which methods it has. `version` counts upgrades.
     let show = |version: u32| -> Result<(), Failure> {
-        let found = session.find(&session.show(&object))?;
+        let found = session.find(&session.format_address(&object))?;
         let url = session.remote.url()?.replacen("http", "ws", 1);
         let description: Value = serde_json::from_str(&found.info.description).unwrap_or_default();
         let page = json!({
@@ -73,11 +83,12 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     let port = server::serve(flags.port, site.clone())?;
     say(&format!(
         "{}\n\n{}\n\nSave a source file to upgrade it. Ctrl-C ends.",
-        session.show(&object),
+        session.format_address(&object),
         site.urls(port)
     ));
 
-    let address = AddressText(session.show(&object));
+    let address = AddressText(session.format_address(&object));
+    // Start beyond the end of the log, so that only new operations are printed.
     let mut query = OperationsQuery {
         object: address,
         from: Some(Decimal(u64::MAX)),
@@ -86,7 +97,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     };
     loop {
         std::thread::sleep(POLL_INTERVAL);
-        log(&session, &object, &mut query);
+        print_new_operations(&session, &object, &mut query);
         if !sources.have_changed() {
             continue;
         }
@@ -128,8 +139,8 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     }
 }
 
-/// Prepares an upgrade: asks for confirmation if it would delete entries, publishes the program,
-/// and buys the storage and gas that the object lacks.
+/// Prepares an upgrade: asks for confirmation if it would delete stored data, publishes the
+/// program, and buys the storage and gas that the object lacks. Returns the program's hash.
 fn prepare_upgrade(
     session: &Session,
     signer: &Signing,
@@ -149,8 +160,8 @@ fn prepare_upgrade(
 
 /// Builds the web site for the object. `is_own` tells whether this command has started the network.
 ///
-/// The workbench is given the genesis hash to verify answers against. The hash is left out if it
-/// may have come from the endpoint unverified.
+/// The workbench is given the genesis hash to verify answers against, unless the only source of
+/// that hash is the endpoint itself.
 fn site(
     session: &Session,
     signer: &Signing,
@@ -165,8 +176,11 @@ fn site(
     // never accepts an endpoint's genesis unverified.
     let is_known = is_own || session.remote.name().is_some() || !pinned.genesis().is_development();
     let pin = is_known.then_some(genesis_hash);
-    let workbench =
-        pages::standalone_page(Some(session.remote.url()?), pin, Some(&session.show(&object)));
+    let workbench = pages::standalone_page(
+        Some(session.remote.url()?),
+        pin,
+        Some(&session.format_address(&object)),
+    );
     let owner = Owner::new(signer.key.clone(), pinned.genesis().network, genesis_hash, object);
     let identity = [genesis_hash.0, object.0].concat();
     Ok(Site::new(&flags.folder, (!flags.shared_origin).then_some(&identity), workbench, owner))
@@ -174,9 +188,9 @@ fn site(
 
 /// Returns whether the network's money comes from a faucet, so that purchases need no confirmation.
 ///
-/// The answer depends on the network's number, not on the endpoint's claim to have a faucet, which
-/// could be false. Lying about the number gains the endpoint nothing: everything that is signed
-/// includes it, so the signatures would be invalid on the real network.
+/// The answer is derived from the network's id, which encodes the kind of network. An endpoint's
+/// claim to have a faucet could be false. A false id gains the endpoint nothing: everything that is
+/// signed includes the id, so the signatures would be invalid on the real network.
 fn is_play_money(session: &Session) -> bool {
     let kind = smt_types::NetworkKind::of_number(smt_types::NetworkId(session.info.network));
     kind != smt_types::NetworkKind::Value
@@ -185,10 +199,10 @@ fn is_play_money(session: &Session) -> bool {
 /// Tops up the signer's account from a development network's faucet, if storage costs money and the
 /// balance is low. Test networks are left out, because their faucets would refuse this amount to
 /// anybody who has already had money today.
-fn take_money(session: &Session, signer: &Signing) -> Result<(), Failure> {
+fn top_up_from_faucet(session: &Session, signer: &Signing) -> Result<(), Failure> {
     let is_wanted = session.hrp == Hrp::Dev && session.prices().is_some();
     let Some(faucet) = session.info.faucet.as_ref().filter(|_| is_wanted) else { return Ok(()) };
-    let address = AddressText(session.show(&signer.key.public().address()));
+    let address = AddressText(session.format_address(&signer.key.public().address()));
     let account =
         session.remote.call::<methods::GetAccount>(&ByAddress { address: address.clone() });
     if !account.is_ok_and(|account| account.balance.0 > faucet.amount_max.0 / 2) {
@@ -201,14 +215,14 @@ fn take_money(session: &Session, signer: &Signing) -> Result<(), Failure> {
 }
 
 /// Prints the operations that have run on the object since the last poll.
-fn log(session: &Session, object: &Address, query: &mut OperationsQuery) {
+fn print_new_operations(session: &Session, object: &Address, query: &mut OperationsQuery) {
     // After an error, the next poll fetches the same operations.
     let Ok(page) = session.remote.call::<methods::GetOperations>(query) else { return };
     query.from = Some(page.next);
     if page.operations.is_empty() {
         return;
     }
-    if let Ok(known) = session.find(&session.show(object)) {
+    if let Ok(known) = session.find(&session.format_address(object)) {
         page.operations.iter().for_each(|record| say(&inspect::line(session, &known, record)));
     }
 }
@@ -243,7 +257,7 @@ fn connect(
 
 /// Returns the folder's object, upgraded to `module`, and the program's hash. Creates a new object
 /// if the folder has none in this network, or if the program does not fit the existing one.
-fn start(
+fn create_or_upgrade(
     session: &Session,
     signer: &Signing,
     flags: &Dev,
@@ -274,7 +288,9 @@ fn start(
             Ok(()) => return Ok((known.address, program)),
             // Do not replace the object if the user chose to keep its entries, or if the upgrade
             // may succeed later.
-            Err(failure) if failure.kind == preview::KEPT || failure.exit == Exit::Unfinished => {
+            Err(failure)
+                if failure.kind == preview::NOT_CONFIRMED || failure.exit == Exit::Unfinished =>
+            {
                 return Err(failure);
             }
             Err(failure) => say(&format!(
@@ -284,7 +300,7 @@ fn start(
         }
     }
     let arguments = publish::init_arguments(session, module, &flags.arguments)?;
-    let supplies = Supplies { units: FIRST_UNITS, gas: gas::first(session, None)? };
+    let supplies = Supplies { units: FIRST_UNITS, gas: gas::initial_gas(session, None)? };
     let object = publish::deploy(
         session,
         signer,
@@ -292,7 +308,7 @@ fn start(
         supplies,
         (None, is_play_money(session)),
     )?;
-    let remembered = Remembered { genesis_hash, object: session.show(&object) };
+    let remembered = Remembered { genesis_hash, object: session.format_address(&object) };
     let text = serde_json::to_vec(&remembered).unwrap_or_default();
     let folder = flags.folder.join("target");
     std::fs::create_dir_all(folder)

@@ -1,5 +1,20 @@
-//! Formats the raw keys and values of an object's state as readable fields, rows and indexes.
-//! `sdk/object/src/table` documents the keys of tables.
+//! Makes an object's raw state readable, for `object state`, `object replay` and previews of
+//! upgrades.
+//!
+//! The state is a map from byte strings to byte strings, and an *entry* here is one key with its
+//! value. A program declares named, typed *fields*, which its `Description` lists. Each field is
+//! stored in one or more entries, whose keys begin with the field's name and a zero byte. The rest
+//! of the key depends on the kind of field:
+//!
+//! - A single value has nothing more in its key.
+//! - A list has an entry for each position.
+//! - A *presence* field has an entry for each user who is currently online.
+//! - A table has an entry for each row, under the row's key. The entries of its secondary indexes
+//!   are marked by the byte `INDEX`. `sdk/object/src/table` documents these keys.
+//!
+//! The last three kinds also store their length, under the key that ends after the zero byte.
+//!
+//! The parameter `hrp` is the network's Bech32 prefix, which is needed to format addresses.
 
 use ciborium::Value;
 use smt_api::values;
@@ -13,23 +28,29 @@ use smt_types::address::Hrp;
 const PRESENT: u8 = b'v';
 
 /// The readable name of an entry, and the type of its value, both decoded from the entry's key.
-pub(super) struct Place {
+pub(super) struct DecodedKey {
     /// The name, such as `jobs[7]` or `jobs.by_due[[1500,7]]`.
     pub(super) name: String,
     content: Content,
 }
 
+/// How an entry's value is encoded.
 enum Content {
+    /// CBOR of this type.
     Data(Type),
     /// An index entry, whose value is the key of a row.
     Key(Type),
+    /// The entry matches no declared field, so its value is printed raw.
     Unknown,
 }
 
-impl Place {
-    pub(super) fn of(key: &[u8], description: &Description, hrp: Hrp) -> Place {
-        let known = description.state.iter().find_map(|field| Place::in_field(field, key, hrp));
-        known.unwrap_or_else(|| Place { name: raw(key), content: Content::Unknown })
+impl DecodedKey {
+    /// Decodes an entry's key. If the key matches no field of the program, the raw key serves as
+    /// the name.
+    pub(super) fn of(key: &[u8], description: &Description, hrp: Hrp) -> DecodedKey {
+        let known =
+            description.state.iter().find_map(|field| DecodedKey::in_field(field, key, hrp));
+        known.unwrap_or_else(|| DecodedKey { name: raw(key), content: Content::Unknown })
     }
 
     /// Formats a value that is stored in this entry.
@@ -41,7 +62,9 @@ impl Place {
         }
     }
 
-    fn in_field(field: &Field, key: &[u8], hrp: Hrp) -> Option<Place> {
+    /// Decodes `key` as an entry of `field`. Returns `None` if it belongs to another field or is
+    /// malformed.
+    fn in_field(field: &Field, key: &[u8], hrp: Hrp) -> Option<DecodedKey> {
         let (number, item) = (Type::Plain(Plain::U32), || Content::Data(field.of.clone()));
         let (suffix, content) = match (field.kind, within(field, key)?) {
             (FieldKind::Plain | FieldKind::Value, []) => (String::new(), item()),
@@ -67,7 +90,7 @@ impl Place {
             }
             _ => return None,
         };
-        Some(Place { name: format!("{}{suffix}", field.name), content })
+        Some(DecodedKey { name: format!("{}{suffix}", field.name), content })
     }
 }
 
@@ -98,6 +121,7 @@ fn raw(bytes: &[u8]) -> String {
     str::from_utf8(bytes).map_or_else(|_| bytes.escape_ascii().to_string(), str::to_owned)
 }
 
+/// Formats a CBOR value of the type `of` as JSON.
 fn show(of: &Type, value: &Value, hrp: Hrp) -> Option<String> {
     let mut cbor = Vec::new();
     ciborium::into_writer(value, &mut cbor).ok()?;
@@ -110,27 +134,42 @@ fn show_key(of: &Type, bytes: &[u8], hrp: Hrp) -> Option<String> {
     show(of, &decode(&mut bytes.get(..MAX_KEY_BYTES).unwrap_or(bytes))?, hrp)
 }
 
-/// Reads a key in the form of `sdk/object/src/table/order.rs`.
+/// Decodes one key of a table or an index, and advances `from` past it. Returns `None` if the key
+/// is malformed.
+///
+/// Keys have an order-preserving encoding, which `sdk/object/src/table/order.rs` specifies. The
+/// first byte gives the kind of value.
 fn decode(from: &mut &[u8]) -> Option<Value> {
     Some(match *from.split_off_first()? {
         1 => Value::Null,
         first @ (2 | 3) => Value::Bool(first == 3),
         4 => Value::Bytes(until_zero(from, unescape)?),
         5 => Value::Text(String::from_utf8(until_zero(from, unescape)?).ok()?),
+        // An address or a byte array of fixed size, preceded by its length.
         6 => from.split_off_first().and_then(|len| from.split_off(..usize::from(*len)))?.into(),
+        // A sequence (7), or an enum variant (8) as its number followed by its fields. A variant
+        // without fields becomes just its number.
         first @ (7 | 8) => match until_zero(from, decode)? {
             mut variant if first == 8 && variant.len() == 1 => variant.pop()?,
             parts => Value::Array(parts),
         },
+        // A 128-bit integer below or above CBOR's range, which is kept as bytes.
         0x63 | 0x9c => from.split_off(..16)?.into(),
+        // A negative integer n, encoded like −1 − n with all bits inverted.
         first @ 0x64..0x80 => {
             Value::Integer((!i128::from(magnitude(first, 0xff, from)?)).try_into().ok()?)
         }
+        // A non-negative integer.
         first @ 0x80..0x9c => magnitude(first, 0, from)?.into(),
         _ => return None,
     })
 }
 
+/// Reads an unsigned integer whose first byte, `first`, has already been consumed.
+///
+/// As in CBOR, the low five bits of that byte are the value itself if they are below 24. The values
+/// 24 to 27 mean that 1, 2, 4 or 8 big-endian bytes follow. Every byte is XORed with `mask`, which
+/// is `0xff` to undo the inversion of a negative integer and 0 otherwise.
 fn magnitude(first: u8, mask: u8, from: &mut &[u8]) -> Option<u64> {
     Some(match (first ^ mask) & 31 {
         short @ 0..24 => short.into(),
@@ -141,6 +180,8 @@ fn magnitude(first: u8, mask: u8, from: &mut &[u8]) -> Option<u64> {
     })
 }
 
+/// Reads one byte of a string in a key. A zero byte terminates the string, so the bytes 0 and 1 are
+/// escaped as `01 01` and `01 02`.
 fn unescape(from: &mut &[u8]) -> Option<u8> {
     match *from.split_off_first()? {
         1 => from.split_off_first()?.checked_sub(1),
@@ -148,6 +189,7 @@ fn unescape(from: &mut &[u8]) -> Option<u8> {
     }
 }
 
+/// Reads items with `read` up to a terminating zero byte, and consumes that byte too.
 fn until_zero<T>(from: &mut &[u8], read: fn(&mut &[u8]) -> Option<T>) -> Option<Vec<T>> {
     let mut items = Vec::new();
     while *from.first()? != 0 {
@@ -184,7 +226,7 @@ mod tests {
             (b"t\0\xffby_name\0\x05ann\0\x7f\0", b"\x7f", "t.by_name[\"ann\"] -1"),
             (b"t\0\xffgone\0", b"x", "t\\x00\\xffgone\\x00 x"),
         ] {
-            let place = Place::of(key, &description, Hrp::Dev);
+            let place = DecodedKey::of(key, &description, Hrp::Dev);
             assert_eq!(format!("{} {}", place.name, place.show(value, Hrp::Dev)), shown);
             assert_eq!(is_value(&description.state[0], key), shown.starts_with("t["));
         }

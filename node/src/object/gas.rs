@@ -2,12 +2,21 @@
 //!
 //! An object pays for its callers' gas up to a *rate* per second. It has one rate for each
 //! *member*, whom its program names, and one for all other callers together, the *guests*.
+//!
+//! Gas is prepaid. A *holder* is a key or an object that has a balance of gas. Part of an object's
+//! balance (`kept`) is a reserve that guests cannot spend. A call is accepted only while at least
+//! `CALL_GAS` is available to it. `FEE_GAS` is the gas that costs as much as one payment's fee.
+//!
+//! An object that another object has created can share its creator's balance and rates.
+//! `GasInfo::sponsor` is the address that they belong to.
+//!
+//! A *sealed* object can never be upgraded or removed, and its rates can only rise.
 
 use super::cli::Sponsor;
 use super::operate::Signing;
-use super::purchase::{gas_for, provide_gas};
+use super::purchase::{buy_missing_gas, gas_for};
 use super::registry::{bytes, call, check_owner};
-use super::session::{Known, Session, usage};
+use super::session::{FoundObject, Session, usage};
 use serde_json::{Value, json};
 use smt_api::error::ErrorKind;
 use smt_api::methods;
@@ -35,7 +44,7 @@ type Lines = Vec<(&'static str, String)>;
 
 /// Returns how much gas a new object gets for `amount` of money, or the default gas if no amount is
 /// given. On a network without prices, it gets none.
-pub(super) fn first(session: &Session, amount: Option<Amount>) -> Result<u64, Failure> {
+pub(super) fn initial_gas(session: &Session, amount: Option<Amount>) -> Result<u64, Failure> {
     match session.prices().map(|_| amount) {
         None | Some(Some(Amount::ZERO)) => Ok(0),
         Some(None) => Ok(FIRST_GAS),
@@ -55,22 +64,23 @@ pub(super) fn labelled(all: impl IntoIterator<Item = (&'static str, String)>) ->
     lines(all.into_iter().map(|(label, text)| format!("{label:8} {text}")))
 }
 
-/// Summarises an object's gas, and how many calls it can pay for. The summary is empty if the
-/// network has no prices or the node does not answer.
+/// Returns the first two lines of `describe`, which give an object's gas and how many calls that
+/// pays for, together with the full JSON. Both are empty if the network has no prices or the node
+/// does not answer.
 pub(super) fn summary(session: &Session, object: &Address) -> (Lines, Value) {
-    let known = session.prices().and_then(|_| session.find(&session.show(object)).ok());
+    let known = session.prices().and_then(|_| session.find(&session.format_address(object)).ok());
     let (mut lines, json) =
         known.and_then(|known| describe(session, object, Some(&known)).ok()).unwrap_or_default();
     lines.truncate(2);
     (lines, json)
 }
 
-/// Describes the gas of `holder` for `object show`, on a network with prices. `object` is `None` if
-/// the holder is a key.
+/// Describes the gas of `holder` for `object show`, as lines of text and as JSON. The network must
+/// have prices. `object` is `None` if the holder is a key.
 pub(super) fn describe(
     session: &Session,
     holder: &Address,
-    object: Option<&Known>,
+    object: Option<&FoundObject>,
 ) -> Result<(Lines, Value), Failure> {
     let info = session.gas(holder)?;
     let mut lines = vec![("funds", priced(session, info.balance.0))];
@@ -80,6 +90,7 @@ pub(super) fn describe(
         average(&costs.values().flatten().copied().collect::<Vec<_>>()).unwrap_or(SIMPLE_CALL_GAS);
     let [members, guests] = calls_left(&info, each);
     if *holder == session.registry_for(holder) {
+        // The registry's callers pay for themselves, so its balance and rates are irrelevant.
         lines.clear();
     } else {
         lines.extend([
@@ -98,8 +109,10 @@ pub(super) fn describe(
         lines.push(("sponsor", format!("{}, whose gas and rates these are", info.sponsor.0)));
     }
     if info.waits_for_gas {
-        lines
-            .push(("waiting", format!("scheduled calls wait for gas. {}", refill(session, &info))));
+        lines.push((
+            "waiting",
+            format!("scheduled calls wait for gas. {}", refill_advice(session, &info)),
+        ));
     }
     let mut methods = BTreeMap::new();
     for (method, all) in costs {
@@ -121,12 +134,13 @@ pub(super) fn describe(
     Ok((lines, json))
 }
 
-/// Returns the gas of the successful calls among an object's newest operations, by method. A closed
-/// network serves these operations only to the owner.
-fn recent_costs(session: &Session, object: &Known) -> BTreeMap<u32, Vec<u64>> {
+/// Returns the gas of each successful call among an object's newest operations, by method id. The
+/// result is empty if the request fails, as it does for anybody but the owner on a closed
+/// (access-restricted) network.
+fn recent_costs(session: &Session, object: &FoundObject) -> BTreeMap<u32, Vec<u64>> {
     let before = Some(Decimal(u64::MAX));
     let query = OperationsQuery {
-        object: session.show(&object.address).into(),
+        object: session.format_address(&object.address).into(),
         from: None,
         before,
         limit: None,
@@ -134,7 +148,8 @@ fn recent_costs(session: &Session, object: &Known) -> BTreeMap<u32, Vec<u64>> {
     let records = session.remote.call::<methods::GetOperations>(&query).map(|page| page.operations);
     let mut costs: BTreeMap<u32, Vec<u64>> = BTreeMap::new();
     for record in records.unwrap_or_default() {
-        // Skip method 0, which marks a reply that ran no method.
+        // Skip method 0. It marks the arrival of a reply from another object for which no method
+        // ran.
         if let Some(gas) = record.gas.filter(|_| record.method != 0 && record.error.is_none()) {
             costs.entry(record.method).or_default().push(gas.0);
         }
@@ -150,6 +165,7 @@ fn average(all: &[u64]) -> Option<u64> {
 /// numbers are rounded down to two significant digits.
 fn calls_left(info: &GasInfo, each: u64) -> [u64; 2] {
     [(info.member_rate.0, 0), (info.guests_rate.0, info.kept.0)].map(|(rate, kept)| {
+        // The last call can start when exactly `CALL_GAS` is left, so it is added to the count.
         let spare = info.balance.0.saturating_sub(kept).checked_sub(CALL_GAS).filter(|_| rate > 0);
         let count = spare
             .and_then(|spare| spare.checked_div(each))
@@ -160,7 +176,7 @@ fn calls_left(info: &GasInfo, each: u64) -> [u64; 2] {
 }
 
 /// Returns advice with the command that buys the object as much gas as a new object gets.
-fn refill(session: &Session, info: &GasInfo) -> String {
+fn refill_advice(session: &Session, info: &GasInfo) -> String {
     let price =
         session.price_of_gas(FIRST_GAS).map_or("MONEY".to_owned(), |price| price.to_string());
     format!(
@@ -174,16 +190,16 @@ fn refill(session: &Session, info: &GasInfo) -> String {
 pub(super) fn warning(
     session: &Session,
     signer: &Signing,
-    object: &Known,
+    object: &FoundObject,
 ) -> Result<Option<String>, Failure> {
     let info = session.gas(&object.address)?;
     if info.balance.0 < CALL_GAS {
         return Ok(Some(format!(
             "the object has too little gas, so the call needs --own-gas. {}",
-            refill(session, &info)
+            refill_advice(session, &info)
         )));
     }
-    let key = session.show(&signer.key.public().address());
+    let key = session.format_address(&signer.key.public().address());
     let is_owner = !object.info.sealed && object.info.owner == Some(key.into());
     let text =
         "the object has no gas for guests, so the call needs --own-gas unless your key is a member";
@@ -195,6 +211,7 @@ pub(super) fn warning(
 pub(super) fn advise(session: &Session, object: &Address, mut failure: Failure) -> Failure {
     let is_unpaid =
         [ErrorKind::NoGas, ErrorKind::RateUsedUp].iter().any(|kind| failure.kind == kind.word());
+    // `refused` marks an error from the program itself, which is free to use the same error kinds.
     let is_unpaid = is_unpaid && failure.fields.get("refused") != Some(&json!(true));
     let Some(Ok(info)) = is_unpaid.then(|| session.gas(object)) else { return failure };
     let remedy = match failure.fields.get("retry_after_ms").and_then(Value::as_u64) {
@@ -202,7 +219,8 @@ pub(super) fn advise(session: &Session, object: &Address, mut failure: Failure) 
             "Repeat the command in {} s, or give it a longer --timeout.",
             wait_ms.div_ceil(1_000)
         ),
-        None if failure.message.contains("object fund") => refill(session, &info),
+        // The node recommends `object fund` if the balance is too low, as opposed to the rate.
+        None if failure.message.contains("object fund") => refill_advice(session, &info),
         None => format!(
             "Its owner can raise the rate with `smt-node object sponsor {}`.",
             one_line(&info.sponsor.0)
@@ -218,6 +236,8 @@ fn rates_text(Rates { member, guests }: Rates) -> String {
     format!("{member} gas a second for each member, and {guests} for all guests together")
 }
 
+/// Runs `object sponsor`: sets the rates of an object that the signer owns. A rate that is not
+/// given stays unchanged. Asks for confirmation if the object is sealed.
 pub(super) fn sponsor(
     session: &Session,
     signer: &Signing,
@@ -238,7 +258,7 @@ pub(super) fn sponsor(
     let text = rates_text(rates);
     let question =
         format!("The object is sealed, so its rates can never be lowered. Let it spend {text}?");
-    provide_gas(session, signer, (object.info.sealed.then_some(question.as_str()), flags.yes))?;
+    buy_missing_gas(session, signer, (object.info.sealed.then_some(question.as_str()), flags.yes))?;
     set_rates(session, signer, &object.address, rates)?;
     let json =
         json!({ "member_rate": Decimal(rates.member), "guests_rate": Decimal(rates.guests) });
@@ -271,8 +291,8 @@ pub(super) fn is_worth_releasing(session: &Session, holder: &Address) -> Result<
     session.prices().map_or(Ok(false), |_| session.gas(holder).map(is_worth))
 }
 
-/// Warns before an object is sealed or handed over, if it currently spends its creator's gas.
-/// Afterwards the object needs gas of its own.
+/// Warns if an object currently spends its creator's gas. This is called before the object is
+/// sealed or given to a new owner, because it needs gas of its own afterwards.
 pub(super) fn warn_if_shared(session: &Session, object: &Address) -> Result<(), Failure> {
     let GasInfo { address, sponsor, .. } = session.gas(object)?;
     if sponsor != address {

@@ -1,8 +1,14 @@
 //! The commands that inspect an object: `watch`, `logs`, `replay` and `state`.
+//!
+//! The node returns arguments, answers and state as raw bytes. The commands decode them with the
+//! object's *description*, which lists the types of its methods, events and fields. An *entry* here
+//! is a key and its value in the object's state.
+//!
+//! A failure with `Exit::Unfinished` is temporary, so `watch` and `logs` wait and retry.
 
 use super::cli::{Logs, Replay, State, Watch};
-use super::entries::{Place, within};
-use super::session::{Known, Session, method, usage};
+use super::entries::{DecodedKey, within};
+use super::session::{FoundObject, Session, method, usage};
 use serde_json::{Value, json};
 use smt_api::methods;
 use smt_api::schema::{
@@ -30,12 +36,14 @@ fn print(line: &str) -> Result<(), Failure> {
 struct Outage(bool);
 
 impl Outage {
+    /// Records a failed request, and prints `why` if this begins an outage.
     fn begin(&mut self, why: &str) {
         if !std::mem::replace(&mut self.0, true) {
             say(&format!("waiting for the node: {why}"));
         }
     }
 
+    /// Records a successful request, and tells the user if this ends an outage.
     fn end(&mut self) {
         if std::mem::take(&mut self.0) {
             say("the node answers again");
@@ -56,6 +64,10 @@ fn events(session: &Session, topic: &Value) -> impl Iterator<Item = AnswerEvent>
     })
 }
 
+/// Runs `object watch`: prints a getter's answer whenever it changes, until interrupted.
+///
+/// Reads the answer once, and then follows a subscription. If the subscription fails or ends, both
+/// steps are repeated, so the command falls back to polling.
 pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
     let method = method(&object.description, &flags.method)?;
@@ -66,11 +78,11 @@ pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<R
         )));
     }
     let arguments = values::arguments(method, &flags.arguments, session.hrp).map_err(usage)?;
-    let (address, encoded) = (session.show(&object.address), hex::encode(&arguments));
+    let (address, encoded) = (session.format_address(&object.address), hex::encode(&arguments));
     let topic = json!({ "topic": "answer", "address": address, "method": method.id, "arguments": encoded, "patches": true });
     let (mut last, mut outage) = (None, Outage::default());
     loop {
-        match session.ask(&object, method, arguments.clone(), false) {
+        match session.call_getter(&object, method, arguments.clone(), false) {
             Ok(first) => {
                 outage.end();
                 let later = std::iter::once_with(|| events(session, &topic)).flatten();
@@ -108,17 +120,18 @@ fn argument(value: &Value, named: &Named) -> String {
 }
 
 /// Formats an operation for a log, with long values shortened.
-pub(super) fn line(session: &Session, object: &Known, record: &OperationRecord) -> String {
+pub(super) fn line(session: &Session, object: &FoundObject, record: &OperationRecord) -> String {
     operation(session, object, record, shortened)
 }
 
 /// Formats an operation with its log lines, events and messages. `show` formats each value.
 fn operation(
     session: &Session,
-    object: &Known,
+    object: &FoundObject,
     record: &OperationRecord,
     show: fn(&str) -> String,
 ) -> String {
+    // A reply to one of the object's messages is recorded with method 0 if no method handled it.
     let is_bare_reply = record.origin == Origin::Reply && record.method == 0;
     let method = object.description.method(record.method).filter(|_| !is_bare_reply);
     let call = method.map_or_else(
@@ -204,12 +217,14 @@ fn operation(
     output::lines(lines)
 }
 
+/// Runs `object logs`: polls the node for the object's operations and prints them. By default it
+/// prints new operations until interrupted. With `--once`, it prints past operations and returns.
 pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
-    let newest = if flags.once { 0 } else { u64::MAX };
+    let default_start = if flags.once { 0 } else { u64::MAX };
     let mut query = OperationsQuery {
-        object: AddressText(session.show(&object.address)),
-        from: Some(Decimal(flags.since.unwrap_or(newest))),
+        object: AddressText(session.format_address(&object.address)),
+        from: Some(Decimal(flags.since.unwrap_or(default_start))),
         before: None,
         limit: None,
     };
@@ -225,6 +240,7 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
                         line(session, &object, record)
                     })?;
                 }
+                // If the cursor has advanced, there may be more pages, so continue without a pause.
                 if query.from.replace(page.next) != Some(page.next) {
                     continue;
                 }
@@ -242,8 +258,8 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
 }
 
 /// Formats an entry that an operation has read or changed, with its values before and after.
-fn entry(session: &Session, object: &Known, touched: &Touched) -> String {
-    let place = Place::of(&touched.key.0, &object.description, session.hrp);
+fn entry(session: &Session, object: &FoundObject, touched: &Touched) -> String {
+    let place = DecodedKey::of(&touched.key.0, &object.description, session.hrp);
     let value = |bytes: &Option<HexBytes>| {
         bytes.as_ref().map_or("nothing".to_owned(), |bytes| place.show(&bytes.0, session.hrp))
     };
@@ -255,10 +271,12 @@ fn entry(session: &Session, object: &Known, touched: &Touched) -> String {
     }
 }
 
+/// Runs `object replay`: has the node rerun a past operation, and reports the operation, the
+/// entries that it read or changed, and its fuel.
 pub(super) fn replay(session: &Session, flags: &Replay) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
     let query = ReplayQuery {
-        object: AddressText(session.show(&object.address)),
+        object: AddressText(session.format_address(&object.address)),
         ordinal: Decimal(flags.ordinal),
     };
     let found = session.remote.call::<methods::ReplayOperation>(&query)?;
@@ -275,16 +293,20 @@ pub(super) fn replay(session: &Session, flags: &Replay) -> Result<Report, Failur
 /// Prints the entries of an object's state page by page, so that a large state is never held in
 /// memory.
 pub(super) fn state(session: &Session, flags: &State, as_json: bool) -> Result<Report, Failure> {
-    let Known { address, description, .. } = session.find(&flags.object)?;
+    let FoundObject { address, description, .. } = session.find(&flags.object)?;
     let find = |name: &String| {
         let field = description.state.iter().find(|field| field.name == *name);
         field.ok_or_else(|| usage(format!("the object has no field `{name}`")))
     };
     let field = flags.field.as_ref().map(find).transpose()?;
+    // Each page starts after the key `last`. A field's keys begin with its name, so starting after
+    // the bare name skips straight to that field.
     let mut last = flags.field.clone().map(String::into_bytes);
     loop {
-        let query =
-            ObjectStateQuery::page(AddressText(session.show(&address)), last.clone().map(HexBytes));
+        let query = ObjectStateQuery::page(
+            AddressText(session.format_address(&address)),
+            last.clone().map(HexBytes),
+        );
         let mut entries = session.remote.call::<methods::GetObjectState>(&query)?.entries;
         entries.retain(|entry| {
             Some(&entry.key.0) > last.as_ref()
@@ -294,7 +316,7 @@ pub(super) fn state(session: &Session, flags: &State, as_json: bool) -> Result<R
             return Ok(Report::new("", json!({})));
         }
         for entry in entries {
-            let place = Place::of(&entry.key.0, &description, session.hrp);
+            let place = DecodedKey::of(&entry.key.0, &description, session.hrp);
             let text = format!("{} = {}", place.name, place.show(&entry.value.0, session.hrp));
             print(&if as_json {
                 json!({ "key": entry.key, "value": entry.value, "text": text }).to_string()

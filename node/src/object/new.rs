@@ -20,11 +20,13 @@ const IGNORED: &str = "target\nnode_modules\ndist\ngenerated\n__pycache__\n.venv
 /// The name of the SDK's package, and of its folder in a workspace.
 const PACKAGE: &str = "smt-object";
 
+/// The `Cargo.toml` of a workspace's root. Parsing fails for a manifest without `[workspace]`.
 #[derive(Deserialize)]
 struct Manifest {
     workspace: Workspace,
 }
 
+/// The parts of a manifest's `[workspace]` table that this module reads.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Workspace {
@@ -33,7 +35,8 @@ struct Workspace {
     dependencies: toml::Table,
 }
 
-/// Creates the folder of a new program.
+/// Creates the folder of a new program as a copy of the example `template`, and sets up its
+/// dependency on the SDK. The folder's name becomes the package's name.
 pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failure> {
     let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let is_good = name.starts_with(|first: char| first.is_ascii_alphabetic())
@@ -67,6 +70,8 @@ pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failur
     };
     let mut human =
         format!("{shown}/src/lib.rs is your program. Next: {keys}smt-node object dev {word}");
+    // `end` is appended to the manifest. An empty `[workspace]` makes a standalone program the root
+    // of its own workspace.
     let (sdk, end) = if let Some((root, workspace)) = workspace_around(&real) {
         human.insert_str(
             0,

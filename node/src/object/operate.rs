@@ -1,11 +1,14 @@
-//! Chooses the signing key and makes calls with it.
+//! Chooses the key that signs for the `object` commands, and submits operations with that key.
 //!
-//! `smt-client` signs each call once, for the pinned genesis, and keeps it in a journal until it
-//! has an outcome. If a command ends before that, repeating the command continues the same call
-//! instead of signing a second one.
+//! A call must not run twice just because a command was interrupted. So `smt-client` records each
+//! signed call in a journal, where the call stays *open* until its outcome is known. Repeating the
+//! command continues the open call instead of signing a second one. Calls are signed for the
+//! network whose genesis the wallet has stored (*pinned*).
 //!
 //! On a development network, the default signer is the *key for objects*, an unencrypted key that
 //! the wallet creates for this purpose only.
+//!
+//! `Signer` holds the flags that select a key, and `Signing` holds the loaded key.
 
 use super::cli::Signer;
 use super::session::{Session, usage};
@@ -25,10 +28,10 @@ use std::sync::Once;
 use std::time::Duration;
 
 /// The default time limit for a call.
-pub(super) const PATIENCE: Duration = Duration::from_secs(30);
+pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The time limit for all the calls that publish one module.
-const UPLOAD_PATIENCE: Duration = Duration::from_secs(180);
+/// The time limit for all the calls that upload one compiled program.
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(180);
 
 /// The wallet's folder for the journal of calls.
 const JOURNAL_DIR: &str = "calls";
@@ -39,7 +42,7 @@ const KEY_FILE: &str = "objects.key";
 /// The name of the file that is locked while the key for objects is being created.
 const LOCK_FILE: &str = "objects.lock";
 
-/// A key that signs operations.
+/// A key that signs operations, with the connection that submits them.
 #[derive(Debug)]
 pub(super) struct Signing {
     pub(super) key: SecretKey,
@@ -48,11 +51,13 @@ pub(super) struct Signing {
     /// Where to get the passphrase of the wallet's own key, which pays for storage and gas if the
     /// signing key has too little money. This is set only when the signing key is the key for
     /// objects.
-    pub(super) sponsor: Option<PassphraseSource>,
+    pub(super) fallback_passphrase: Option<PassphraseSource>,
     connection: Connection,
+    /// The network's address prefix.
     hrp: Hrp,
     /// How messages to the user refer to the key.
     name: String,
+    /// Ensures that `announce` prints only once.
     announced: Once,
 }
 
@@ -79,7 +84,8 @@ impl Signer {
 }
 
 impl Signing {
-    /// Loads the signing key. On a closed network, this also logs the session in with it.
+    /// Loads the key that `signer` selects from the wallet at `dir`. A closed network restricts who
+    /// can read what, so there this also logs the session in with the key.
     pub(super) fn of(dir: PathBuf, session: &Session, signer: &Signer) -> Result<Signing, Failure> {
         let network = session.pinned()?;
         let connection = session
@@ -89,7 +95,7 @@ impl Signing {
             .with_journal(&dir.join(JOURNAL_DIR))
             .into();
         let hrp = network.hrp();
-        let (key, sponsor) = (
+        let (key, fallback_passphrase) = (
             signer.key(&dir, hrp)?,
             signer.is_key_for_objects(hrp).then(|| signer.passphrase.clone()),
         );
@@ -99,10 +105,18 @@ impl Signing {
         let name = match (&signer.from, &signer.key_file) {
             (Some(name), _) => format!("your key {name}"),
             (None, Some(_)) => "the key of --key-file".to_owned(),
-            (None, None) if sponsor.is_some() => "your key for objects".to_owned(),
+            (None, None) if fallback_passphrase.is_some() => "your key for objects".to_owned(),
             (None, None) => "your wallet's only key".to_owned(),
         };
-        Ok(Signing { key, wallet_dir: dir, sponsor, connection, hrp, name, announced: Once::new() })
+        Ok(Signing {
+            key,
+            wallet_dir: dir,
+            fallback_passphrase,
+            connection,
+            hrp,
+            name,
+            announced: Once::new(),
+        })
     }
 
     /// Makes the key pay for its calls with its own gas, instead of the object's.
@@ -117,19 +131,20 @@ impl Signing {
             .call_once(|| say(&format!("Signing {} with {}.", one_line(what), self.name)));
     }
 
-    /// Calls a method that changes an object. If an earlier command left an identical call open,
-    /// this continues that call instead.
+    /// Calls a mutator, given by its id and its CBOR arguments, and waits for the outcome. If an
+    /// earlier command left an identical call open, this continues that call instead. The key's
+    /// other open calls to the object are finished first. `timeout` applies to each call.
     pub(super) fn operate(
         &self,
         (object, method, arguments): (Address, u32, &[u8]),
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Outcome, Failure> {
-        let connection = self.connection.with_timeout(patience);
+        let connection = self.connection.with_timeout(timeout);
         let mut earlier = self.open_calls(&object)?;
         let equal =
             earlier.iter().position(|call| call.method == method && call.arguments == arguments);
         let equal = equal.map(|place| earlier.remove(place));
-        self.finish(&earlier, patience)?;
+        self.finish(&earlier, timeout)?;
         let outcome = if let Some(call) = equal {
             say("This goes on with the same call of an earlier command, whose outcome was not \
                  known.");
@@ -146,18 +161,21 @@ impl Signing {
         &self,
         (object, method, arguments): (Address, u32, &[u8]),
     ) -> Result<Simulation<Vec<u8>>, Failure> {
-        let (connection, object) =
-            (self.connection.with_timeout(PATIENCE), smt_client::Address::new(self.hrp, object));
+        let (connection, object) = (
+            self.connection.with_timeout(CALL_TIMEOUT),
+            smt_client::Address::new(self.hrp, object),
+        );
         let object =
             smt_client::SharedObject::new(connection.as_async(), object, Some(&self.signer()));
         block_on(object.simulate_cbor(method, arguments)).map_err(failure)
     }
 
-    /// Publishes a program at a registry, unless it is published already.
+    /// Uploads the compiled program `module` to a registry, unless it is published already. Returns
+    /// the program's hash.
     pub(super) fn publish(&self, registry: &Address, module: &[u8]) -> Result<Digest, Failure> {
-        self.finish(&self.open_calls(registry)?, PATIENCE)?;
+        self.finish(&self.open_calls(registry)?, CALL_TIMEOUT)?;
         let (connection, registry) = (
-            self.connection.with_timeout(UPLOAD_PATIENCE),
+            self.connection.with_timeout(UPLOAD_TIMEOUT),
             smt_client::Address::new(self.hrp, *registry),
         );
         let published =
@@ -178,12 +196,13 @@ impl Signing {
         Ok(calls)
     }
 
-    /// Finishes earlier calls, so that none of them runs after a new one.
-    fn finish(&self, calls: &[OpenCall], patience: Duration) -> Result<(), Failure> {
+    /// Waits for the outcomes of earlier open calls and prints them, so that none of these calls
+    /// runs after a new call. Fails only if a call is still open afterwards.
+    fn finish(&self, calls: &[OpenCall], timeout: Duration) -> Result<(), Failure> {
         for call in calls {
             let earlier =
                 format!("This key's earlier call of method {} of {}", call.method, call.object);
-            match self.connection.with_timeout(patience).finish_call(call) {
+            match self.connection.with_timeout(timeout).finish_call(call) {
                 Ok(done) => say(&format!("{earlier} has run as operation {}.", done.ordinal)),
                 Err(error) if self.is_open(&error) => {
                     let text = format!(
@@ -210,6 +229,8 @@ impl Signing {
         error.is(&["outcome_unknown"]) && self.connection.open_calls().map_or(true, has_it)
     }
 
+    /// Converts a call's error into a failure. If the outcome is unknown, adds advice on whether it
+    /// is safe to repeat the command.
     fn explain(&self, error: Error) -> Failure {
         if !error.is(&["outcome_unknown"]) {
             return failure(error);
@@ -228,15 +249,16 @@ impl Signing {
     }
 }
 
-/// Converts a client error into a failure with an exit code. A program's refusal is always final,
-/// whatever error kind it uses.
+/// Converts a client error into a failure, whose exit code tells whether repeating the command can
+/// help (`Unfinished`) or not (`Failed`). An error from the object's program itself (`refused`)
+/// never counts as temporary, whatever error kind the program has chosen.
 fn failure(error: Error) -> Failure {
     if error.is(&["invalid_value"]) {
         return usage(error.message);
     }
-    // `retry_after_ms` means that the object's gas rate is used up for now. The library has given
-    // up at its timeout, but the rate recovers by itself, so the command counts as unfinished
-    // rather than failed.
+    // `retry_after_ms` means that the object has reached its limit of gas per second for this
+    // caller. The library has given up at its timeout, but the allowance refills over time, so the
+    // command counts as unfinished rather than failed.
     let wait_ms = error
         .details
         .get("retry_after_ms")
@@ -266,7 +288,7 @@ fn key_for_objects(dir: &Path) -> Result<SecretKey, Failure> {
     Ok(SecretKey::from_seed(*read_seed(&path)?.as_bytes()))
 }
 
-/// Opens or creates a file, and waits for its lock. Closing the file gives the lock up.
+/// Opens or creates a file, and waits for its lock. Closing the file releases the lock.
 fn locked(path: &Path) -> io::Result<File> {
     let file = File::options().read(true).write(true).create(true).truncate(false).open(path)?;
     file.lock().map(|()| file)

@@ -1,8 +1,11 @@
 //! `object hand-over`: gives an object to another owner.
+//!
+//! In this file, *hand-over* means that transfer of ownership. It is unrelated to the hand-over
+//! between committees.
 
 use super::cli::{FIRST_UNITS, HandOver};
 use super::operate::Signing;
-use super::purchase::{Supplies, provide};
+use super::purchase::{Supplies, buy_missing};
 use super::registry::{bytes, call_at, check_owner};
 use super::session::{Session, usage};
 use super::{gas, storage};
@@ -12,6 +15,8 @@ use smt_base::output::{Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, program_cost, units_for};
 use smt_types::{Address, Digest};
 
+/// Runs `object hand-over`: asks for confirmation, and then has the registry of the object's shard
+/// record the new owner.
 pub(super) fn hand_over(
     session: &Session,
     signer: &Signing,
@@ -23,7 +28,10 @@ pub(super) fn hand_over(
     call_at(session.registry_for(&object), signer, RegistryMethod::HandOver, &arguments)?;
     Ok(Report::new(
         effect,
-        json!({ "object": session.show(&object), "owner": session.show(&owner) }),
+        json!({
+            "object": session.format_address(&object),
+            "owner": session.format_address(&owner),
+        }),
     ))
 }
 
@@ -45,13 +53,14 @@ pub(super) fn confirm_hand_over(
         gas::warn_if_shared(session, &object.address)?;
         supplies.units = program_units(session, signer, &object.address, Digest(program.0))?;
     }
-    let (kind, owner) = (if owner.is_object() { "object" } else { "key" }, session.show(owner));
+    let (kind, owner) =
+        (if owner.is_object() { "object" } else { "key" }, session.format_address(owner));
     let question = format!(
         "If you hand {name} over, the {kind} {owner} gets all your rights to it, its deposit and \
          its gas. Only the new owner can give it back. Hand it over?"
     );
-    provide(session, signer, (None, supplies), (Some(&question), yes))?;
-    supplies.pass_on(session, signer, &object.address)?;
+    buy_missing(session, signer, (None, supplies), (Some(&question), yes))?;
+    supplies.transfer_to(session, signer, &object.address)?;
     Ok((object.address, format!("{name} belongs to {owner} now")))
 }
 
@@ -67,14 +76,14 @@ fn program_units(
     object: &Address,
     program: Digest,
 ) -> Result<u32, Failure> {
-    if !storage::may_hold(&session.quota(&signer.key.public().address())?, program) {
+    if !storage::may_have_published(&session.quota(&signer.key.public().address())?, program) {
         return Ok(0);
     }
     say("After a hand-over, an object pays for its program with its own storage.");
     let (quota, cost) =
         (session.quota(object)?, program_cost(session.module(program, object)?.len()));
-    // Buy only so many units that the object ends up with no more free space than a new object has.
-    // Otherwise each repetition of the command would buy more.
+    // Cap the purchase so that the object ends up with no more free space than a new object, which
+    // has `FIRST_UNITS`. Otherwise each repetition of an interrupted command would buy more.
     let ample = units_for(quota.used_bytes.0.saturating_add(cost)).saturating_add(FIRST_UNITS - 1);
     Ok(units_for(cost).min(ample.saturating_sub(quota.units)))
 }

@@ -1,10 +1,15 @@
-//! Creates the shielded pool that a genesis names. Each step first checks what is missing, so
-//! repeating the command continues the work.
+//! Creates a network's shielded pool, on behalf of the wallet's commands for private payments.
+//!
+//! The genesis fixes the pool's parameters and thereby its address, but somebody still has to
+//! create the object. That takes four steps: publish the pool's program, create the object, give it
+//! storage and gas (its *supplies*), and upload the proving key that wallets need for transfers.
+//!
+//! Each step first checks what is missing, so repeating an interrupted command continues the work.
 
 use super::cli::Signer;
-use super::operate::{PATIENCE, Signing};
+use super::operate::{CALL_TIMEOUT, Signing};
 use super::publish::{publication_needs, upload};
-use super::purchase::{Supplies, provide};
+use super::purchase::{Supplies, buy_missing};
 use super::registry::{bytes, call, encode};
 use super::session::{Session, usage};
 use crate::wallet::choice::Choice;
@@ -38,7 +43,7 @@ pub fn create_pool(
 ) -> Result<(), Failure> {
     let key = read_key(pool, flags.and_then(|flags| flags.file.as_deref()))?;
     let session = Session::open(node.remote().clone(), choice)?;
-    let address = session.show(&pool.address);
+    let address = session.format_address(&pool.address);
     let shard = pool.address.shard(session.info.level);
     let text = format!(
         "the pool lives in shard {shard}, so create it through a node of that shard (--rpc URL)"
@@ -62,18 +67,20 @@ pub fn create_pool(
         if session.prices().is_some() {
             say("The pool is sealed and has no owner, so you never get its storage and gas back.");
         }
-        provide(session, &signer, (module, supplies), (None, yes))?;
+        buy_missing(session, &signer, (module, supplies), (None, yes))?;
     }
     if is_new {
         upload(session, &signer, module)?;
         let arguments = (bytes(&program_hash().0), bytes(&pool.terms.to_arguments()), GUESTS_RATE);
-        // Ignore the error `exists`, because another wallet may have created the pool meanwhile.
+        // The method `Found` (as in "to found") creates an object that has no owner and can never
+        // be upgraded. Ignore the error `exists`, because another wallet may have created the pool
+        // meanwhile.
         match call(session, &signer, RegistryMethod::Found, &arguments) {
             Err(failure) if failure.kind != "exists" => return Err(failure),
             _ => {}
         }
     }
-    missing_supplies(session, &pool.address, &key)?.pass_on(session, &signer, &pool.address)?;
+    missing_supplies(session, &pool.address, &key)?.transfer_to(session, &signer, &pool.address)?;
     store_key(session, &signer, &pool.address, &key)
 }
 
@@ -104,18 +111,25 @@ fn missing_supplies(session: &Session, pool: &Address, key: &KeyFile) -> Result<
     let units = first_units(key.parts().len()).saturating_sub(session.quota(pool)?.units);
     Ok(Supplies {
         units,
+        // `kept` is a reserve that is set to half of the gas added to an object. Unlike the
+        // balance, it does not fall with each call, so it shows whether the first gas has arrived.
         gas: if session.gas(pool)?.kept.0 < FIRST_GAS / 2 { FIRST_GAS } else { 0 },
     })
 }
 
-/// Sends the pool the parts of its proving key that it lacks.
+/// Uploads the parts of the proving key that the pool still lacks, one operation for each.
+///
+/// The parts form a hash chain, in which hash i covers part i and all later parts. The pool's
+/// status getter `HEAD` returns the hash of the missing parts, which tells where to resume. Each
+/// part is sent with the next hash in the chain, so that the pool can verify the part.
 fn store_key(
     session: &Session,
     signer: &Signing,
     pool: &Address,
     key: &KeyFile,
 ) -> Result<(), Failure> {
-    let (object, arguments) = (session.show(pool).into(), HexBytes(NO_ARGUMENTS.to_vec()));
+    let (object, arguments) =
+        (session.format_address(pool).into(), HexBytes(NO_ARGUMENTS.to_vec()));
     let query = ReadObject {
         object,
         method: HEAD,
@@ -132,7 +146,8 @@ fn store_key(
         if number == stored || number.is_multiple_of(20) {
             say(&format!("The pool has {number} of the {count} parts of its proving key."));
         }
-        signer.operate((*pool, ADD_KEY_PART, &encode(&(bytes(part), bytes(rest)))?), PATIENCE)?;
+        signer
+            .operate((*pool, ADD_KEY_PART, &encode(&(bytes(part), bytes(rest)))?), CALL_TIMEOUT)?;
     }
     Ok(())
 }
@@ -143,10 +158,11 @@ fn funded_by_faucet(session: &Session, node: &Node) -> Result<Signing, Failure> 
     let dir = node.dir();
     durable::make_dir(&dir).map_err(|error| Failure::file(&dir, &error))?;
     let mut signer = Signing::of(dir, session, &Signer::default())?;
-    signer.sponsor = None;
+    // Never fall back on the user's own money.
+    signer.fallback_passphrase = None;
     if session.prices().is_some() {
         let request = Faucet {
-            address: session.show(&signer.key.public().address()).into(),
+            address: session.format_address(&signer.key.public().address()).into(),
             amount: Some(Decimal(FAUCET_MAX)),
             wait: Some(WaitFor::Credited),
             timeout_ms: Some(TIMEOUT_MS_MAX),

@@ -1,11 +1,17 @@
 //! Previews what an upgrade or a removal would do to an object's state. Every command that deletes
-//! entries first lists them through this module.
+//! stored data first lists that data through this module.
+//!
+//! An upgrade is previewed by downloading the state and running the upgrade locally.
+//!
+//! An *entry* here is a key and its value in the object's state, unless it is called a log entry. A
+//! program declares named *fields*, such as lists and tables, and each field is stored in one or
+//! more entries. The program's `Description` lists its fields, and a *module* is its compiled code.
 
 use super::entries::{is_value, within};
-use super::operate::PATIENCE;
+use super::operate::CALL_TIMEOUT;
 use super::program::description_of;
 use super::registry::confirm;
-use super::session::{Known, Session, usage};
+use super::session::{FoundObject, Session, usage};
 use smt_api::methods;
 use smt_api::schema::ObjectStateQuery;
 use smt_api::values;
@@ -20,24 +26,25 @@ use std::collections::BTreeMap;
 use std::time::SystemTime;
 
 /// The kind of failure if the user has not agreed to an upgrade.
-pub(super) const KEPT: &str = "not_confirmed";
+pub(super) const NOT_CONFIRMED: &str = "not_confirmed";
 
 /// The maximum fuel that one entry of the shard's log spends on an upgrade. An upgrade converts the
 /// state in steps, and one log entry runs four of them.
 const ENTRY_GAS: u64 = 4 * MAX_FUEL;
 
+/// All entries of an object's state.
 type State = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// An upgrade that was tried out on a copy of the state.
 pub(super) struct Preview {
     /// A description of the changes, for the user.
     pub(super) text: String,
-    /// The lines of `text` that concern existing clients.
+    /// The lines of `text` about changes that affect clients written for the old program.
     remarks: Vec<String>,
     /// Whether the upgrade deletes entries.
     deletes: bool,
-    /// The extra storage that the upgrade needs while it runs, in bytes. It covers the saved old
-    /// state and all entries that are written.
+    /// The extra storage that the upgrade needs while it runs, in bytes. It covers all entries that
+    /// are written, and the backup of the old state that is kept until a conversion has succeeded.
     pub(super) growth_bytes: u64,
     /// An amount of gas that is certainly enough to convert the state, or 0 if no conversion is
     /// needed.
@@ -61,15 +68,15 @@ pub(super) fn confirm_upgrade(
     confirm("Upgrade the object, and delete these entries for ever?", yes).map_err(|_| {
         let text = "the object keeps its program and its entries. Put the field back, or run the \
                     command with --yes to delete them";
-        Failure::text(Exit::Failed, KEPT, text)
+        Failure::text(Exit::Failed, NOT_CONFIRMED, text)
     })?;
     Ok(preview)
 }
 
 /// Prints what removing an object would delete, and returns the question to ask the user.
 pub(super) fn removal(session: &Session, object: &Address) -> Result<String, Failure> {
-    let address = session.show(object);
-    let (Known { description, .. }, _) = session.verified(&address, PATIENCE)?;
+    let address = session.format_address(object);
+    let (FoundObject { description, .. }, _) = session.verified(&address, CALL_TIMEOUT)?;
     let (before, nothing) = (state(session, object)?, State::new());
     let fields =
         description.state.iter().map(|field| loss(field, lost(field, [&before, &nothing])));
@@ -81,14 +88,16 @@ pub(super) fn removal(session: &Session, object: &Address) -> Result<String, Fai
     Ok(format!("Delete {address} for ever?"))
 }
 
-/// Upgrades a copy of an object's state, as the network would.
+/// Upgrades a local copy of an object's state to `module`, as the network would. Returns the
+/// changes, and estimates of the storage and gas that they need. Fails if the new program is
+/// incompatible with the old one, or if converting the state fails.
 pub(super) fn upgrade(
     session: &Session,
     object: &Address,
     module: &[u8],
 ) -> Result<Preview, Failure> {
-    let (Known { description: old, .. }, running) =
-        session.verified(&session.show(object), PATIENCE)?;
+    let (FoundObject { description: old, .. }, running) =
+        session.verified(&session.format_address(object), CALL_TIMEOUT)?;
     let running = running.ok_or_else(|| usage("a built-in object cannot be upgraded"))?;
     let new = description_of(module)?;
     // Check compatibility here to list every problem. The registry's refusal has room for only a
@@ -147,9 +156,9 @@ pub(super) fn upgrade(
         row_cost(object.0.len().saturating_add(key.len()), value.len())
     };
     let growth_bytes: u64 = saved.chain(written).map(cost).sum();
-    // Charge for the extra bytes twice: once for writing the rows, and once for deleting the saved
-    // old rows afterwards. `CALL_GAS` is added below, because a step of the upgrade starts only if
-    // that much gas is left.
+    // Count the extra bytes twice: once for writing them, and once for deleting the backup
+    // afterwards. `CALL_GAS` is added below, because a step of the upgrade starts only if that much
+    // gas is left.
     let gas =
         entries.saturating_mul(ENTRY_GAS).saturating_add(growth_bytes.saturating_mul(2 * BYTE_GAS));
     Ok(Preview {
@@ -166,7 +175,7 @@ fn state(session: &Session, object: &Address) -> Result<State, Failure> {
     let mut state = State::new();
     loop {
         let after = state.last_key_value().map(|(key, _)| HexBytes(key.clone()));
-        let query = ObjectStateQuery::page(AddressText(session.show(object)), after);
+        let query = ObjectStateQuery::page(AddressText(session.format_address(object)), after);
         let (page, known) =
             (session.remote.call::<methods::GetObjectState>(&query)?.entries, state.len());
         state.extend(page.into_iter().map(|entry| (entry.key.0, entry.value.0)));
@@ -176,7 +185,8 @@ fn state(session: &Session, object: &Address) -> Result<State, Failure> {
     }
 }
 
-/// The entries that hold the values of a field.
+/// Returns the entries that hold a field's values, without bookkeeping such as its length or
+/// indexes. All keys of a field begin with its name and a zero byte.
 fn of_field<'a>(
     state: &'a State,
     field: &'a Field,
@@ -192,6 +202,7 @@ fn lost(field: &Field, [before, after]: [&State; 2]) -> usize {
     of_field(before, field).filter(|(key, _)| !after.contains_key(*key)).count()
 }
 
+/// Formats the line which reports that `count` entries of `field` are deleted.
 fn loss(field: &Field, count: usize) -> String {
     format!(
         "- {}: {count} {} deleted",

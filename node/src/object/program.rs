@@ -1,14 +1,17 @@
-//! Verifies which program an object really runs.
+//! Verifies which program an object really runs, before an `object` command relies on that.
 //!
 //! A program's *description* maps a method's name to the id that the user signs. An endpoint that
-//! forged descriptions could therefore make the user sign any call. To prevent that, the program's
-//! hash is read from state that the shard's committee has signed, the module is checked against
-//! that hash, and the description is taken from the module.
+//! forged descriptions could therefore make the user sign any call. Three steps prevent that:
 //!
-//! A closed network serves no proofs about its registry, so there the organisation's endpoint is
-//! trusted for the hash.
+//! - The program's hash is read from the registry in *signed state*, that is, with a Merkle proof
+//!   that leads to a certified header.
+//! - The program's WebAssembly module is downloaded and checked against that hash.
+//! - The description is extracted from the module.
+//!
+//! The exception is a *closed* network, which one organisation runs with restricted access. It
+//! serves no proofs about its registry, so its endpoint is trusted for the hash.
 
-use super::session::{Known, Session};
+use super::session::{FoundObject, Session};
 use smt_api::methods;
 use smt_api::schema::ProgramQuery;
 use smt_api::wire::AddressText;
@@ -29,12 +32,12 @@ impl Session {
     /// the object is built in.
     ///
     /// A new or upgraded object appears in signed state only with the next cut, so this retries for
-    /// up to `patience`.
+    /// up to `timeout`.
     pub(super) fn verified(
         &self,
         name: &str,
-        patience: Duration,
-    ) -> Result<(Known, Option<Vec<u8>>), Failure> {
+        timeout: Duration,
+    ) -> Result<(FoundObject, Option<Vec<u8>>), Failure> {
         let started = Instant::now();
         loop {
             let mut object = self.find(name)?;
@@ -48,7 +51,7 @@ impl Session {
                     match self.module(program, &object.address) {
                         Ok(module) => {
                             object.description = description_of(&module)?;
-                            object.info.owner = Some(AddressText(self.show(&owner)));
+                            object.info.owner = Some(AddressText(self.format_address(&owner)));
                             return Ok((object, Some(module)));
                         }
                         // Retry, because the node may be a follower. A follower can forward the
@@ -67,7 +70,7 @@ impl Session {
                 // network's first cut.
                 Err(failure) => failure.message.clone(),
             };
-            if started.elapsed() > patience {
+            if started.elapsed() > timeout {
                 let text = format!("cannot verify the object's program: {why}");
                 return Err(Failure::text(Exit::Unfinished, "not_shown", text));
             }
@@ -80,9 +83,9 @@ impl Session {
     fn program_and_owner(
         &self,
         network: &Network,
-        object: &Known,
+        object: &FoundObject,
     ) -> Result<Option<(Digest, Address)>, Failure> {
-        let Known { address, info, .. } = object;
+        let FoundObject { address, info, .. } = object;
         if network.genesis().is_closed() {
             let owner = info.owner.as_ref().map(|owner| self.parse(&owner.0)).transpose()?;
             return Ok(info.program.map(|program| Digest(program.0)).zip(owner));
@@ -96,7 +99,7 @@ impl Session {
     /// Fetches a program's module from the shard of `object`, and verifies its hash.
     pub(super) fn module(&self, program: Digest, object: &Address) -> Result<Vec<u8>, Failure> {
         let is_elsewhere = !self.shard()?.contains(object);
-        let object = is_elsewhere.then(|| AddressText(self.show(object)));
+        let object = is_elsewhere.then(|| AddressText(self.format_address(object)));
         let module = self
             .remote
             .call::<methods::GetProgram>(&ProgramQuery { program: program.into(), object })?

@@ -1,14 +1,23 @@
-//! Uploads programs, creates objects and upgrades them.
+//! Uploads programs, creates objects and upgrades them, for `object publish`, `object create` and
+//! `object dev`.
+//!
+//! A *module* is a program compiled to WebAssembly, and `init` is its constructor.
+//!
+//! On a network with prices, an object needs *supplies*: units of storage, and gas. `buy_missing`
+//! first buys them for the signer's key, and `Supplies::transfer_to` then moves them to the object.
+//!
+//! The parameter `ask` is a pair of an optional question that the user must confirm along with the
+//! price, and the flag `--yes`, which skips the confirmation.
 
-use super::build::described;
+use super::build::compile_program;
 use super::cli::{Create, FIRST_UNITS, FirstSupplies, Publish};
 use super::gas;
-use super::operate::{PATIENCE, Signing};
+use super::operate::{CALL_TIMEOUT, Signing};
 use super::preview::{self, Preview};
 use super::program::description_of;
-use super::purchase::{Supplies, provide, units};
+use super::purchase::{Supplies, buy_missing, units};
 use super::registry::{CALLS, bytes, call, check_owner};
-use super::session::{Known, Session, usage};
+use super::session::{FoundObject, Session, usage};
 use serde_json::json;
 use smt_api::values;
 use smt_base::durable;
@@ -26,11 +35,13 @@ use std::time::{Duration, Instant};
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The longest wait for an upgrade to finish.
-const UPGRADE_PATIENCE: Duration = Duration::from_secs(600);
+const UPGRADE_TIMEOUT: Duration = Duration::from_secs(600);
 
+/// Runs `object publish`: compiles or reads a module, publishes it, and creates an object that runs
+/// it. With `--upgrade`, previews and then upgrades an existing object instead.
 pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Result<Report, Failure> {
     let module = if flags.program.is_dir() {
-        described(&flags.program)?.0
+        compile_program(&flags.program)?.0
     } else {
         durable::read(&flags.program, MAX_MODULE_BYTES)
             .map_err(|error| Failure::file(&flags.program, &error))?
@@ -63,15 +74,15 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
         (Some("Upgrade the object?"), flags.yes),
     )?;
     upgrade(session, signer, &object.address, program)?;
-    let address = session.show(&object.address);
+    let address = session.format_address(&object.address);
     Ok(Report::new(
         format!("{address} runs {program} now"),
         json!({ "object": address, "program": program.to_string() }),
     ))
 }
 
-/// Publishes a program for an upgrade, and gives the object the storage and the gas that it lacks
-/// for that.
+/// Publishes a program for an upgrade, and gives the object any storage and gas that it lacks
+/// according to `preview`, a local trial of the upgrade. Returns the program's hash.
 pub(super) fn prepare_upgrade(
     session: &Session,
     signer: &Signing,
@@ -93,9 +104,9 @@ pub(super) fn prepare_upgrade(
             0
         };
     }
-    provide(session, signer, (new, supplies), ask)?;
+    buy_missing(session, signer, (new, supplies), ask)?;
     upload(session, signer, new)?;
-    supplies.pass_on(session, signer, object).map(|()| program_hash(module))
+    supplies.transfer_to(session, signer, object).map(|()| program_hash(module))
 }
 
 /// Determines who publishes a program and who pays for its storage.
@@ -126,6 +137,8 @@ pub(super) fn publication_needs<'a>(
     Ok((None, program_bytes))
 }
 
+/// Publishes `module` in the registry. Does nothing for `None`, which `publication_needs` returns
+/// for a program that is already published.
 pub(super) fn upload(
     session: &Session,
     signer: &Signing,
@@ -164,9 +177,9 @@ fn create_from(
         );
     }
     let supplies =
-        Supplies { units: units.unwrap_or(FIRST_UNITS), gas: gas::first(session, *gas)? };
+        Supplies { units: units.unwrap_or(FIRST_UNITS), gas: gas::initial_gas(session, *gas)? };
     let object = deploy(session, signer, (module, &arguments), supplies, (None, yes))?;
-    let (address, program) = (session.show(&object), program_hash(module).to_string());
+    let (address, program) = (session.format_address(&object), program_hash(module).to_string());
     let (gas_lines, gas) = gas::summary(session, &object);
     let lines =
         [("object", address.clone()), ("program", program.clone())].into_iter().chain(gas_lines);
@@ -176,7 +189,8 @@ fn create_from(
     ))
 }
 
-/// Checks a module and encodes the arguments of its `init`, before any money is locked for it.
+/// Validates a module, and encodes the command-line arguments for its `init`. Callers do this
+/// before buying anything, so that a mistake costs no money.
 pub(super) fn init_arguments(
     session: &Session,
     module: &[u8],
@@ -208,7 +222,7 @@ pub(super) fn deploy(
     let ((new, program_bytes), program) =
         (publication_needs(session, signer, module)?, program_hash(module));
     supplies.units = supplies.units.saturating_add(units_for(program_bytes));
-    provide(session, signer, (new, supplies), ask)?;
+    buy_missing(session, signer, (new, supplies), ask)?;
     upload(session, signer, new)?;
     let mut values = vec![bytes(&program.0), bytes(arguments)];
     values.extend(session.near.map(|near| bytes(&near.0)));
@@ -231,7 +245,7 @@ pub(super) fn deploy(
     supplies.units = supplies.units.saturating_sub(moved);
     // Only warn if this fails. An error would lead the user to repeat the command, which would
     // create a second object.
-    if let Err(failure) = supplies.pass_on(session, signer, &object) {
+    if let Err(failure) = supplies.transfer_to(session, signer, &object) {
         say(&format!(
             "The object may lack storage and gas, which your key has kept. `object fund` buys \
              more, and `object release` pays back your key's: {}",
@@ -241,7 +255,8 @@ pub(super) fn deploy(
     Ok(object)
 }
 
-/// Verifies in signed state that the new object belongs to the signer and runs `program`.
+/// Verifies against a certified header that the new object belongs to the signer and runs
+/// `program`. This has to wait for the next cut.
 ///
 /// A dishonest endpoint could otherwise return the address of its own object, which would then get
 /// the storage that the signer has paid for, and the users' payments. The caller skips this wait on
@@ -252,9 +267,10 @@ fn check_created(
     object: &Address,
     program: Digest,
 ) -> Result<(), Failure> {
-    let (address, key) = (session.show(object), session.show(&signer.key.public().address()));
-    let why = match session.verified(&address, PATIENCE) {
-        Ok((Known { info, .. }, _))
+    let (address, key) =
+        (session.format_address(object), session.format_address(&signer.key.public().address()));
+    let why = match session.verified(&address, CALL_TIMEOUT) {
+        Ok((FoundObject { info, .. }, _))
             if info.program == Some(program.into()) && info.owner == Some(key.into()) =>
         {
             return Ok(());
@@ -279,7 +295,7 @@ pub(super) fn upgrade(
     call(session, signer, RegistryMethod::Upgrade, &(bytes(&object.0), bytes(&program.0)))?;
     let started = Instant::now();
     loop {
-        let info = session.find(&session.show(object))?.info;
+        let info = session.find(&session.format_address(object))?.info;
         match (info.upgrade, info.upgrade_error) {
             (None, None) => return Ok(()),
             (None, Some(error)) => {
@@ -287,7 +303,7 @@ pub(super) fn upgrade(
                     format!("the upgrade has failed and changed nothing: {}", one_line(&error));
                 return Err(Failure::text(Exit::Failed, "upgrade_failed", text));
             }
-            (Some(_), _) if started.elapsed() > UPGRADE_PATIENCE => {
+            (Some(_), _) if started.elapsed() > UPGRADE_TIMEOUT => {
                 let text = "the upgrade is still going on; `object call` shows when it is done";
                 return Err(Failure::text(Exit::Unfinished, "upgrading", text));
             }

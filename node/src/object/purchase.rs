@@ -1,15 +1,18 @@
-//! Buys storage and gas from a shard's registry. Storage is sold in *units* of 64 KiB, and the
-//! units of a key or an object form its *quota*.
+//! Buys storage and gas for the `object` commands.
+//!
+//! A purchase is a payment to a shard's registry, whose memo states what is bought and for whom.
+//! Storage is sold in units of 64 KiB, and its price is a *deposit* that is refunded when the
+//! storage is released.
 //!
 //! Repeating an interrupted command never buys anything twice:
 //!
 //! - Payments go through the wallet's journal, so a repeated command continues them.
-//! - Storage and gas for an object are first bought for the signer's key, where a repeated command
-//!   finds them.
-//! - The memo of a payment for storage states the quota's target size, so the registry would return
-//!   a second payment.
+//! - When a command needs storage and gas for an object, it buys them for the signer's key and
+//!   moves them to the object afterwards. A repeated command sees that the key already has them.
+//! - The memo of a payment for storage states the quota's target size. If the quota already has
+//!   that size, the registry refunds the payment.
 
-use super::operate::{PATIENCE, Signing};
+use super::operate::{CALL_TIMEOUT, Signing};
 use super::registry::{bytes, call, confirm};
 use super::session::{Session, usage};
 use crate::wallet::commands::{balance_of, only_key, pay, signing_key};
@@ -31,7 +34,7 @@ use smt_wallet::IntoFailure;
 /// for the last call.
 const COMMAND_GAS: u64 = CALL_GAS + 16_000_000;
 
-/// The gas for uploading and compiling one byte of a module, rounded up.
+/// The gas for uploading and compiling one byte of a program's WebAssembly module, rounded up.
 const MODULE_BYTE_GAS: u64 = 200;
 
 /// Formats a number of storage units with their size in KiB.
@@ -50,7 +53,7 @@ pub(super) struct Supplies {
 impl Supplies {
     /// Moves the units and the gas from the signer's key to `object`. Does nothing on a network
     /// without prices.
-    pub(super) fn pass_on(
+    pub(super) fn transfer_to(
         self,
         session: &Session,
         signer: &Signing,
@@ -70,9 +73,10 @@ impl Supplies {
 /// Makes sure that the signer's key has what a command needs, and buys what is missing after asking
 /// the user.
 ///
-/// The key needs gas for its own calls, storage for the module in `upload`, and the `supplies` that
-/// it will pass on to an object. `question` is asked even if there is nothing to pay.
-pub(super) fn provide(
+/// The key needs gas for its own calls, storage for the compiled program in `upload`, and the
+/// `supplies` that it will pass on to an object. `question` is the command's own request for
+/// confirmation, and is asked even if there is nothing to pay. `yes` skips all questions.
+pub(super) fn buy_missing(
     session: &Session,
     signer: &Signing,
     (upload, supplies): (Option<&[u8]>, Supplies),
@@ -113,18 +117,20 @@ pub(super) fn provide(
     Ok(())
 }
 
-/// Calls `provide` for a command that needs nothing but gas for the key's own calls.
-pub(super) fn provide_gas(
+/// Calls `buy_missing` for a command that needs nothing but gas for the key's own calls. `ask` is
+/// the pair `(question, yes)` of that function.
+pub(super) fn buy_missing_gas(
     session: &Session,
     signer: &Signing,
     ask: (Option<&str>, bool),
 ) -> Result<(), Failure> {
-    provide(session, signer, (None, Supplies::default()), ask)
+    buy_missing(session, signer, (None, Supplies::default()), ask)
 }
 
 /// The payments that buy storage and gas for a key or an object.
 #[derive(Debug)]
 pub(super) struct Purchase {
+    /// The key or object that receives the storage and gas.
     holder: Address,
     /// The deposit to pay for storage, and the quota's size in units afterwards.
     pub(super) storage: Option<(Amount, u32)>,
@@ -177,11 +183,12 @@ impl Purchase {
         Ok(())
     }
 
-    /// Asks for confirmation, pays with the signer's key or its sponsor, and waits for the
-    /// registry's answers.
+    /// Asks for confirmation, pays, and waits for the registry's answers. The signer's key pays if
+    /// it has enough money, and otherwise the key from `fallback_payer`.
     ///
-    /// Returns the payment for gas, if there is one. Until the caller marks it as reported with
-    /// `note`, an equal purchase continues that payment instead of paying again.
+    /// Returns a handle to the payment for gas, if there is such a payment. The caller must call
+    /// `note` on the handle to mark the payment as done in the journal. Until then, an identical
+    /// purchase continues that payment instead of paying again.
     pub(super) fn make(
         &self,
         session: &Session,
@@ -218,21 +225,21 @@ impl Purchase {
                 })
             };
             let due = with_fees(session, storage.iter().chain(&gas).filter(is_new));
-            Ok(balance_of(&session.remote, &session.show(payer))? >= due)
+            Ok(balance_of(&session.remote, &session.format_address(payer))? >= due)
         };
         let is_covered = can_pay(&signer.key.public().address())?;
-        let sponsor = if is_covered { None } else { sponsor(signer, can_pay)? };
-        if !is_covered && sponsor.is_none() {
-            return Err(self.too_poor(session, signer, total));
+        let fallback = if is_covered { None } else { fallback_payer(signer, can_pay)? };
+        if !is_covered && fallback.is_none() {
+            return Err(self.insufficient_funds(session, signer, total));
         }
         let buy = |(amount, memo): (Amount, String)| {
             let request = Request::new(payee, amount, memo.into_bytes());
             match pay(
                 network,
                 &session.remote,
-                sponsor.as_ref().unwrap_or(&signer.key),
+                fallback.as_ref().unwrap_or(&signer.key),
                 &request,
-                PATIENCE,
+                CALL_TIMEOUT,
             ) {
                 Ok((paid, _)) => Ok(paid.reported),
                 // Somebody else has bought the units meanwhile, so the registry returns the
@@ -254,7 +261,7 @@ impl Purchase {
                 failure.message.push_str(&format!(
                     "\nThe storage is bought, with a deposit of {deposit}. Repeat the command for \
                      the gas, or let the owner get the deposit back: smt-node object release {}",
-                    session.show(&self.holder)
+                    session.format_address(&self.holder)
                 ));
                 return failure.with("deposit", deposit.to_string());
             }
@@ -263,9 +270,11 @@ impl Purchase {
     }
 
     /// Builds the error, with advice, for a key that cannot pay `total`.
-    fn too_poor(&self, session: &Session, signer: &Signing, total: u64) -> Failure {
-        let (key, holder) =
-            (session.show(&signer.key.public().address()), session.show(&self.holder));
+    fn insufficient_funds(&self, session: &Session, signer: &Signing, total: u64) -> Failure {
+        let (key, holder) = (
+            session.format_address(&signer.key.public().address()),
+            session.format_address(&self.holder),
+        );
         let faucet = if session.hrp == Hrp::Main {
             String::new()
         } else {
@@ -308,14 +317,16 @@ fn with_fees<'a>(session: &Session, payments: impl Iterator<Item = &'a (Amount, 
     payments.map(|(amount, _)| amount.0.saturating_add(fee)).fold(0, u64::saturating_add)
 }
 
-/// Finds a *sponsor*, a key that pays in place of the signer. The sponsor is the wallet's only key.
-/// There is no sponsor if the user has named a signing key, or if the wallet's key has too little
-/// money.
-fn sponsor(
+/// Loads the wallet's only key, to pay in place of a signer that has too little money.
+///
+/// This applies only if the signer is the key that is generated automatically on a development
+/// network. Returns `None` for any other signer, if the wallet does not have exactly one key, or if
+/// that key cannot pay either.
+fn fallback_payer(
     signer: &Signing,
     can_pay: impl Fn(&Address) -> Result<bool, Failure>,
 ) -> Result<Option<SecretKey>, Failure> {
-    let Some(passphrase) = &signer.sponsor else { return Ok(None) };
+    let Some(passphrase) = &signer.fallback_passphrase else { return Ok(None) };
     let Ok(own) = only_key(&signer.wallet_dir) else { return Ok(None) };
     if !can_pay(&own.address)? {
         return Ok(None);

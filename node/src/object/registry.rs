@@ -1,8 +1,8 @@
 //! Helpers for calling a shard's registry, and for asking the user before a call that cannot be
 //! undone. The registry is the built-in object that manages programs, objects, storage and gas.
 
-use super::operate::{PATIENCE, Signing};
-use super::session::{Known, Session, usage};
+use super::operate::{CALL_TIMEOUT, Signing};
+use super::session::{FoundObject, Session, usage};
 use smt_base::output::{Exit, Failure, ask};
 use smt_ledger::objects::RegistryMethod;
 use smt_types::Address;
@@ -11,6 +11,8 @@ use std::io::IsTerminal;
 /// How the message "Signing … with …" refers to registry calls.
 pub(super) const CALLS: &str = "calls of the registry";
 
+/// Calls a mutator of the registry that the session uses, normally that of the node's shard.
+/// Returns the answer as CBOR.
 pub(super) fn call(
     session: &Session,
     signer: &Signing,
@@ -32,6 +34,8 @@ pub(super) fn call_for_amount(
     ciborium::from_reader(call(session, signer, method, arguments)?.as_slice()).map_err(unreadable)
 }
 
+/// Tells the user which key signs, calls a mutator of the registry at the given address, and waits
+/// for the outcome. Returns the answer as CBOR.
 pub(super) fn call_at(
     registry: Address,
     signer: &Signing,
@@ -39,9 +43,10 @@ pub(super) fn call_at(
     arguments: &impl serde::Serialize,
 ) -> Result<Vec<u8>, Failure> {
     signer.announce(CALLS);
-    Ok(signer.operate((registry, method as u32, &encode(arguments)?), PATIENCE)?.answer)
+    Ok(signer.operate((registry, method as u32, &encode(arguments)?), CALL_TIMEOUT)?.answer)
 }
 
+/// Encodes a method's arguments, usually given as a tuple, as CBOR.
 pub(super) fn encode(arguments: &impl serde::Serialize) -> Result<Vec<u8>, Failure> {
     let mut bytes = Vec::new();
     ciborium::into_writer(arguments, &mut bytes).map_err(|error| usage(error.to_string()))?;
@@ -52,9 +57,9 @@ pub(super) fn encode(arguments: &impl serde::Serialize) -> Result<Vec<u8>, Failu
 pub(super) fn check_owner(
     session: &Session,
     signer: &Signing,
-    object: &Known,
+    object: &FoundObject,
 ) -> Result<(), Failure> {
-    let key = session.show(&signer.key.public().address());
+    let key = session.format_address(&signer.key.public().address());
     object.info.owner.as_ref().filter(|owner| owner.0 != key).map_or(Ok(()), |owner| {
         let text = format!(
             "only the object's owner {owner} may do this, but {key} signs. Name the owner's key \

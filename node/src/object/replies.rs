@@ -1,18 +1,20 @@
 //! Lists an object's pending messages, and implements `object retry`.
 //!
-//! When the reply to one of an object's messages arrives, the object runs a *reply method*. If that
-//! method fails, the message stays pending until somebody retries it.
+//! An object can send a message to another object. The message is *pending* until the reply has
+//! arrived and the sender has handled it in a *reply method*. If that method fails, the message
+//! stays pending until somebody retries the method, by calling the reserved method id `RETRY` with
+//! the message's number.
 
 use super::cli::Retry;
-use super::operate::{PATIENCE, Signing};
+use super::operate::{CALL_TIMEOUT, Signing};
 use super::registry::encode;
-use super::session::{Known, Session};
+use super::session::{FoundObject, Session};
 use serde_json::json;
 use smt_base::output::{Exit, Failure, Report, lines};
 use smt_types::registry::RETRY;
 
 /// Returns the labelled lines about an object's pending messages, for `object show`.
-pub(super) fn pending(object: &Known) -> Vec<(&'static str, String)> {
+pub(super) fn pending(object: &FoundObject) -> Vec<(&'static str, String)> {
     let count = object.info.pending;
     let text = format!(
         "{count} {} for a reply, or for a retry",
@@ -39,7 +41,7 @@ pub(super) fn retry(session: &Session, signer: &Signing, flags: &Retry) -> Resul
     let (mut text, mut retried, mut first_failure) = (Vec::new(), Vec::new(), None);
     for number in numbers {
         signer.announce("the retry of failed replies");
-        match signer.operate((object.address, RETRY, &encode(&(number,))?), PATIENCE) {
+        match signer.operate((object.address, RETRY, &encode(&(number,))?), CALL_TIMEOUT) {
             Ok(done) => {
                 text.push(format!(
                     "the reply to message {number} has run as operation {}",

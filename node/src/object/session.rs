@@ -2,6 +2,10 @@
 //!
 //! The node is not trusted. A network is *pinned* when the wallet has stored its genesis, against
 //! which the node's claims can then be checked.
+//!
+//! A program's *description* lists the names, ids and types of its methods. A *holder* is a key or
+//! an object that has storage or gas. Each shard has two built-in objects, which users can name
+//! without an address: `registry`, and `table`, a simple table of strings.
 
 use super::cli::Signer;
 use crate::wallet::choice::Choice;
@@ -27,29 +31,34 @@ use std::time::{Duration, Instant};
 /// The interval at which a quota is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The endpoints of a network, and what the first one has reported about itself.
+/// One command's connection to a network.
 #[derive(Debug)]
 pub(super) struct Session {
+    /// The client for the network's endpoints.
     pub(super) remote: Remote,
+    /// What the node reported about itself and its network when the session was opened.
     pub(super) info: NodeInfo,
+    /// The network's address prefix.
     pub(super) hrp: Hrp,
     /// If set, new objects are created in the same *family* as this address. A family is a group of
     /// objects in one shard that can call each other directly.
     pub(super) near: Option<Address>,
+    /// The flags that select the wallet and the network.
     choice: Choice,
+    /// The cached result of the method `pinned`.
     pinned: OnceLock<Network>,
 }
 
 /// An object, with the node's information about it and its program's description.
 #[derive(Debug)]
-pub(super) struct Known {
+pub(super) struct FoundObject {
     pub(super) address: Address,
     pub(super) info: ObjectInfo,
     pub(super) description: Description,
 }
 
-impl Known {
-    /// The name of a method, or its id if the program no longer has it.
+impl FoundObject {
+    /// Returns the name of a method, or its id if the program no longer has it.
     pub(super) fn method_name(&self, id: u32) -> String {
         self.description.method(id).map_or_else(|| id.to_string(), |found| found.name.clone())
     }
@@ -104,9 +113,10 @@ impl Session {
     /// Returns the network as the wallet has pinned it, after checking that the node has described
     /// it truthfully.
     ///
-    /// By reporting another network's number, a node could obtain signatures that are valid there.
-    /// By reporting a false level, which determines the number of shards, it could send a deposit
-    /// to the wrong registry. By reporting false prices, it could inflate a deposit.
+    /// The check prevents three attacks. By reporting another network's id, a node could obtain
+    /// signatures that are valid there. By reporting a false level, which determines the number of
+    /// shards, it could direct a payment for storage to the wrong registry. By reporting false
+    /// prices, it could inflate that payment.
     pub(super) fn pinned(&self) -> Result<&Network, Failure> {
         if let Some(network) = self.pinned.get() {
             return Ok(network);
@@ -128,7 +138,7 @@ impl Session {
 
     /// Runs `read`, and repeats it after logging in if the node requires a login. Trying without a
     /// login first means that most reads need no passphrase.
-    pub(super) fn reading<T>(
+    pub(super) fn read_with_login<T>(
         &self,
         signer: &Signer,
         read: impl Fn(&Session) -> Result<T, Failure>,
@@ -143,7 +153,7 @@ impl Session {
         }
     }
 
-    pub(super) fn show(&self, address: &Address) -> String {
+    pub(super) fn format_address(&self, address: &Address) -> String {
         address.to_bech32(self.hrp)
     }
 
@@ -164,7 +174,7 @@ impl Session {
         }
     }
 
-    /// The node's shard.
+    /// Returns the node's shard.
     pub(super) fn shard(&self) -> Result<ShardAddress, Failure> {
         let unknown = |_| {
             Failure::text(Exit::Failed, "protocol", "the node names a shard that its network lacks")
@@ -188,13 +198,13 @@ impl Session {
     ///
     /// The description of a published program comes from the node unverified, which is good enough
     /// for reading. Before signing a call, use [`Session::verified`] instead.
-    pub(super) fn find(&self, name: &str) -> Result<Known, Failure> {
+    pub(super) fn find(&self, name: &str) -> Result<FoundObject, Failure> {
         let address = match name {
             "table" => built_in(self.shard()?),
             "registry" => self.registry()?,
             _ => self.parse(name)?,
         };
-        let query = ObjectQuery { object: AddressText(self.show(&address)) };
+        let query = ObjectQuery { object: AddressText(self.format_address(&address)) };
         let info =
             self.remote.call::<methods::GetObject>(&query).map_err(|failure| {
                 match failure.kind.as_str() {
@@ -212,19 +222,21 @@ impl Session {
             .unwrap_or(&info.description);
         let unreadable = |text: String| Failure::text(Exit::Failed, "protocol", one_line(&text));
         let description = Description::read(description).map_err(unreadable)?;
-        Ok(Known { address, info, description })
+        Ok(FoundObject { address, info, description })
     }
 
-    /// Calls a method that only reads.
-    pub(super) fn ask(
+    /// Calls a getter with CBOR `arguments`, and returns the node's unverified answer as JSON. With
+    /// `confirmed`, the node makes sure that the answer includes every change that any client has
+    /// already seen.
+    pub(super) fn call_getter(
         &self,
-        object: &Known,
+        object: &FoundObject,
         method: &Method,
         arguments: Vec<u8>,
         confirmed: bool,
     ) -> Result<Value, Failure> {
         let params = ReadObject {
-            object: AddressText(self.show(&object.address)),
+            object: AddressText(self.format_address(&object.address)),
             method: method.id,
             arguments: HexBytes(arguments),
             read: confirmed.then_some(ReadMode::Confirmed),
@@ -243,6 +255,7 @@ impl Session {
         })
     }
 
+    /// Returns the network's prices, or fails if storage and calls are free.
     pub(super) fn need_prices(&self) -> Result<Prices, Failure> {
         let text = "storage and calls are free on this network, so it has neither deposits nor gas";
         self.prices().ok_or_else(|| Failure::text(Exit::Failed, "no_prices", text))
@@ -266,26 +279,31 @@ impl Session {
         Ok(())
     }
 
+    /// Fetches the gas balance of `holder`, and the rates at which it sponsors its callers.
     pub(super) fn gas(&self, holder: &Address) -> Result<GasInfo, Failure> {
-        self.remote.call::<methods::GetGas>(&ByAddress { address: AddressText(self.show(holder)) })
+        self.remote.call::<methods::GetGas>(&ByAddress {
+            address: AddressText(self.format_address(holder)),
+        })
     }
 
+    /// Fetches the size and usage of the storage quota of `holder`.
     pub(super) fn quota(&self, holder: &Address) -> Result<QuotaInfo, Failure> {
-        self.remote
-            .call::<methods::GetQuota>(&ByAddress { address: AddressText(self.show(holder)) })
+        self.remote.call::<methods::GetQuota>(&ByAddress {
+            address: AddressText(self.format_address(holder)),
+        })
     }
 
-    /// Polls a quota until `is_wanted` holds. Returns `None` if it still does not after `patience`.
+    /// Polls a quota until `is_wanted` holds. Returns `None` if it still does not after `timeout`.
     pub(super) fn await_quota(
         &self,
         holder: &Address,
-        patience: Duration,
+        timeout: Duration,
         is_wanted: impl Fn(&QuotaInfo) -> bool,
     ) -> Result<Option<QuotaInfo>, Failure> {
         let started = Instant::now();
         loop {
             let quota = Some(self.quota(holder)?).filter(&is_wanted);
-            if quota.is_some() || started.elapsed() > patience {
+            if quota.is_some() || started.elapsed() > timeout {
                 return Ok(quota);
             }
             std::thread::sleep(POLL_INTERVAL);

@@ -3,10 +3,13 @@
 //!
 //! A *holder* is a key or an object. Its *quota* is the storage for which it has paid a deposit,
 //! counted in units of 64 KiB.
+//!
+//! *Releasing* storage or gas returns it to the registry for a refund. *Sealing* an object gives up
+//! the right to upgrade or remove it, so its deposit stays locked for ever.
 
 use super::cli::{Fund, Release, Remove};
 use super::operate::Signing;
-use super::purchase::{Purchase, provide_gas, units};
+use super::purchase::{Purchase, buy_missing_gas, units};
 use super::registry::{bytes, call, call_for_amount, check_owner};
 use super::session::{Session, usage};
 use super::{gas, preview, replies};
@@ -19,7 +22,7 @@ use smt_types::{Address, Digest};
 use std::time::Duration;
 
 /// The longest wait for a removal to finish.
-const REMOVE_PATIENCE: Duration = Duration::from_secs(600);
+const REMOVE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Resolves `name` to the address of a key, or of an object that exists.
 pub(super) fn holder(session: &Session, name: &str) -> Result<Address, Failure> {
@@ -44,12 +47,15 @@ fn free_units(quota: &QuotaInfo) -> u32 {
 
 /// Returns whether the key with this quota may have published `program`. A quota lists a limited
 /// number of programs, so a full list cannot rule that out.
-pub(super) fn may_hold(quota: &QuotaInfo, program: Digest) -> bool {
+pub(super) fn may_have_published(quota: &QuotaInfo, program: Digest) -> bool {
     quota.programs.contains(&program.into()) || quota.programs.len() >= QUOTA_PROGRAMS_MAX
 }
 
+/// Runs `object show`: reports a holder's storage and gas, and the programs that it has published.
+/// For an object, also reports its program, owner, balance, pending messages and any failing
+/// scheduled call.
 pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failure> {
-    let (address, quota) = (session.show(holder), session.quota(holder)?);
+    let (address, quota) = (session.format_address(holder), session.quota(holder)?);
     let object = holder.is_object().then(|| session.find(&address)).transpose()?;
     let mut lines = vec![(if object.is_some() { "object" } else { "key" }, address)];
     if let Some(object) = &object {
@@ -105,9 +111,12 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
     ))
 }
 
+/// Runs `object fund`: buys storage, gas or both for a holder, and then reports the holder as
+/// `show` does.
 pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<Report, Failure> {
     let holder = holder_or_own(session, signer, flags.holder.as_deref())?;
-    let object = holder.is_object().then(|| session.find(&session.show(&holder))).transpose()?;
+    let object =
+        holder.is_object().then(|| session.find(&session.format_address(&holder))).transpose()?;
     let mut purchase = Purchase::new(holder);
     if let Some(target) = flags.units {
         if object.as_ref().is_some_and(|object| object.info.program.is_none()) {
@@ -130,10 +139,14 @@ pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<
     if object.is_some_and(|object| object.info.sealed || object.info.program.is_none()) {
         say("This object is sealed or built in: nobody will ever get money back from it.");
     }
+    // `reported` marks the payment for gas as done in the journal once the report is printed. Until
+    // then, repeating the command does not pay again.
     let reported = purchase.make(session, signer, (None, flags.yes))?;
     Ok(Report { reported, ..show(session, &holder)? })
 }
 
+/// Runs `object release`: releases unused storage, or all gas with `--gas`, of the signer's key or
+/// of an object that the signer owns. The refund goes to the signer.
 pub(super) fn release(
     session: &Session,
     signer: &Signing,
@@ -143,9 +156,9 @@ pub(super) fn release(
     let holder = holder_or_own(session, signer, flags.holder.as_deref())?;
     session.check_shard(&holder)?;
     if holder.is_object() {
-        check_owner(session, signer, &session.find(&session.show(&holder))?)?;
+        check_owner(session, signer, &session.find(&session.format_address(&holder))?)?;
     }
-    let (address, free) = (session.show(&holder), free_units(&session.quota(&holder)?));
+    let (address, free) = (session.format_address(&holder), free_units(&session.quota(&holder)?));
     let count = if flags.gas { 0 } else { flags.units.unwrap_or(free) };
     if count > free {
         let text = format!(
@@ -156,6 +169,7 @@ pub(super) fn release(
     }
     let with_gas = flags.gas && gas::is_worth_releasing(session, &holder)?;
     if count == 0 && !with_gas {
+        // There is nothing to release, so `pay_back` only builds the report.
         let nothing =
             if flags.gas { "gas of its own that is worth releasing" } else { "free units" };
         return pay_back(
@@ -166,7 +180,7 @@ pub(super) fn release(
             &format!("{address} has no {nothing}"),
         );
     }
-    provide_gas(session, signer, (None, flags.yes))?;
+    buy_missing_gas(session, signer, (None, flags.yes))?;
     pay_back(session, signer, &holder, (count, with_gas), "")
 }
 
@@ -188,10 +202,16 @@ pub(super) fn confirm_seal(
         ));
         gas::warn_if_shared(session, &object.address)?;
     }
-    provide_gas(session, signer, (Some(&format!("If you seal {name}, {effect}. Seal it?")), yes))?;
+    buy_missing_gas(
+        session,
+        signer,
+        (Some(&format!("If you seal {name}, {effect}. Seal it?")), yes),
+    )?;
     Ok(format!("{name} is sealed: {effect}"))
 }
 
+/// Runs `object remove`: deletes a program (named by its hash) or an object, and releases the
+/// storage that this frees. Also releases the key's gas, unless the key still has programs.
 pub(super) fn remove(
     session: &Session,
     signer: &Signing,
@@ -243,15 +263,15 @@ fn remove_program(
     let quota = session.quota(&key)?;
     // Check before sending the hash. A secret key pasted by mistake has 64 hex digits too, and the
     // call would publish it.
-    if !may_hold(&quota, program) {
+    if !may_have_published(&quota, program) {
         let text = format!(
             "the key {} has no such program in this shard. It was removed already, or is another \
              key's: name that key with --from",
-            session.show(&key)
+            session.format_address(&key)
         );
         return Err(Failure::text(Exit::Failed, ErrorKind::UnknownProgram.word(), text));
     }
-    provide_gas(session, signer, (None, yes))?;
+    buy_missing_gas(session, signer, (None, yes))?;
     call(session, signer, RegistryMethod::RemoveProgram, &(bytes(&program.0),))?;
     Ok(free_units(&session.quota(&key)?).saturating_sub(free_units(&quota)))
 }
@@ -269,9 +289,9 @@ fn remove_object(
     let object = found.address;
     session.check_shard(&object)?;
     let freed = session.quota(&object)?.units;
-    provide_gas(session, signer, (Some(&preview::removal(session, &object)?), yes))?;
+    buy_missing_gas(session, signer, (Some(&preview::removal(session, &object)?), yes))?;
     call(session, signer, RegistryMethod::Remove, &(bytes(&object.0),))?;
-    if session.await_quota(&object, REMOVE_PATIENCE, |quota| quota.used_bytes.0 == 0)?.is_none() {
+    if session.await_quota(&object, REMOVE_TIMEOUT, |quota| quota.used_bytes.0 == 0)?.is_none() {
         let text = "the object is removed, but its state is still being deleted; then `object \
                     release` pays its deposit back, and `object release --gas` its gas";
         return Err(Failure::text(Exit::Unfinished, "removing", text));
@@ -290,7 +310,7 @@ fn pay_back(
 ) -> Result<Report, Failure> {
     let (mut human, mut paid) = (done.to_owned(), 0u64);
     let mut note = |what: &str, amount: u64| {
-        let key = session.show(&signer.key.public().address());
+        let key = session.format_address(&signer.key.public().address());
         human.push_str(&format!("\nreleased {what}; {amount} is on its way to {key}"));
         paid = paid.saturating_add(amount);
     };

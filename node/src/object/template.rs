@@ -10,7 +10,8 @@ macro_rules! files {
     ($from:literal, $to:literal: $($name:literal)*) => { [$((concat!($to, $name), include_str!(concat!($from, $name)))),*] };
 }
 
-/// The SDK for programs and the templates, by their path in `sdk`. `build.rs` lists them.
+/// The files of the SDK for programs and of the examples that `object new` copies, as pairs of a
+/// path within `sdk` and the content. The crate's build script generates the list.
 const SOURCES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sdk.rs"));
 
 /// The files of the Python client library.
@@ -20,6 +21,7 @@ const PYTHON: [(&str, &str); 38] = files!("../../../sdk/python/smt_client/", "sm
     "payment.py" "poseidon.py" "proofs.py" "py.typed" "registry.py" "reply.py" "requirements.txt" "search.py" "sender.py" "stream.py" "wallet.py"
     "delivery.py" "gas.py" "login.py" "page.py" "presence.py"
 );
+/// The files of the TypeScript client library.
 const TYPESCRIPT: [(&str, &str); 5] = [
     // Without this `package.json`, a CommonJS project would load the library as CommonJS.
     (
@@ -49,7 +51,8 @@ pub(super) fn library_files(language: Language) -> Vec<(String, Vec<u8>)> {
     files.iter().map(|(path, text)| ((*path).to_owned(), (*text).into())).collect()
 }
 
-/// The paths and texts of the files in a folder of `sdk`.
+/// Returns the embedded files in a folder of `sdk`, each as its path within that folder and its
+/// content.
 pub(super) fn sources(folder: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     SOURCES.iter().filter_map(move |(path, text)| {
         Some((path.strip_prefix(folder)?.strip_prefix('/')?, *text))

@@ -1,6 +1,7 @@
-//! Runs a prover as a child process and restarts it when it ends.
+//! Runs `smt-node prove` as a child process of `smt-node run` or `smt-node dev`, and restarts it
+//! when it exits.
 
-use super::cli::HOPELESS;
+use super::cli::EXIT_PERMANENT_FAILURE;
 use crate::installation::{self, find_circuit};
 use smt_genesis::{LightKey, NetworkKey};
 use smt_types::{Genesis, ShardAddress};
@@ -28,13 +29,15 @@ pub fn provable(genesis: &Genesis, circuits: Option<&Path>) -> Result<&'static s
     Ok(key.circuit(ShardAddress::ROOT).name)
 }
 
-/// The names of the circuits that this network's prover needs. There are none if the network has no
-/// key for proofs.
+/// Returns the names of the circuits that this network's prover needs. The list is empty if the
+/// network has no verifying key.
 #[must_use]
 pub fn needed_circuits(genesis: &Genesis) -> Vec<&'static str> {
     key_of(genesis).iter().flat_map(NetworkKey::circuits).map(|circuit| circuit.name).collect()
 }
 
+/// Returns the network's circuits and verifying keys, or a message for the user that explains why
+/// it has none.
 fn key_of(genesis: &Genesis) -> Result<NetworkKey, String> {
     let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
     if LightKey::of(genesis).map_err(|error| error.to_string())?.is_none() {
@@ -54,7 +57,9 @@ fn key_of(genesis: &Genesis) -> Result<NetworkKey, String> {
         .ok_or("the genesis has no verifying key")?)
 }
 
-/// Keeps a prover running for the node at `url`. Aborting the task stops it.
+/// Spawns a task that keeps a prover running for the node at `url`. The task restarts the prover
+/// with exponential back-off, unless the exit code reports a permanent failure. Aborting the task
+/// kills the prover.
 #[must_use]
 pub fn spawn(circuits: Option<PathBuf>, url: String) -> JoinHandle<()> {
     tokio::spawn(async move {
@@ -62,7 +67,7 @@ pub fn spawn(circuits: Option<PathBuf>, url: String) -> JoinHandle<()> {
         loop {
             let started = Instant::now();
             match run(circuits.as_deref(), &url).await {
-                Ok(status) if status.code() == Some(i32::from(HOPELESS)) => {
+                Ok(status) if status.code() == Some(i32::from(EXIT_PERMANENT_FAILURE)) => {
                     tracing::error!(
                         "the prover has failed and is not restarted; its message tells why"
                     );
@@ -80,19 +85,21 @@ pub fn spawn(circuits: Option<PathBuf>, url: String) -> JoinHandle<()> {
     })
 }
 
+/// Starts one prover process, and waits until it exits.
 async fn run(circuits: Option<&Path>, url: &str) -> std::io::Result<std::process::ExitStatus> {
     let mut command = Command::new(installation::program()?);
     command.args(["prove", "--child", "--rpc", url]);
     if let Some(circuits) = circuits {
         command.arg("--circuits").arg(circuits);
     }
-    // The child exits when its standard input closes, which happens however this process ends.
-    // Discard the child's standard output, because other programs read ours.
+    // The child exits when its standard input closes, which happens even if this process is killed.
+    // Discard the child's standard output, because other programs parse this process's output.
     command.stdin(Stdio::piped()).stdout(Stdio::null()).kill_on_drop(true);
     // Keep Ctrl-C in a terminal from reaching the child.
     #[cfg(unix)]
     command.process_group(0);
     let mut child = command.spawn()?;
+    // Hold on to the pipe. Otherwise `wait` would close it, and the child would exit at once.
     let _open = child.stdin.take();
     child.wait().await
 }

@@ -2,6 +2,11 @@
 //!
 //! There are two circuits. `Step` proves a triangle of shards from their signed headers, and `Join`
 //! combines the proofs of three triangles into one.
+//!
+//! A `Worker` decides what to prove next, and a `Source` talks to the node. This file loads the
+//! circuits and their proving keys, and carries out the worker's decisions. A development network's
+//! proving key is generated locally on first use. Any other network has its own key, which the user
+//! must supply.
 
 use super::source::Source;
 use crate::installation::{find_circuit, key_folder};
@@ -22,7 +27,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Exit code of a prover that would fail again after a restart.
-pub(super) const HOPELESS: u8 = 2;
+pub(super) const EXIT_PERMANENT_FAILURE: u8 = 2;
 /// The prover's nice value, which gives it the lowest priority.
 const NICE: i32 = 19;
 /// The pause when there is nothing to prove, or the node cannot be reached.
@@ -83,8 +88,8 @@ fn say(text: &str) {
     output::say(&format!("prover: {text}"));
 }
 
-/// Returns a callback that reports the progress of long steps. `keys` is the directory of proving
-/// keys.
+/// Returns a callback that prints progress while a circuit is loaded and its development key is
+/// generated. `keys` is the directory of proving keys.
 fn reporter(keys: &Path) -> impl FnMut(Progress) {
     let [terminal, file] = REPORT;
     let every = if io::stderr().is_terminal() { terminal } else { file };
@@ -111,10 +116,12 @@ fn reporter(keys: &Path) -> impl FnMut(Progress) {
 }
 
 impl ProveCommand {
-    /// Makes proofs until it is stopped.
+    /// Lowers the process's priority, waits until the node answers, and then makes proofs until the
+    /// process is stopped or `--count` is reached. Returns exit code 2 if proving fails in a way
+    /// that a restart would not fix, for example because the circuits cannot be used.
     ///
     /// # Errors
-    /// The circuits cannot be used, or threads cannot be started.
+    /// The threads cannot be started.
     pub fn run(&self) -> anyhow::Result<ExitCode> {
         if self.child {
             std::thread::spawn(|| {
@@ -155,8 +162,11 @@ impl ProveCommand {
         }
     }
 
+    /// Checks the flags and the installed circuits against the network, and runs the main loop.
     fn work(&self, source: Source) -> anyhow::Result<()> {
         let (tiling, home) = (source.origin.tiling, self.triangle);
+        // The smallest triangles with a proof are those that one `Step` covers. Reject a
+        // `--triangle` that is only a part of such a triangle.
         let step = home.prefix(tiling.step_level()).unwrap_or(home);
         ensure!(
             step == home,
@@ -197,6 +207,9 @@ struct Session<'a> {
 }
 
 impl Session<'_> {
+    /// Loads the `Step` circuit, and then carries out the worker's actions in a loop. Returns once
+    /// `--count` proofs have been made and submitted. Failed requests to the node are retried after
+    /// a pause.
     fn run(mut self) -> anyhow::Result<()> {
         self.open(self.source.key.circuits().next().context("the network has no circuit")?)?;
         say(&format!("readers of these proofs are told: {}", self.source.key.trust()));
@@ -205,6 +218,7 @@ impl Session<'_> {
             match self.worker.next(&self.source, started.elapsed()) {
                 Ok(Action::Submit(proof)) => match self.source.submit(&proof) {
                     Ok(true) => {}
+                    // The proof was not new to the node.
                     Ok(false) => std::thread::sleep(PAUSE),
                     Err(error) => self.pause(
                         PAUSE,
@@ -232,6 +246,8 @@ impl Session<'_> {
         std::thread::sleep(time);
     }
 
+    /// Returns the prover for `circuit`. On first use, loads the circuit and its proving key, and
+    /// checks that the key belongs to this network.
     fn open(&mut self, circuit: CircuitKey) -> anyhow::Result<&Prover> {
         let vacant = match self.provers.entry(circuit.name) {
             Entry::Occupied(open) => return Ok(open.into_mut()),
@@ -261,9 +277,11 @@ impl Session<'_> {
         Ok(vacant.insert(prover))
     }
 
-    /// Makes one proof. Returns whether it is a finished proof for nodes. That is not the case for
-    /// a `Step` over the headers that close a committee, which only serves as input to the next
-    /// proof.
+    /// Makes the proof that `job` describes, verifies it, and passes it to the worker.
+    ///
+    /// Returns whether the proof counts towards `--count`. The result is `false` if the job had to
+    /// be skipped. It is also `false` for an intermediate `Step` over the headers that close a
+    /// committee, which only serves as input to the next proof.
     fn prove(&mut self, job: Job) -> anyhow::Result<bool> {
         let (triangle, round, started) = (job.triangle, job.round, Instant::now());
         let (circuit, keys) = (self.source.key.circuit(triangle), self.source.key.keys.clone());
@@ -300,7 +318,8 @@ impl Session<'_> {
     }
 }
 
+/// Prints `error`, and returns the exit code that tells a parent node not to restart the prover.
 fn fail_permanently(error: &anyhow::Error) -> anyhow::Result<ExitCode> {
     say(&format!("{error:#}"));
-    Ok(ExitCode::from(HOPELESS))
+    Ok(ExitCode::from(EXIT_PERMANENT_FAILURE))
 }

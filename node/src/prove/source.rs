@@ -2,6 +2,9 @@
 //!
 //! A `Step` proves a triangle of shards from their signed headers, and a `Join` combines the proofs
 //! of three triangles.
+//!
+//! `smt_proofs::Worker`, which decides what `smt-node prove` does next, reads the network through
+//! the trait `smt_proofs::Source`. This file implements that trait over JSON-RPC.
 
 use anyhow::{Context, ensure};
 use smt_api::convert::{hand_overs, header_signatures};
@@ -45,22 +48,22 @@ const REQUESTS_MAX: usize = 9;
 pub struct Source {
     client: Client,
     /// A cache of the genesis state of each triangle for which a `Step` has been needed.
-    starts: Mutex<BTreeMap<ShardAddress, Arc<Start>>>,
+    genesis_cache: Mutex<BTreeMap<ShardAddress, Arc<TriangleGenesis>>>,
     /// The genesis state that the network's proofs start from.
     pub origin: Origin,
-    /// The keys to prove with.
+    /// The network's circuits and their verifying keys.
     pub key: NetworkKey,
     /// The genesis hash.
     pub genesis_hash: Digest,
 }
 
 /// The headers and committees of a triangle's shards at genesis, in shard order.
-struct Start {
+struct TriangleGenesis {
     headers: Vec<SnapshotHeader>,
     committees: Vec<Arc<Committee>>,
 }
 
-/// A query for the header of `epoch`.
+/// Builds the query for the header of `shard` in `epoch`.
 #[must_use]
 pub fn at_epoch(shard: ShardAddress, epoch: Epoch) -> SnapshotQuery {
     SnapshotQuery { shard: shard.into(), epoch: Some(Decimal(epoch.0)), round: None }
@@ -76,6 +79,7 @@ pub fn header(client: &Client, query: &SnapshotQuery) -> anyhow::Result<Certifie
     certified(client.call::<methods::GetSnapshot>(query)?)
 }
 
+/// Decodes a node's reply into a header with its signatures, without verifying them.
 fn certified(Snapshot { header, signatures, .. }: Snapshot) -> anyhow::Result<CertifiedHeader> {
     Ok(CertifiedHeader {
         header: SnapshotHeader::from_bytes(&header.0, MAX_MESSAGE_BYTES)?,
@@ -91,7 +95,7 @@ fn failed(error: impl Into<anyhow::Error>) -> WorkError {
 
 /// Converts a reply to `None` if the endpoint works, but no replica serves the requested part of a
 /// shard's state.
-fn unless_silent<T>(reply: Result<T, ClientError>) -> Result<Option<T>, WorkError> {
+fn none_if_unavailable<T>(reply: Result<T, ClientError>) -> Result<Option<T>, WorkError> {
     use ErrorKind::{Behind, NotYet, Pruned, ShardUnavailable};
     match reply {
         Err(error) if matches!(error.kind(), Some(Behind | NotYet | Pruned | ShardUnavailable)) => {
@@ -102,11 +106,12 @@ fn unless_silent<T>(reply: Result<T, ClientError>) -> Result<Option<T>, WorkErro
 }
 
 impl Source {
-    /// Asks a node about its network.
+    /// Connects to the node at `url`, and fetches its network's genesis parameters and verifying
+    /// keys. A network without keys of its own gets the built-in development keys. The genesis hash
+    /// commits to the keys, so it is recomputed to check that these are the right keys.
     ///
     /// # Errors
-    /// The node does not answer, no circuit fits the network, or the genesis hash contains other
-    /// keys.
+    /// The node does not answer, no circuit fits the network, or the genesis hash does not match.
     pub fn contact(url: &str) -> anyhow::Result<Source> {
         let client = Client::new(url);
         let reply = client.call::<methods::GetGenesis>(&GenesisQuery::default())?;
@@ -138,7 +143,7 @@ impl Source {
             "the network's genesis hash is {genesis_hash}, but with its verifying key it would be \
              {found}: the network is not proven, or is by another version"
         );
-        Ok(Source { client, starts: Mutex::default(), origin, key, genesis_hash })
+        Ok(Source { client, genesis_cache: Mutex::default(), origin, key, genesis_hash })
     }
 
     /// Submits a proof. Returns whether the node accepted it as new.
@@ -158,22 +163,26 @@ impl Source {
         params: &M::Params,
         transient: &[ErrorKind],
     ) -> Result<M::Reply, ClientError> {
-        let passes = |kind| {
+        let is_transient = |kind| {
             matches!(kind, ErrorKind::RateLimited | ErrorKind::Overloaded)
                 || transient.contains(&kind)
         };
         for _ in 0..RETRIES {
             match self.client.call::<M>(params) {
-                Err(error) if error.kind().is_some_and(passes) => std::thread::sleep(RETRY_PAUSE),
+                Err(error) if error.kind().is_some_and(is_transient) => {
+                    std::thread::sleep(RETRY_PAUSE)
+                }
                 reply => return reply,
             }
         }
         self.client.call::<M>(params)
     }
 
-    fn start(&self, triangle: ShardAddress) -> anyhow::Result<Arc<Start>> {
-        let mut starts = self.starts.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = starts.get(&triangle) {
+    /// Returns the genesis headers and committees of the shards in `triangle`. They are fetched on
+    /// first use, and then cached.
+    fn triangle_genesis(&self, triangle: ShardAddress) -> anyhow::Result<Arc<TriangleGenesis>> {
+        let mut genesis_cache = self.genesis_cache.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = genesis_cache.get(&triangle) {
             return Ok(known.clone());
         }
         let shards = || self.origin.tiling.shards(triangle);
@@ -196,17 +205,18 @@ impl Source {
         };
         let query = GenesisQuery { triangle: Some(triangle.into()), offset: None };
         let listed = self.call::<methods::GetGenesis>(&query, &[])?.shards;
-        let start = Arc::new(Start {
+        let start = Arc::new(TriangleGenesis {
             headers: shards().map(header).collect::<anyhow::Result<_>>()?,
             committees: shards().zip(listed).map(committee).collect::<anyhow::Result<_>>()?,
         });
-        starts.insert(triangle, start.clone());
+        genesis_cache.insert(triangle, start.clone());
         Ok(start)
     }
 
     /// Fetches the hand-overs of `shard`, and verifies them from its genesis committee on.
     fn committees(&self, shard: ShardAddress) -> anyhow::Result<Succession> {
-        let start = self.start(shard.prefix(self.origin.tiling.step_level()).unwrap_or(shard))?;
+        let start =
+            self.triangle_genesis(shard.prefix(self.origin.tiling.step_level()).unwrap_or(shard))?;
         let first = start
             .committees
             .iter()
@@ -219,6 +229,9 @@ impl Source {
 }
 
 impl smt_proofs::Source for Source {
+    /// Returns the newest round that can be proven. Only proofs of the same round can be joined, so
+    /// in a network that needs `Join`, all provers round the latest global cut down to the same
+    /// schedule of about one round per minute.
     fn round(&self) -> Result<u64, WorkError> {
         let cut = self
             .call::<methods::GetGlobalCut>(&GlobalCutQuery::default(), &[ErrorKind::NotYet])
@@ -228,6 +241,9 @@ impl smt_proofs::Source for Source {
         Ok(Rounds::new(self.origin.tiling, round_us.map_err(failed)?).up_to(cut.round.0))
     }
 
+    /// Fetches and verifies the latest proof of `triangle` up to `round` or, if there is none, the
+    /// earliest later proof. Returns `None` if the triangle has no proof yet. Fails with
+    /// `WorkError::Silent` if no node of the triangle answers.
     fn proof(&self, triangle: ShardAddress, round: u64) -> Result<Option<RoundProof>, WorkError> {
         let query = TriangleProofQuery { triangle: triangle.into(), round: Some(Decimal(round)) };
         let wire = match self.call::<methods::GetTriangleProof>(&query, &[]) {
@@ -253,17 +269,21 @@ impl smt_proofs::Source for Source {
         Ok(Some(found))
     }
 
+    /// Returns the genesis headers of the shards in `triangle`.
     fn genesis(&self, triangle: ShardAddress) -> Result<Vec<SnapshotHeader>, WorkError> {
-        Ok(self.start(triangle).map_err(failed)?.headers.clone())
+        Ok(self.triangle_genesis(triangle).map_err(failed)?.headers.clone())
     }
 
+    /// Fetches the header that `shard` has in the global cut of `round`, without verifying it.
+    /// Returns `None` if no replica serves that header.
     fn header(
         &self,
         shard: ShardAddress,
         round: u64,
     ) -> Result<Option<CertifiedHeader>, WorkError> {
         let query = SnapshotQuery { shard: shard.into(), epoch: None, round: Some(Decimal(round)) };
-        let reply = unless_silent(self.call::<methods::GetSnapshot>(&query, &[ErrorKind::NotYet]))?;
+        let reply =
+            none_if_unavailable(self.call::<methods::GetSnapshot>(&query, &[ErrorKind::NotYet]))?;
         reply.map(certified).transpose().map_err(failed)
     }
 
@@ -291,6 +311,8 @@ impl smt_proofs::Source for Source {
         headers.into_iter().collect()
     }
 
+    /// Fetches the components from which a shard's state root in `epoch` is hashed, such as the
+    /// roots of its accounts and objects. Returns `None` if they are unavailable or malformed.
     fn parts(&self, shard: ShardAddress, epoch: Epoch) -> Result<Option<StateParts>, WorkError> {
         let query = StatePartsQuery { shard: shard.into(), epoch: Decimal(epoch.0) };
         let parts = match self.call::<methods::GetStateParts>(&query, &[]) {
@@ -303,6 +325,7 @@ impl smt_proofs::Source for Source {
         Ok(parts.and_then(|parts| StateParts::from_bytes(&parts.0, MAX_MESSAGE_BYTES).ok()))
     }
 
+    /// Returns all committees that `shard` has had, with the verified hand-overs between them.
     fn succession(&self, shard: ShardAddress) -> Result<Succession, WorkError> {
         self.committees(shard)
             .with_context(|| format!("reading the committees of shard {shard}"))

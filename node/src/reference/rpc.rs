@@ -1,6 +1,13 @@
-//! The reference pages for a client in any language. Their templates are in `rpc/`. Each `{{name}}`
-//! in a template is filled from the method table, the OpenRPC document, the table of hash domains,
-//! constants or the worked example.
+//! Generates the book's pages about the JSON-RPC interface and the byte formats, for
+//! `smt-node reference`.
+//!
+//! Each page has a Markdown template in `rpc/`. Its `{{name}}` placeholders are filled with values
+//! from the code, so that the page stays up to date. The values are constants, default limits,
+//! tables of methods and types, and a *worked example*: one fixed payment with its receipt and
+//! proofs.
+//!
+//! Methods and types are read from the API's OpenRPC document. The parameter `types` is always that
+//! document's map from type names to JSON schemas.
 
 #![allow(clippy::indexing_slicing, reason = "a missing key of a JSON value reads as null")]
 
@@ -56,6 +63,8 @@ pub fn pages() -> Vec<(&'static str, String)> {
     TEMPLATES.iter().map(|(name, template)| (*name, fill(template, &values))).collect()
 }
 
+/// Replaces each `{{name}}` in `template` with its value. Panics if a placeholder is unknown or
+/// unclosed.
 fn fill(template: &str, values: &Placeholders) -> String {
     let mut parts = template.split("{{");
     let mut text = parts.next().unwrap_or_default().to_owned();
@@ -67,10 +76,12 @@ fn fill(template: &str, values: &Placeholders) -> String {
     text
 }
 
+/// Builds a map from the name of each listed constant to its value as text.
 macro_rules! constants {
     ($($name:ident),* $(,)?) => { [$((stringify!($name), $name.to_string())),*].into() };
 }
 
+/// Returns the placeholders that are named after a Rust constant, such as `{{MAX_FUEL}}`.
 fn constants() -> Placeholders {
     const MAX_LEVEL: u8 = ShardAddress::MAX_LEVEL;
     constants!(
@@ -114,6 +125,8 @@ fn constants() -> Placeholders {
     )
 }
 
+/// Returns the placeholders for the endpoint's limits in `config` and the protocol's default
+/// limits, converted to the units that the pages use.
 fn limits(config: &RpcConfig) -> Placeholders {
     let (kib, core) = (|bytes: usize| (bytes >> 10).to_string(), Params::default());
     [
@@ -143,6 +156,8 @@ fn limits(config: &RpcConfig) -> Placeholders {
     .into()
 }
 
+/// Returns the placeholders for the generated tables and sections: methods, types, errors, the
+/// stages of a payment, and the domain separators of hashes.
 fn tables() -> Placeholders {
     let document = openrpc::document();
     let types = &document["components"]["schemas"];
@@ -257,6 +272,8 @@ fn worked_example() -> Placeholders {
     .into()
 }
 
+/// Renders one method's section, with its parameters, reply, errors and an example call.
+/// `described` is the method's entry in the OpenRPC document.
 fn method_section(method: &MethodRow, described: &Value, types: &Value) -> String {
     let mut text = format!("## `{}`\n\n{}\n\n", method.name, method.summary);
     let params = list(&described["params"])
@@ -311,6 +328,7 @@ fn call_example(method: &MethodRow) -> Value {
     }
 }
 
+/// Renders one type's section, with its description and the table of its fields or values.
 fn type_section(name: &str, schema: &Value, types: &Value) -> String {
     let table = type_table(schema, types).unwrap_or_default();
     format!("## {name}\n\n{}\n\n{table}", string(&schema["description"])).trim_end().to_owned()
@@ -378,6 +396,7 @@ fn kinds(kinds: &[ErrorKind]) -> String {
     kinds.iter().map(|kind| format!("`{kind}`")).collect::<Vec<_>>().join(", ")
 }
 
+/// Formats how much a call of `method` counts against a client's rate limit.
 fn cost(method: &MethodRow) -> String {
     match method.cost_per_item {
         Some(field) => format!("{} per item of `{field}`", method.cost),
@@ -385,7 +404,8 @@ fn cost(method: &MethodRow) -> String {
     }
 }
 
-/// Turns the type names in a label into links.
+/// Turns each type name in `label`, the text that describes a field's type, into a link to that
+/// type's section.
 fn link(label: &str, types: &Value) -> String {
     let word = |word: &str| match word {
         "Error" => "[Error](errors.md)".to_owned(),
@@ -395,6 +415,7 @@ fn link(label: &str, types: &Value) -> String {
     label.split(' ').map(word).collect::<Vec<_>>().join(" ")
 }
 
+/// Returns the URL fragment that links to a one-word Markdown heading.
 fn anchor(heading: &str) -> String {
     heading
         .to_ascii_lowercase()

@@ -1,7 +1,8 @@
 //! Chooses the addresses at which a node listens, and those that it announces to its peers.
 //!
-//! Each address comes from the settings if they have one, and otherwise from the node's *entry* in
-//! the network's address book. Without either, the node is reachable only from its own machine.
+//! Each address comes from the settings of `smt-node run` if it is set there. Otherwise it comes
+//! from the node's *entry* (a `Place`) in the address book, the file that lists the replicas'
+//! addresses at genesis. Without either, the node is reachable only from its own machine.
 
 use super::settings::RunSettings;
 use anyhow::{Context, ensure};
@@ -50,9 +51,9 @@ impl Addresses {
         };
         let mut announce: Vec<Multiaddr> =
             settings.announce.iter().filter_map(|text| text.parse().ok()).collect();
-        // Decide whether the address book's entry may be announced. It may if `listen` is not set.
-        // If `listen` is set, the node must listen on all interfaces, and the entry must be able to
-        // lead to this machine and port.
+        // Unless `announce` is set, announce the address book's entry. But an explicit `listen` can
+        // contradict the entry. In that case use the entry only if the node listens on all
+        // interfaces, and the entry can refer to this machine and port.
         let is_usable = |entry: &&Place| {
             settings.listen.is_none()
                 || (listen.ip().is_unspecified() && may_lead_to(&entry.addr, listen))

@@ -1,5 +1,8 @@
-//! Checks the settings for admission to a closed network. On such a network, a replica serves a
-//! node that has no seat only if the replica was started with `--admit` and that node's peer id.
+//! Checks the settings for admission to a closed network, before `smt-node run` or `smt-node join`
+//! starts a node.
+//!
+//! Anybody can run a follower of an *open* network. On a *closed* network, a replica serves a node
+//! that has no seat only if the replica was started with `--admit` and that node's peer id.
 //!
 //! Operators admit peers by a setting instead of a certificate or a vote, because one organisation
 //! runs all nodes of a closed network.
@@ -11,9 +14,9 @@ use smt_replica::peers::Identity;
 use smt_types::Genesis;
 use std::path::Path;
 
-/// Rejects settings that cannot work. On a closed network, a follower needs a permanent identity,
-/// or no replica can have admitted it. On an open network, `admit` is an error because it would
-/// keep nobody out.
+/// Rejects settings that cannot work. On a closed network, a follower needs a libp2p identity saved
+/// in `state`. Otherwise it would get a new peer id at each start, which no replica can have
+/// admitted. On an open network, `admit` is an error because it would keep nobody out.
 pub(crate) fn check(settings: &RunSettings, genesis: &Genesis, state: &Path) -> anyhow::Result<()> {
     if !genesis.is_closed() {
         ensure!(

@@ -183,7 +183,7 @@ impl RunCommand {
         Layered::load(self.config.as_deref(), std::env::vars_os(), given.collect())
     }
 
-    /// Runs until interrupted.
+    /// Runs the node until it is interrupted.
     ///
     /// # Errors
     /// Anything that prevents the start, or a store that fails later.
@@ -202,6 +202,8 @@ pub(crate) fn run_observed(
 ) -> anyhow::Result<ExitCode> {
     let ended =
         process::block_on(Some(process::half_of_cores()), serve(settings, Instant::now(), observe));
+    // Shut down the JSON-RPC runtime, so that no subscription still reads the store while the
+    // process exits.
     smt_server::http::end();
     ended
 }
@@ -295,6 +297,8 @@ async fn watch(
                 if status.has_new_role {
                     break End::NewRole;
                 }
+                // The node's clock never goes back, so it is ahead if the system clock was set
+                // back.
                 if clock::is_far_ahead() {
                     break End::ClockSetBack;
                 }

@@ -1,5 +1,12 @@
-//! Reads the genesis, the address book and the keys, and checks them against each other before
-//! anything else starts. If two files do not match, the error names both.
+//! Reads a node's files for `smt-node run`, and checks them against each other before anything else
+//! starts. If two files do not match, the error names both.
+//!
+//! - The genesis file lists the public keys of each seat's first holder.
+//! - The optional *address book* lists each seat's network address and peer id.
+//! - The *key file* has a replica's secret keys. Keys that were made after genesis, to take over a
+//!   seat, come with their network's genesis hash in the field `joins`.
+//! - The *identity* is the libp2p key from which the peer id is derived. The key file contains an
+//!   identity, and a file in the state directory can override it.
 
 use smt_base::durable;
 use smt_consensus::Network;
@@ -188,8 +195,9 @@ pub struct ReplicaFiles {
 }
 
 impl ReplicaFiles {
-    /// Reads a replica's files and checks them against each other. An identity in `state` takes
-    /// precedence over the one in the key file. See [`network_of`] for the cost.
+    /// Reads a replica's files and checks them against each other. An identity in the directory
+    /// `state` takes precedence over the one in the key file. This can take seconds for a large
+    /// network, because [`network_of`] computes the genesis state.
     ///
     /// # Errors
     /// [`FilesError`].
@@ -340,7 +348,7 @@ impl ReplicaFiles {
     }
 }
 
-/// The seat that the genesis gives to this key.
+/// Returns the seat that the genesis gives to this key, if any.
 fn seat_of(network: &Network, key: &PublicKey) -> Option<NodeId> {
     network.committees.iter().find_map(|committee| {
         let replica = committee.indices().find(|replica| committee.seats(*replica, key))?;
@@ -355,6 +363,8 @@ const QUICK_SHARDS_MAX: usize = 729;
 /// The public information about a network: genesis, committees, genesis hash and address book.
 type Public = (Genesis, Network, Digest, Option<AddressBook>);
 
+/// Reads and validates the genesis, and computes its committees and its hash. Also reads the
+/// address book if one is given, and checks that it belongs to this genesis.
 pub(crate) fn network_from(
     genesis_file: &Path,
     book_file: Option<&Path>,

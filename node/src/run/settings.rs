@@ -1,4 +1,8 @@
-//! Settings of `smt-node run`.
+//! The settings of `smt-node run` and `smt-node join`, with their defaults and validation.
+//!
+//! The values are merged from the defaults, a TOML file, environment variables and flags. The doc
+//! comments of the fields are copied into the book's reference. A `Broken` is a validation error,
+//! which names a setting, its value, and the rule that the value breaks.
 
 use serde::{Deserialize, Deserializer, Serialize};
 use smt_api::RpcConfig;
@@ -118,9 +122,12 @@ impl Default for RunSettings {
 }
 
 impl Settings for RunSettings {
+    /// Validates the merged settings, and returns the first violated rule. Checks that need the
+    /// genesis or other files happen later, when the node starts.
     fn check(&self) -> Result<(), Broken> {
         check_retained(self.retain_epochs)?;
         self.check_faucet()?;
+        // Only the validation matters here, so any state directory will do.
         self.archive(Path::new(""))?;
         if !(PROTOCOL_VERSION_MIN..=PROTOCOL_VERSION).contains(&self.wire_version_max) {
             let rule = format!(
@@ -187,6 +194,10 @@ impl Settings for RunSettings {
 impl RunSettings {
     /// Returns the archive settings of a node with the state directory `state`, or `None` if the
     /// node keeps no archive.
+    ///
+    /// An archive holds the shard's history as files. A node has one if `archive` is set, or if no
+    /// `retain_*` setting limits its history. Fails if `archive_urls` has an invalid URL, or is set
+    /// for a node without an archive.
     pub(crate) fn archive(&self, state: &Path) -> Result<Option<ArchiveSettings>, Broken> {
         let broken = |url: &String, rule| Broken::new("archive_urls", format!("{url:?}"), rule);
         let mirrors =
@@ -207,6 +218,9 @@ impl RunSettings {
         }
     }
 
+    /// Checks the faucet's settings. `faucet_url` must be valid, and excludes `faucet_key`. The
+    /// limits require `faucet_key`, and those that are set must satisfy `faucet_amount` ≤
+    /// `faucet_client_daily` ≤ `faucet_daily`.
     fn check_faucet(&self) -> Result<(), Broken> {
         if let Some(url) = &self.faucet_url {
             let broken = |rule: String| Broken::new("faucet_url", format!("{url:?}"), rule);
@@ -268,7 +282,8 @@ pub(crate) fn check_retained(epochs: u64) -> Result<(), Broken> {
     ))
 }
 
-/// Parses `/ip4/…/tcp/…/p2p/…`, also with a host name.
+/// Parses a bootnode's address, `/ip4/…/tcp/…/p2p/…` or the same with IPv6 or a host name. Returns
+/// `None` if the address is malformed or has port 0.
 #[must_use]
 pub fn bootnode(text: &str) -> Option<PeerAddr> {
     let entry: PeerAddr = text.parse().ok()?;

@@ -7,6 +7,10 @@
 //! A *member* is a running replica or follower together with its JSON-RPC endpoint. A follower has
 //! no seat in a committee and does not vote. *Discovery* is the background task that finds other
 //! replicas, through the signed *address records* that replicas exchange.
+//!
+//! The *address book* is an optional file that lists each seat's address and operator at genesis. A
+//! *bootnode* is a running replica whose address the operator has given, and through which the node
+//! finds the others.
 
 use super::addresses::Addresses;
 use super::replica_files::{ReplicaFiles, read_genesis};
@@ -110,7 +114,7 @@ pub(super) async fn start(
     };
     let opened = open_store(replica, &state).await?;
     // The store knows which keys hold the seat now, so the node's role and keys may differ from
-    // those in its key file.
+    // those in its key file. `candidate` is set if the node has keys that are waiting for a seat.
     let (node, secrets, candidate) = (opened.node(), opened.secrets().clone(), opened.candidate());
 
     let faucet = open_faucet(settings, faucet_key, development_faucet_key, &view.genesis, &state)?;
@@ -118,6 +122,7 @@ pub(super) async fn start(
     let front = Front { listener, config: settings.rpc.clone(), faucet };
     let retention = choose_retention(settings, &view.genesis);
     let mut member = Member::start(opened, view.clone(), front, retention).await?;
+    // Start the task that acts on the operator's approvals of committee changes.
     member.attend(Approvals::of(&state), candidate);
 
     let (discovery, peer_addr) =
@@ -259,12 +264,13 @@ impl KnownPeers {
         let is_loopback =
             |entry: &Multiaddr| names.of(entry).iter().any(|at| at.ip().is_loopback());
         let is_on_loopback = if node.is_follower() {
-            // A follower announces no address, so decide by its peers. The follower is on loopback
-            // if any bootnode is, or if it has no bootnode and every entry of the address book is.
+            // A follower announces no address, so decide by its peers. If it has bootnodes, one
+            // bootnode with a loopback address is enough. Otherwise all entries of the address book
+            // must have loopback addresses.
             //
-            // That includes the case of no bootnode and an empty address book. This is harmless,
-            // because the node then uses only stored address records, which were checked when they
-            // arrived.
+            // So a follower with neither bootnodes nor an address book counts as on loopback too.
+            // This is harmless, because the node then uses only stored address records, which were
+            // checked when they arrived.
             (bootnodes.is_empty() && places.values().all(|entry| is_loopback(&entry.addr)))
                 || bootnodes.iter().any(|entry| is_loopback(&entry.addr))
         } else {
@@ -276,7 +282,8 @@ impl KnownPeers {
     }
 }
 
-/// Builds the view of the network that the node's tasks share.
+/// Builds the information about the network that the node's tasks share: the genesis, the known
+/// committees, and the peer ids and addresses of replicas.
 fn network_view(
     genesis: Genesis,
     genesis_hash: Digest,
@@ -305,8 +312,9 @@ fn network_view(
     })
 }
 
-/// Opens or creates the store and recovers the replica from it. Then deletes the permission for a
-/// first start, so that it cannot be used again.
+/// Opens or creates the store and recovers the replica from it. Then deletes the file with which
+/// `smt-node init --first-start` has permitted a new store, so that the permission cannot be used
+/// again after a store is lost.
 async fn open_store(replica: StartReplica, state: &Path) -> anyhow::Result<Opened> {
     let context = StoreContext::new(CACHE_BYTES, WRITE_BUFFER_BYTES);
     let opened = tokio::task::spawn_blocking(move || start::open(replica, &context))
@@ -435,6 +443,7 @@ fn start_discovery(
         partners,
         announce,
         contacts: member.replica().contacts(),
+        // Called if a peer proves that it holds this replica's consensus key.
         doubled: Box::new(move || {
             replica.step_back(
                 "another running node uses this replica's consensus key: stop one of the two and \

@@ -1,11 +1,14 @@
-//! Which wallet and which network a command uses. `wallet`, `object`, `light` and `receipt` all
-//! choose here.
+//! Selects the wallet and the network for the commands `wallet`, `object`, `light` and `receipt`.
+//!
+//! A wallet is a directory. Besides keys, it holds the user's names for networks, each with a
+//! genesis hash and the URLs of some endpoints (nodes that serve RPC). The built-in name `local`
+//! means the development network on this machine. Two flags select the network:
 //!
 //! | given | network | endpoint |
 //! | --- | --- | --- |
-//! | `--network` | that one | all of its endpoints, beginning at the first that is ready |
-//! | `--network` and `--rpc` | that one | the URL, if it serves this network |
-//! | `--rpc` | whichever the URL serves | the URL |
+//! | `--network` | the named network | all of its endpoints, beginning at the first that is ready |
+//! | `--network` and `--rpc` | the named network | the URL, if it serves this network |
+//! | `--rpc` | the network that the URL serves | the URL |
 //! | neither | the default | all of its endpoints, beginning at the first that is ready |
 //!
 //! Commands that verify offline never ask an endpoint, so `--rpc` does not change their network.
@@ -31,12 +34,14 @@ pub struct Choice {
 }
 
 impl Choice {
-    /// The wallet's directory.
+    /// Returns the wallet's directory.
     pub(crate) fn dir(&self) -> Result<PathBuf, Failure> {
         wallet_dir(self.wallet_dir.clone())
     }
 
-    /// The network that was named, or else the default; `None` for `local`.
+    /// Looks up the network given with `--network`, or else the wallet's default network. Returns
+    /// its name with its genesis hash and endpoints, or `None` for `local`, which has no stored
+    /// entry.
     fn named(&self) -> Result<Option<(NetworkName, Named)>, Failure> {
         let names = match self.dir() {
             // Without a home directory there is no wallet, and so no default network.
@@ -47,7 +52,8 @@ impl Choice {
         Ok(names.get(&name)?.cloned().map(|named| (name, named)))
     }
 
-    /// Returns the endpoints to call, without contacting them yet.
+    /// Returns the endpoints to call, as in the table at the top of this file, without contacting
+    /// them yet. `rpc` is the value of `--rpc`.
     pub(crate) fn remote(&self, rpc: Option<String>) -> Result<Remote, Failure> {
         if let Some(Err(error)) =
             rpc.as_ref().filter(|url| !url.is_empty()).map(|url| smt_client::Connection::new([url]))
@@ -64,9 +70,12 @@ impl Choice {
         })
     }
 
-    /// Loads the wallet's copy of the genesis with `hash` or, without a hash, of the chosen
-    /// network. If there is none, the error ends with `advice`, which tells the user what else to
-    /// give.
+    /// Loads a genesis that the wallet has stored (*pinned*) earlier, for a command that works
+    /// offline. Loads the genesis with `hash` if a hash is given, and otherwise that of the chosen
+    /// network.
+    ///
+    /// If the wallet lacks the genesis, the error message ends with `advice`, which tells the user
+    /// which flag to pass instead.
     pub(crate) fn pinned(&self, hash: Option<Digest>, advice: &str) -> Result<Network, Failure> {
         let named = if hash.is_some() && self.network.is_none() { None } else { self.named()? };
         let missing =
@@ -93,7 +102,8 @@ impl Choice {
     }
 }
 
-/// Returns the wallet's directory, which is `given` or else in the user's data directory.
+/// Returns `given` if it is set, and otherwise the default wallet directory, which is inside the
+/// user's data directory.
 pub(crate) fn wallet_dir(given: Option<PathBuf>) -> Result<PathBuf, Failure> {
     given.or_else(smt_client::journal::folder::default_folder).ok_or_else(|| {
         Failure::text(Exit::Usage, "no_directory", "HOME is not set: use --wallet-dir")

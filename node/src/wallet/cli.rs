@@ -1,4 +1,9 @@
-//! The command line of `smt-node wallet …` and `smt-node receipt …`.
+//! Declares the subcommands and flags of `smt-node wallet` and `smt-node receipt`. The module
+//! `commands` implements them.
+//!
+//! clap turns the doc comments of subcommands and flags into the help text, so those comments
+//! address the user. In the help, a *network of value* is a network whose money is real, and two
+//! payments are *equal* if they have the same payee, amount and memo.
 
 pub mod private;
 
@@ -254,6 +259,7 @@ impl Sum {
     }
 }
 
+/// Parses an `--amount` that is either a number of base units or the word `all`.
 fn parse_sum(text: &str) -> Result<Sum, String> {
     if text == "all" { Ok(Sum::All) } else { parse_amount(text).map(Sum::Of) }
 }
@@ -300,7 +306,7 @@ pub struct Send {
     /// When to stop waiting.
     #[command(flatten)]
     pub until: Until,
-    /// Whether it continues an earlier payment.
+    /// Whether the command continues an earlier payment.
     #[command(flatten)]
     pub once: Once,
     /// Use this sequence number instead of the next one. It must be unused, and no equal payment
@@ -486,25 +492,28 @@ pub enum Wait {
 }
 
 impl From<Wait> for Progress {
+    /// Converts the value of `--wait` to the stage that the client library should wait for.
     fn from(wait: Wait) -> Progress {
         match wait {
             Wait::Received => Progress::Received,
             Wait::Certified => Progress::Certified,
             Wait::Final => Progress::Final,
-            // A proof takes longer than a node keeps a call open, so wait for the cut and then poll
-            // for the proof.
+            // Making a proof takes longer than a node keeps a request open. So for `Proven` the
+            // library waits only for the cut, and the command then polls for the proof.
             Wait::Snapshotted | Wait::Proven => Progress::Snapshotted,
             Wait::Credited => Progress::Credited,
         }
     }
 }
 
+/// Parses a command-line argument as a number of base units, the smallest unit of money.
 pub(crate) fn parse_amount(text: &str) -> Result<Amount, String> {
     Amount::parse(text).ok_or_else(|| {
         "expected a whole number of base units below 2^64, without sign or leading zeros".into()
     })
 }
 
+/// Parses a command-line argument as a hash or an id in hex.
 pub(crate) fn parse_digest(text: &str) -> Result<Digest, String> {
     Digest::from_hex(text.trim()).ok_or_else(|| "expected 64 hex digits".into())
 }

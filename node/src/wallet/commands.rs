@@ -1,4 +1,12 @@
-//! The wallet's commands.
+//! Runs the subcommands of `smt-node wallet` and `smt-node receipt`.
+//!
+//! `run` dispatches each subcommand to a function in one of the submodules. That function returns
+//! the command's output, as a `Report` (text and JSON) or a `Failure` (message and exit code). The
+//! rest of this file has the helpers that the subcommands share, which unlock keys, parse addresses
+//! and format memos.
+//!
+//! An address begins with a prefix (`Hrp`, the human-readable part of Bech32) that shows whether it
+//! is for a development network, a test network or a network with real money.
 
 mod faucet;
 mod keys;
@@ -38,20 +46,23 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 /// A function that creates the network's shielded pool. The caller supplies it to avoid an import
-/// cycle: it belongs to the `object` commands, which depend on this module.
+/// cycle: the function belongs to the `object` commands, which depend on this module.
 pub type PoolCreator = fn(&Choice, &Node, &NetworkPool, Option<&CreatePool>) -> Result<(), Failure>;
 
-/// The wallet's directory and its endpoints.
+/// What every subcommand of `wallet` needs besides its own flags.
 struct Context {
+    /// The flags that select the wallet and the network.
     choice: Choice,
+    /// The wallet's directory.
     dir: PathBuf,
+    /// The network's RPC endpoints.
     remote: Remote,
     create_pool: PoolCreator,
 }
 
 impl Context {
     /// Returns the endpoint's network. Fails if the user has given a genesis hash in `wanted` and
-    /// the network has another.
+    /// the network has a different hash.
     fn network(&self, wanted: Option<Digest>) -> Result<Network, Failure> {
         let network = contact(&self.dir, &self.remote, wanted)?;
         match wanted.filter(|wanted| *wanted != network.hash()) {
@@ -63,16 +74,18 @@ impl Context {
     }
 }
 
-/// Contacts the endpoint and returns its network. The network must be the one that the user has
-/// named or, without a name, have the genesis hash `wanted`. Prints a notice if the network is new
-/// to the wallet.
+/// Contacts the endpoint and returns its network. Prints a notice if the network is new to the
+/// wallet.
+///
+/// If the network was chosen by name, the endpoint must have the genesis hash that the wallet has
+/// stored for that name. Otherwise it must have the hash `wanted`, if one is given.
 pub(crate) fn contact(
     wallet_dir: &Path,
     remote: &Remote,
     wanted: Option<Digest>,
 ) -> Result<Network, Failure> {
     let network = remote.network(wallet_dir, remote.genesis_hash().or(wanted))?;
-    network.news().into_iter().for_each(say);
+    network.first_contact_notice().into_iter().for_each(say);
     Ok(network)
 }
 
@@ -158,10 +171,14 @@ fn network_of(context: &Context, flags: &Send) -> Result<Network, Failure> {
     Ok(network)
 }
 
+/// Loads the secret seed of the signing key that the flags in `payer` select.
 fn payer_seed(context: &Context, payer: &Payer) -> Result<Seed, Failure> {
     signing_seed(&context.dir, payer.from.as_ref(), payer.key_file.as_deref(), &payer.passphrase)
 }
 
+/// Loads the secret seed of a signing key. Reads the unencrypted `key_file` if one is given.
+/// Otherwise obtains the passphrase and decrypts the key named `from`, or by default the wallet's
+/// only key.
 fn signing_seed(
     wallet_dir: &Path,
     from: Option<&KeyName>,
@@ -196,7 +213,7 @@ pub(crate) fn only_key(wallet_dir: &Path) -> Result<KeyEntry, Failure> {
     Err(Failure::text(Exit::Usage, "no_key", text))
 }
 
-/// What an account can spend, according to the node.
+/// Fetches an account's spendable balance, without verifying it. An unknown account has 0.
 pub(crate) fn balance_of(remote: &Remote, address: &str) -> Result<u64, Failure> {
     match remote.account(address) {
         Err(failure) if failure.kind == ErrorKind::UnknownAccount.word() => Ok(0),
@@ -204,6 +221,8 @@ pub(crate) fn balance_of(remote: &Remote, address: &str) -> Result<u64, Failure>
     }
 }
 
+/// Resolves `text`, a key's name or an address, to an account. Without `text`, returns the account
+/// of the wallet's only key.
 fn account_or_only_key(
     wallet_dir: &Path,
     hrp: Hrp,
@@ -222,6 +241,8 @@ pub(crate) fn account_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Addr
         if keystore.path(&name).exists() {
             return Ok(keystore.find(&name)?.address);
         }
+        // Every Bech32 address contains the separator `1`. Text without it was meant as a key's
+        // name, so report an unknown key rather than a malformed address.
         if !text.contains('1') {
             return Err(keystore
                 .find(&name)
@@ -232,8 +253,10 @@ pub(crate) fn account_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Addr
     parse_address(hrp, text)
 }
 
-/// Resolves the value of `--to`. Users try `registry` here to buy storage or gas, because
-/// `smt-node object` accepts that name, so it gets an error with advice.
+/// Resolves the value of `--to`, a key's name or an address, to the payee's account.
+///
+/// `smt-node object` accepts the name `registry`, so users also try `--to registry` to buy storage
+/// or gas. That is not supported, and the error points them to the right command.
 fn payee_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Address, Failure> {
     match account_of(wallet_dir, hrp, text) {
         Err(failure) if text == "registry" && failure.kind == "unknown_key" => Err(bad_address(
@@ -248,6 +271,7 @@ fn bad_address(message: impl Into<String>) -> Failure {
     Failure::text(Exit::Failed, ErrorKind::BadAddress.word(), message)
 }
 
+/// Parses a public address, and checks that it has the prefix `wanted`.
 fn parse_address(wanted: Hrp, text: &str) -> Result<Address, Failure> {
     if PrivateAddress::has_prefix(text) {
         return Err(bad_address(
@@ -258,6 +282,8 @@ fn parse_address(wanted: Hrp, text: &str) -> Result<Address, Failure> {
     check_prefix(found, wanted, &format!("address {text}")).map(|()| address)
 }
 
+/// Fails if the prefix `found` in the user's input is not the chosen network's prefix, `wanted`.
+/// `what` names that input in the error message.
 fn check_prefix(found: Hrp, wanted: Hrp, what: &str) -> Result<(), Failure> {
     if found != wanted {
         return Err(Failure::text(
@@ -274,8 +300,9 @@ fn check_prefix(found: Hrp, wanted: Hrp, what: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Formats a memo as a method call, as quoted text, or as hex if it is not printable. The result
-/// starts with two spaces, and is empty for an empty memo.
+/// Formats a payment's memo for appending to a line of output. A memo that encodes a call of an
+/// object's method is shown as that call, printable text is quoted, and anything else is shown in
+/// hex. The result starts with two spaces, unless the memo is empty.
 fn memo_text(memo: &[u8]) -> String {
     if let Some((method, arguments)) = read_call(memo) {
         return call_text(&format!("method {method}"), arguments);
@@ -288,14 +315,15 @@ fn memo_text(memo: &[u8]) -> String {
     }
 }
 
+/// Formats a method call as `calls method(1, 2)`, after two spaces. `arguments` is a CBOR array.
 fn call_text(method: &str, arguments: &[u8]) -> String {
     let arguments = cbor_text(arguments);
     let list = arguments.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
     one_line(&format!("  calls {method}({})", list.unwrap_or(&arguments)))
 }
 
-/// Formats a CBOR value without knowing its type, because a receipt does not include the program's
-/// description.
+/// Formats a CBOR value for display, or as hex if it is malformed. The format is generic, because a
+/// receipt does not include the types that the object's program declares.
 fn cbor_text(bytes: &[u8]) -> String {
     fn show(value: &Cbor) -> String {
         match value {
@@ -310,8 +338,9 @@ fn cbor_text(bytes: &[u8]) -> String {
         .map_or_else(|_| format!("0x{}", hex::encode(bytes)), |value| show(&value))
 }
 
-/// Writes `bytes` to `path`, if one is given. For `-`, the bytes go to standard output and replace
-/// the report's text.
+/// Implements `--out`: writes `bytes` to `path`, if one is given, and returns `report` with a line
+/// that names the file. For the path `-`, writes the bytes to standard output and clears the
+/// report's text, so that the two are not mixed.
 fn write_out(path: Option<&Path>, bytes: &[u8], mut report: Report) -> Result<Report, Failure> {
     match path {
         None => Ok(report),

@@ -1,4 +1,5 @@
-//! The command line of `smt-node zk`.
+//! Declares the subcommands of `smt-node zk`, which manage proving and verifying keys, and
+//! dispatches to them. Each subcommand's flags and help text are on its own struct.
 
 use super::ceremony::VerifySetup;
 use super::exchange::{Export, Import, WriteCircuit};

@@ -2,7 +2,7 @@
 //! directory that provers read.
 
 use super::ceremony::read;
-use super::files::{self, create, is_free, prepare_folder, progress};
+use super::files::{self, create, ensure_absent, prepare_folder, progress};
 use crate::installation::{find_circuit, key_folder};
 use clap::Args;
 use serde_json::json;
@@ -142,7 +142,7 @@ impl Import {
 
 impl Export {
     pub(super) fn run(&self) -> Result<Report, Failure> {
-        is_free(&self.file)?;
+        ensure_absent(&self.file)?;
         let Circuit { circuits, name } = &self.circuit;
         let rows =
             artefacts::r1cs(&compiled(circuits.as_deref(), name)?, name).map_err(no_circuit)?;

@@ -1,4 +1,5 @@
-//! Reads and writes large files with progress reports.
+//! File handling and progress reports for the subcommands of `smt-node zk`. Their files, such as
+//! proving keys, are large and take minutes or hours to compute.
 
 use smt_base::output::{Exit, Failure, say};
 use smt_zk::ceremony::CeremonyError;
@@ -8,12 +9,12 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// The intervals between progress reports, on a terminal and in a log.
-const REPORT: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
+const REPORT_INTERVALS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
 
 /// Returns a callback that reports the progress of `what`, a fraction from 0 to 1, on standard
 /// error.
 pub(super) fn progress(what: &'static str) -> impl FnMut(f64) {
-    let [terminal, file] = REPORT;
+    let [terminal, file] = REPORT_INTERVALS;
     let every = if io::stderr().is_terminal() { terminal } else { file };
     let (started, mut reported) = (Instant::now(), Instant::now());
     move |done| {
@@ -24,7 +25,8 @@ pub(super) fn progress(what: &'static str) -> impl FnMut(f64) {
     }
 }
 
-/// Turns a ceremony's error into a failure that names the file.
+/// Returns a function for `map_err` that converts an error in a file from a trusted-setup ceremony
+/// into a command failure that names `file`.
 pub(super) fn refused(file: &Path) -> impl Fn(CeremonyError) -> Failure + '_ {
     move |error| match error {
         CeremonyError::Io(error) => Failure::file(file, &error),
@@ -38,8 +40,9 @@ pub(super) fn open(file: &Path) -> Result<BufReader<File>, Failure> {
     File::open(file).map(BufReader::new).map_err(|error| Failure::file(file, &error))
 }
 
-/// Fails if the file exists, because it may hold the result of hours of work.
-pub(super) fn is_free(file: &Path) -> Result<(), Failure> {
+/// Fails if `file` exists. An output file is never overwritten, because it may hold the result of
+/// hours of work.
+pub(super) fn ensure_absent(file: &Path) -> Result<(), Failure> {
     match fs::symlink_metadata(file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(Failure::file(file, &error)),
@@ -57,12 +60,13 @@ pub(super) fn prepare_folder(folder: &Path) -> Result<(), Failure> {
     trial.map(drop).map_err(|error| Failure::file(folder, &error))
 }
 
-/// Writes a new file under a temporary name, and renames it when it is complete.
+/// Writes a new file under a temporary name, and renames it when it is complete. `write` produces
+/// the content, and its result is returned. Fails if `file` already exists.
 pub(super) fn create<T>(
     file: &Path,
     write: impl FnOnce(&mut BufWriter<File>) -> Result<T, Failure>,
 ) -> Result<T, Failure> {
-    is_free(file)?;
+    ensure_absent(file)?;
     let mut part = file.as_os_str().to_owned();
     part.push(".part");
     let part = Path::new(&part);

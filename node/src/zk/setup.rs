@@ -1,7 +1,12 @@
-//! `smt-node zk setup`: the key of a test network, made by its coordinator alone.
+//! The command `smt-node zk setup`, which generates the proving and verifying key of a circuit for
+//! a test network.
+//!
+//! The *coordinator*, the person who founds the network, runs this trusted setup alone instead of
+//! holding a multi-party ceremony. The coordinator then names the verifying key in the network's
+//! *description*, the file from which the genesis is built.
 
 use super::exchange::{compiled, description_field, no_circuit, refused};
-use super::files::{create, is_free, prepare_folder, progress};
+use super::files::{create, ensure_absent, prepare_folder, progress};
 use clap::Args;
 use serde_json::json;
 use smt_base::output::{Exit, Failure, Report, say};
@@ -38,18 +43,21 @@ pub(super) struct Setup {
 }
 
 impl Setup {
+    /// Generates the keys, saves both in the `--circuits` directory, and copies the verifying key
+    /// to `--out`. Returns output that tells the user what to do with each file.
     pub(super) fn run(&self) -> Result<Report, Failure> {
         let name = self.circuit()?;
-        is_free(&self.out)?;
+        ensure_absent(&self.out)?;
         let compiled = compiled(Some(&self.circuits), name)?;
         prepare_folder(&self.circuits)?;
+        // A core dump would write the setup's secrets to disk.
         smt_base::process::forbid_core_dumps();
         say(&format!("making a key for {name}; this takes minutes"));
         // Make the key inside `create`, so that an unwritable file is noticed before minutes of
         // work.
         let (hash, proving) = create(&self.out, |out| {
-            let rows = artefacts::r1cs(&compiled, name).map_err(no_circuit)?;
-            let key = solo::key(&rows, &mut progress("key")).map_err(refused)?;
+            let constraints = artefacts::r1cs(&compiled, name).map_err(no_circuit)?;
+            let key = solo::key(&constraints, &mut progress("key")).map_err(refused)?;
             let hash = recursion::vk_hash(&key.vk).map_err(refused)?;
             let kept = artefacts::keep(&self.circuits, name, &key, &hash).map_err(no_circuit)?;
             let bytes = std::fs::read(&kept).map_err(|error| Failure::file(&kept, &error))?;
@@ -71,7 +79,7 @@ impl Setup {
         Ok(Report::new(human, json))
     }
 
-    /// The name of the circuit that the flags ask for.
+    /// Returns the name of the circuit that the flags ask for.
     fn circuit(&self) -> Result<&'static str, Failure> {
         // Exactly one of --replicas and --join is given.
         let Some(replicas) = self.replicas else { return Ok(JOIN.name) };

@@ -1,4 +1,7 @@
-//! Columns and key ranges.
+//! Builds the keys and key ranges with which the store reads from RocksDB.
+//!
+//! A *column* holds one kind of record. All columns share one RocksDB key space, in which the first
+//! byte of a key identifies its column. Users of the store pass keys without that byte.
 
 pub use smt_consensus::Column;
 
@@ -28,19 +31,19 @@ pub struct KeyRange {
 }
 
 impl KeyRange {
-    /// The whole column.
+    /// Returns the range that covers a whole column.
     #[must_use]
     pub fn all() -> Self {
         Self::default()
     }
 
-    /// The keys that start with `prefix`.
+    /// Returns the range of the keys that start with `prefix`.
     #[must_use]
     pub fn prefix(prefix: &[u8]) -> Self {
         Self { lower: prefix.to_vec(), upper: successor(prefix) }
     }
 
-    /// This range without the keys below `key`.
+    /// Narrows the range to the keys that are greater than or equal to `key`.
     #[must_use]
     pub fn from(mut self, key: &[u8]) -> Self {
         if self.lower.as_slice() < key {
@@ -49,7 +52,7 @@ impl KeyRange {
         self
     }
 
-    /// This range without `key` and the keys below it.
+    /// Narrows the range to the keys that are greater than `key`.
     #[must_use]
     pub fn after(self, key: &[u8]) -> Self {
         // The smallest key above `key` is `key` followed by a zero byte.
@@ -58,7 +61,7 @@ impl KeyRange {
         self.from(&next)
     }
 
-    /// This range without `key` and the keys above it.
+    /// Narrows the range to the keys that are less than `key`.
     #[must_use]
     pub fn before(mut self, key: &[u8]) -> Self {
         if self.upper.as_deref().is_none_or(|upper| key < upper) {

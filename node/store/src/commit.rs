@@ -1,7 +1,11 @@
-//! Commits write sets to RocksDB, one at a time. After the first failure, all further commits fail.
+//! The write path of a replica's store. Callers collect writes in a `WriteSet`, and `Writer`
+//! commits the sets to RocksDB, one at a time. After the first failure, all further commits fail.
 //!
-//! Each commit starts with a *mark*, which records up to which sequence number the write-ahead log
-//! was synced. After a crash, the marks tell an interrupted write from lost data.
+//! RocksDB gives each write a sequence number. Each commit starts with a *mark*, which records the
+//! sequence number up to which the write-ahead log has been synced. If the log is damaged after a
+//! crash, `wal.rs` uses the marks to distinguish an interrupted write from the loss of synced data.
+//!
+//! A *column* holds one kind of record, and is stored as the first byte of each key.
 
 use smt_base::latency::Latencies;
 use std::path::Path;
@@ -16,12 +20,13 @@ use crate::wal::{BATCH_HEAD, MARK_PREFIX, Mark};
 use crate::{Column, StoreError};
 
 /// The maximum size of a write set, in bytes of keys and values. RocksDB accepts up to 4 GiB. Even
-/// the largest cut fits, because the core holds at most 262,144 payments of about 700 bytes that
-/// are not in a cut yet.
+/// the largest cut fits, because the core thread holds at most 262,144 payments of about 700 bytes
+/// that are not in a cut yet.
 pub const MAX_WRITE_SET_BYTES: usize = 1024 * 1024 * 1024;
 
 /// The size in bytes at which [`Store::commit_in_parts`](crate::Store::commit_in_parts) starts a
-/// new write set. Concurrent commits wait for one such set at a time.
+/// new write set. Other threads can commit between two sets, so they need not wait for the whole
+/// series.
 pub(super) const PART_BYTES: usize = 2 << 20;
 
 /// How durable a commit must be before it returns.
@@ -41,7 +46,9 @@ pub struct WriteSet {
     /// the key and the value. A deletion is the byte 0 and the key. Keys and values are prefixed
     /// with their length as a varint.
     records: Vec<u8>,
+    /// The number of puts and deletions.
     count: usize,
+    /// The total length of the keys, including their column bytes, and of the values.
     bytes: usize,
 }
 
@@ -54,14 +61,15 @@ impl From<&[Write]> for WriteSet {
 }
 
 impl WriteSet {
-    /// An empty set.
+    /// Creates an empty set.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Builds a set from puts and deletions. The memory is allocated up front, because a buffer
-    /// that grows to a megabyte would be copied again and again.
+    /// Builds a set from `(column, key, value)` triples, where a value of `None` is a deletion. The
+    /// memory is allocated up front, because a buffer that grows to a megabyte would be copied
+    /// again and again.
     pub(super) fn of<'a>(
         writes: impl Iterator<Item = (Column, &'a [u8], Option<&'a [u8]>)> + Clone,
     ) -> WriteSet {
@@ -93,24 +101,25 @@ impl WriteSet {
         self.records.extend(later.records);
     }
 
-    /// Number of puts and deletes.
+    /// Returns the number of puts and deletions.
     #[must_use]
     pub fn len(&self) -> usize {
         self.count
     }
 
-    /// Whether there is nothing to write.
+    /// Returns whether there is nothing to write.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.count == 0
     }
 
-    /// Bytes of keys and values.
+    /// Returns the total size of the keys and values, in bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         self.bytes
     }
 
+    /// Appends a put, or a deletion if `value` is `None`, in RocksDB's write batch encoding.
     pub(super) fn push(&mut self, column: Column, key: &[u8], value: Option<&[u8]>) {
         self.count = self.count.saturating_add(1);
         self.records.push(u8::from(value.is_some()));
@@ -123,6 +132,7 @@ impl WriteSet {
         }
     }
 
+    /// Appends the length of a key or value as a varint, and adds the length to the set's size.
     fn push_length(&mut self, mut length: usize) {
         self.bytes = self.bytes.saturating_add(length);
         while length >= 0x80 {
@@ -151,7 +161,7 @@ pub struct StoreCounters {
     pub synced_commits: u64,
     /// Commits without a sync.
     pub buffered_commits: u64,
-    /// Bytes handed to the write-ahead log, before its framing.
+    /// Bytes handed to the write-ahead log, not counting the log's own headers.
     pub bytes_written: u64,
     /// How long the commits with a sync have taken.
     pub syncs: Latencies,
@@ -161,6 +171,7 @@ pub struct StoreCounters {
 #[derive(Debug)]
 pub(super) struct Writer {
     state: Mutex<WriterState>,
+    /// Whether `state.failure` is set. This copy can be read without waiting for a commit.
     failed: AtomicBool,
     synced_commits: AtomicU64,
     buffered_commits: AtomicU64,
@@ -168,15 +179,19 @@ pub(super) struct Writer {
     syncs: Mutex<Latencies>,
 }
 
+/// The state that stays locked for the duration of a commit.
 #[derive(Debug)]
 struct WriterState {
+    /// The mark for the next commit.
     mark: Mark,
+    /// The error message of the first failed commit, if any.
     failure: Option<String>,
 }
 
 impl Writer {
-    /// Creates the writer of a store. `floor` is the sequence number up to which everything was
-    /// durable when the store was opened.
+    /// Creates the writer of a store. `store_mark` is the store's random secret, which every mark
+    /// includes so that marks cannot be forged. `floor` is the sequence number up to which
+    /// everything was durable when the store was opened.
     pub(super) fn new(store_mark: [u8; 16], floor: u64) -> Self {
         Self {
             state: Mutex::new(WriterState {
@@ -191,6 +206,11 @@ impl Writer {
         }
     }
 
+    /// Writes `set` atomically, and syncs the log if `durability` requires it. An empty set with
+    /// `Synced` only syncs the earlier commits. `dir` is used only in errors.
+    ///
+    /// A failure is permanent, because the kernel may drop the data of a failed sync and still let
+    /// the next sync succeed.
     pub(super) fn commit(
         &self,
         db: &DB,
@@ -248,6 +268,7 @@ impl Writer {
         self.failed.load(Ordering::Acquire)
     }
 
+    /// Returns statistics on the commits since the store was opened.
     pub(super) fn counters(&self) -> StoreCounters {
         StoreCounters {
             synced_commits: self.synced_commits.load(Ordering::Relaxed),

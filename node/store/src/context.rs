@@ -1,4 +1,11 @@
-//! Resources shared by all stores of a process, and the RocksDB options.
+//! Configures RocksDB for the replicas' stores.
+//!
+//! One process can run many replicas, each with its own database. To bound the memory of the whole
+//! process, all of them are opened with one `StoreContext`, which holds a shared cache.
+//!
+//! The comments use RocksDB's terms. Writes collect in a *write buffer* (memtable), which is
+//! *flushed* to a *table* (SST file) in level 0. *Compaction* merges tables into levels 1, 2 and so
+//! on. The *manifest* lists the database's files.
 
 use std::sync::Once;
 use std::thread::JoinHandle;
@@ -10,18 +17,19 @@ use rocksdb::{
 
 const MIB: usize = 1024 * 1024;
 
-/// The maximum size of one store's write buffer, in bytes. Below this limit, a buffer gets a
-/// quarter of the process's budget for write buffers.
+/// The maximum size of one store's write buffer, in bytes. A buffer's size is a quarter of the
+/// process's budget for write buffers, capped at this value.
 const WRITE_BUFFER_BYTES_MAX: usize = 32 * MIB;
 
 /// Bytes per data block. Tables with small blocks have large indexes, which displace data in the
 /// cache.
 const BLOCK_BYTES: usize = 16 * 1024;
 
-/// The minimum length, in bytes, of values that are written to separate blob files. These are
-/// mostly batches, and compaction then only moves a pointer to them. Replaced and deleted values
-/// stay on disk until their whole file is unused, or until a [`Reclaimer`](crate::Reclaimer) has
-/// RocksDB move the file's live values elsewhere.
+/// The minimum length, in bytes, of values that are written to separate blob files. Such values are
+/// mostly batches of payments. Compaction then moves only a pointer instead of the value.
+///
+/// Replaced and deleted values stay on disk until their whole file is unused, or until a
+/// [`Reclaimer`](crate::Reclaimer) has RocksDB move the file's live values elsewhere.
 const BLOB_BYTES_MIN: u64 = 4 * 1024;
 
 /// The size of the write-ahead log, as a multiple of the write buffer's size, at which the oldest
@@ -33,18 +41,19 @@ const LOG_BUFFERS: u64 = 4;
 /// a missing key checks this many Bloom filters.
 const FLUSHED_TABLES: i32 = 10;
 
-/// Read-ahead per merged table. RocksDB's default of 2 MiB for a dozen tables would fragment the
-/// process's memory.
+/// The number of bytes that a compaction reads ahead in each of its input tables. RocksDB's default
+/// of 2 MiB for a dozen tables would fragment the process's memory.
 const READ_AHEAD_BYTES: usize = 256 * 1024;
 
 /// The size of level 1, as a multiple of the write buffer's size. Each further level is ten times
 /// as large.
 const LEVEL_BUFFERS: u64 = 8;
 
+/// Ensures that RocksDB's background threads are started only once per process.
 static BACKGROUND: Once = Once::new();
 
 /// Starts RocksDB's threads for flushes and compactions with a lower priority, so that payments go
-/// first. They inherit it from the temporary thread that starts them.
+/// first. The threads inherit their priority from the temporary thread that starts them.
 ///
 /// RocksDB's own setting for this selects the lowest priority, with which writes would stall on a
 /// busy machine. If this function fails, RocksDB starts the threads itself.
@@ -71,7 +80,7 @@ pub struct StoreContext {
 impl StoreContext {
     /// Creates the shared resources. `cache_bytes` limits the read cache and the write buffers
     /// together. `write_buffer_bytes` is the part of it that the unflushed writes of all stores may
-    /// use. Above that, a store flushes before it writes more.
+    /// use. When that part is used up, a store flushes before it writes more.
     #[must_use]
     pub fn new(cache_bytes: usize, write_buffer_bytes: usize) -> Self {
         BACKGROUND.call_once(start_background_threads);
@@ -84,12 +93,14 @@ impl StoreContext {
         Self { cache, write_buffers, write_buffer_bytes }
     }
 
-    /// Bytes of unflushed writes held by all stores.
+    /// Returns the number of bytes of unflushed writes held by all stores.
     #[must_use]
     pub fn write_buffer_bytes_used(&self) -> usize {
         self.write_buffers.get_usage()
     }
 
+    /// Returns the RocksDB options for one store, with the shared cache and write-buffer budget. If
+    /// `create` is set, the database must not exist yet. Otherwise it must exist.
     pub(super) fn options(&self, create: bool) -> Options {
         let mut table = BlockBasedOptions::default();
         table.set_block_cache(&self.cache);
@@ -110,7 +121,8 @@ impl StoreContext {
         options.create_if_missing(create);
         options.set_error_if_exists(create);
 
-        // These options detect data loss. The crate's documentation explains the recovery mode. The
+        // These options detect data loss. Point-in-time recovery replays the write-ahead log up to
+        // the first damage, and `wal.rs` checks beforehand that this drops no synced data. The
         // manifest lists the closed log files, so a missing or truncated one is noticed.
         options.set_paranoid_checks(true);
         options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
@@ -135,8 +147,8 @@ impl StoreContext {
         // syncs of the write-ahead log.
         options.set_bytes_per_sync(MIB as u64);
         options.set_skip_stats_update_on_db_open(true);
-        // New data is mostly hashes, keys and signatures, and is soon rewritten: compress only
-        // settled data.
+        // New data is mostly hashes, keys and signatures, and is soon rewritten. So compress only
+        // the older data, from level 2 on.
         let none = DBCompressionType::None;
         let settled = DBCompressionType::Lz4;
         options
@@ -161,15 +173,16 @@ impl StoreContext {
 
 /// Options that RocksDB's C interface accepts only as text.
 ///
-/// This one makes the write buffer start its search for a new key's position at the previous key of
-/// the same column, instead of at the top. That makes inserting sorted rows cheaper.
+/// The only such option makes the write buffer start its search for a new key's position at the
+/// previous key of the same column (the same first byte), instead of at the top of its skip list.
+/// That makes inserting keys in sorted order cheaper.
 const TEXT_OPTIONS: &str = "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.1";
 
 /// Options that RocksDB's C interface can only set in an open database.
 ///
 /// Compaction replaces tables all the time. By default, index and filter blocks of deleted tables
-/// stay in the cache until their space is needed, some 20 bytes per payment. With this value they
-/// are removed together with their table.
+/// stay in the cache until their space is needed, which wastes about 20 bytes per payment. With
+/// this value they are removed together with their table.
 pub(super) const OPEN_OPTIONS: [(&str, &str); 1] = [("uncache_aggressiveness", "10000")];
 
 impl std::fmt::Debug for StoreContext {

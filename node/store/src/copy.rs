@@ -1,8 +1,13 @@
-//! Copies a store to `store.copy/` and swaps the two atomically, so that a change to the whole
-//! store can be tried on the copy first.
+//! Makes large changes to a replica's store atomic, by preparing them in a separate directory.
 //!
-//! This module also creates pre-filled stores. It builds them in `store.part/`, so that such a
-//! store is either complete or does not exist.
+//! To change a whole store, a caller makes a copy in `store.copy/` with `Store::copy`, and changes
+//! the copy. It then either swaps the copy in with `replace_by_copy`, or calls `discard_copy`.
+//!
+//! `Store::create` builds a new store with initial data in `store.part/`, and moves it into place
+//! once it is complete.
+//!
+//! A store's `identity` is a byte string that names its replica and network. It is recorded at
+//! creation, and must match whenever the store is opened.
 
 use crate::{Store, StoreContext, StoreError, files};
 use rocksdb::DB;
@@ -61,9 +66,9 @@ impl Store {
         Ok(remove(&part)?)
     }
 
-    /// Creates and opens a copy of this store. The copy shares the table files, so copying is
-    /// immediate. `identity` is as in [`Store::open`]. The next [`Store::open`] of this store
-    /// deletes the copy.
+    /// Creates and opens a copy of this store. The copy shares RocksDB's immutable table files
+    /// through hard links, so copying is fast. `identity` is as in [`Store::open`]. The next
+    /// [`Store::open`] of this store deletes the copy.
     ///
     /// # Errors
     /// As [`Store::open`], and [`StoreError::Io`] on a file system that cannot exchange
@@ -71,6 +76,8 @@ impl Store {
     pub fn copy(&self, context: &StoreContext, identity: &[u8]) -> Result<Store, StoreError> {
         clear(&self.dir)?;
         let dir = copy_dir(&self.dir);
+        // Exchange two empty directories as a test, so that a file system without atomic exchange
+        // fails now, and not after all the work on the copy.
         let trial = ["one", "other"].map(|name| dir.join(name));
         for dir in &trial {
             fs::create_dir_all(dir).map_err(|source| StoreError::io("create", dir, source))?;
@@ -80,7 +87,7 @@ impl Store {
         files::create(&dir, identity, |db_dir| {
             Checkpoint::new(&self.db)
                 .and_then(|checkpoint| checkpoint.create_checkpoint(db_dir))
-                // A RocksDB checkpoint may have no write-ahead log file, and our check treats a
+                // A RocksDB checkpoint may have no write-ahead log file, and `Store::open` treats a
                 // store without one as damaged. Opening the database once creates that file.
                 .and_then(|()| DB::open(&context.options(false), db_dir).map(drop))
                 .map_err(|source| StoreError::database(&dir, "copy the database", source))
@@ -96,17 +103,18 @@ impl Store {
         clear(&self.dir)
     }
 
-    /// Replaces this store by the copy and deletes this one. The exchange is atomic, so a crash
-    /// leaves one of them.
+    /// Closes this store, puts the copy in its place, and deletes the old data. The exchange is
+    /// atomic, so after a crash either the old store or the copy is in place.
     ///
     /// # Errors
-    /// [`StoreError::Io`] or [`StoreError::Locked`] if there is no copy, it is open, or the disk
-    /// fails. One complete store remains.
+    /// [`StoreError::Io`] or [`StoreError::Locked`] if there is no copy, the copy is still open, or
+    /// the disk fails. One complete store remains.
     pub fn replace_by_copy(self) -> Result<(), StoreError> {
         // Keep the lock until the end.
         let Store { db, dir, _lock, .. } = self;
         drop(db);
         let copy = copy_dir(&dir);
+        // Check that the copy is closed, by taking and releasing its lock.
         drop(files::LockFile::acquire(&copy)?);
         exchange(&files::store_dir(&copy), &files::store_dir(&dir))?;
         files::sync_dir(&dir)?;

@@ -1,5 +1,9 @@
-//! The core's view of the store: the committed data, overlaid with the writes that are not
-//! committed yet.
+//! Implements `Reader`, the trait through which the protocol reads stored records. A record is
+//! addressed by its *column*, which is the kind of record, and its key.
+//!
+//! The core thread runs many protocol steps before it commits their writes, and each step must see
+//! the writes of the earlier steps. So the core thread reads through `Disk`, which overlays the
+//! store with the uncommitted writes. Other threads read through `Committed`.
 
 use crate::{Durability, KeyRange, Order, Store, StoreError, WriteSet};
 use smt_consensus::{Column, Reader, Write};
@@ -7,41 +11,44 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-type Rows = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
+/// The uncommitted writes to one column, by key. A value of `None` is a deletion.
+type ColumnWrites = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
 /// A [`Reader`] that also sees uncommitted writes.
 ///
-/// A failed read returns nothing, and its error is remembered. The caller must then discard all
-/// uncommitted writes, because they may be based on a wrong "no such record".
+/// `Reader` cannot return errors, so a failed read looks like a missing record, and its error is
+/// kept for `failure`. If `failure` returns an error, the caller must discard all uncommitted
+/// writes, because they may be based on a wrong "no such record".
 #[derive(Debug)]
 pub struct Disk {
     store: Arc<Store>,
     /// Uncommitted writes.
-    pending: BTreeMap<Column, Rows>,
+    pending: BTreeMap<Column, ColumnWrites>,
+    /// The first read error that `failure` has not returned yet.
     failed: RefCell<Option<StoreError>>,
 }
 
 impl Disk {
-    /// A reader over `store`.
+    /// Creates a reader over `store`, with no uncommitted writes.
     #[must_use]
     pub fn new(store: Arc<Store>) -> Disk {
         Disk { store, pending: BTreeMap::new(), failed: RefCell::new(None) }
     }
 
-    /// The underlying store.
+    /// Returns the underlying store.
     #[must_use]
     pub fn store(&self) -> &Arc<Store> {
         &self.store
     }
 
-    /// Adds the writes of a step.
+    /// Buffers the writes of a protocol step until the next commit. Reads see them at once.
     pub fn push(&mut self, writes: impl IntoIterator<Item = Write>) {
         for write in writes {
             self.pending.entry(write.column).or_default().insert(write.key, write.value);
         }
     }
 
-    /// Takes the error of the first read that has failed since the last call, if any.
+    /// Returns and clears the error of the first read that has failed since the last call, if any.
     pub fn failure(&self) -> Option<StoreError> {
         self.failed.borrow_mut().take()
     }
@@ -55,22 +62,24 @@ impl Disk {
             return Ok(());
         }
         // The pending writes need not be kept for a retry, because after a failed commit the store
-        // accepts no other.
+        // accepts no further commits.
         let pending = std::mem::take(&mut self.pending);
-        let writes = pending.iter().flat_map(|(column, rows)| {
-            rows.iter().map(|(key, value)| (*column, key.as_slice(), value.as_deref()))
+        let writes = pending.iter().flat_map(|(column, by_key)| {
+            by_key.iter().map(|(key, value)| (*column, key.as_slice(), value.as_deref()))
         });
         self.store.commit(WriteSet::of(writes), durability)
     }
 
+    /// Keeps a read error for `failure`, unless an earlier error is already waiting.
     fn remember(&self, error: StoreError) {
         self.failed.borrow_mut().get_or_insert(error);
     }
 }
 
 impl Reader for Disk {
+    /// Returns the value at `key`. An uncommitted write or deletion overrides the stored value.
     fn get(&self, column: Column, key: &[u8]) -> Option<Vec<u8>> {
-        if let Some(value) = self.pending.get(&column).and_then(|rows| rows.get(key)) {
+        if let Some(value) = self.pending.get(&column).and_then(|by_key| by_key.get(key)) {
             return value.clone();
         }
         self.store.get(column, key).unwrap_or_else(|error| {
@@ -79,6 +88,8 @@ impl Reader for Disk {
         })
     }
 
+    /// Returns the first `limit` key-value pairs whose keys start with `prefix` and are at least
+    /// `from`, in ascending order. Uncommitted writes and deletions override the stored records.
     fn range(
         &self,
         column: Column,
@@ -87,27 +98,27 @@ impl Reader for Disk {
         limit: usize,
     ) -> Vec<(Vec<u8>, Vec<u8>)> {
         let lower = if from < prefix { prefix } else { from };
-        let fresh: Vec<(&Vec<u8>, &Option<Vec<u8>>)> = self
+        let uncommitted: Vec<(&Vec<u8>, &Option<Vec<u8>>)> = self
             .pending
             .get(&column)
             .into_iter()
-            .flat_map(|rows| rows.range(lower.to_vec()..))
+            .flat_map(|by_key| by_key.range(lower.to_vec()..))
             .take_while(|(key, _)| key.starts_with(prefix))
             .collect();
         let range = KeyRange::prefix(prefix).from(lower);
-        // Read extra rows, because each pending deletion may hide a stored row.
-        let wanted = limit.saturating_add(fresh.len());
+        // Read extra records, because each pending deletion may hide a stored record.
+        let wanted = limit.saturating_add(uncommitted.len());
         let stored =
             self.store.scan(column, &range, Order::Ascending, wanted).unwrap_or_else(|error| {
                 self.remember(error);
                 Vec::new()
             });
-        if fresh.is_empty() {
+        if uncommitted.is_empty() {
             return stored;
         }
         let mut merged: BTreeMap<Vec<u8>, Option<Vec<u8>>> =
             stored.into_iter().map(|(key, value)| (key, Some(value))).collect();
-        for (key, value) in fresh {
+        for (key, value) in uncommitted {
             merged.insert(key.clone(), value.clone());
         }
         merged
@@ -118,7 +129,8 @@ impl Reader for Disk {
     }
 }
 
-/// A [`Reader`] of committed records, for queries outside the core's thread.
+/// A [`Reader`] of committed records, for queries outside the core thread. A failed read is treated
+/// as a missing record.
 pub struct Committed<'a>(pub &'a Store);
 
 impl Reader for Committed<'_> {
@@ -126,6 +138,8 @@ impl Reader for Committed<'_> {
         self.0.get(column, key).ok().flatten()
     }
 
+    /// Returns the first `limit` committed key-value pairs whose keys start with `prefix` and are
+    /// at least `from`, in ascending order. Returns nothing if the read fails.
     fn range(
         &self,
         column: Column,

@@ -1,4 +1,8 @@
-//! Errors of a store.
+//! The error type of a replica's store, and the conversions from RocksDB's errors, which separate
+//! damaged data from other failures.
+//!
+//! A store's *identity* is a byte string that names its replica and network. It is recorded at
+//! creation, and must match whenever the store is opened.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -9,12 +13,12 @@ use rocksdb::ErrorKind;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum StoreError {
-    /// Another process, or another handle in this one, uses the directory.
+    /// Another process, or another handle in this process, uses the directory.
     #[error("store {} is in use by {}", dir.display(), holder(*pid))]
     Locked {
         /// The store's directory.
         dir: PathBuf,
-        /// The process id, if the lock file has it.
+        /// The id of the process that holds the lock, if the lock file has it.
         pid: Option<u32>,
     },
     /// The store has a format version that this release cannot read.
@@ -39,7 +43,7 @@ pub enum StoreError {
     /// The identity is too long.
     #[error("the store's identity has {got} bytes; at most {max} are allowed")]
     IdentityTooLong {
-        /// Its length in bytes.
+        /// The identity's length in bytes.
         got: usize,
         /// The limit.
         max: usize,
@@ -95,7 +99,7 @@ pub enum StoreError {
     /// A write set is too large.
     #[error("the write set has {got} bytes; at most {max} are allowed")]
     TooLarge {
-        /// Its size in bytes.
+        /// The write set's size in bytes.
         got: usize,
         /// The limit.
         max: usize,
@@ -146,6 +150,7 @@ impl StoreError {
     }
 }
 
+/// Names the process that holds a store's lock, for the message of `StoreError::Locked`.
 fn holder(pid: Option<u32>) -> String {
     match pid {
         Some(pid) => format!("process {pid}"),

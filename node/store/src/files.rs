@@ -1,8 +1,12 @@
-//! Manages the files around the database, which are the lock file and `VERSION`, and creates new
-//! stores.
+//! Manages the files of a replica's store other than RocksDB's own, and creates new stores. `Store`
+//! calls these functions before it opens the database.
 //!
-//! `VERSION` contains the format number, the *identity* of the store's owner, and the secret *mark*
-//! that tags this store's commits in the write-ahead log.
+//! A replica's directory, `dir`, contains the file `lock`, the database in `store/db/`, and the
+//! text file `store/VERSION`. That file has three values:
+//!
+//! - the format number;
+//! - the *identity*, a byte string that names the replica and network that own the store;
+//! - the *mark*, a random secret that tags this store's commits in RocksDB's write-ahead log.
 
 use std::fmt::Write as _;
 use std::fs::{self, File, OpenOptions, TryLockError};
@@ -14,17 +18,19 @@ use crate::StoreError;
 use smt_base::durable;
 use smt_base::version::Unsupported;
 
-/// The format this program writes and reads.
+/// The version of the store's format that this program writes and reads.
 pub const FORMAT_VERSION: u32 = 15;
 
 const IDENTITY_BYTES_MAX: usize = 256;
+/// The maximum number of bytes that are read from `VERSION`.
 const HEADER_BYTES_MAX: u64 = 4096;
+/// The first line of `VERSION`.
 const TITLE: &str = "smt-node store";
 
-/// Name of the lock's file in its directory.
+/// The name of the lock file inside a locked directory.
 pub const LOCK_FILE: &str = "lock";
 
-/// An exclusive lock on a directory. It is released when dropped or when the process ends.
+/// An exclusive lock on a directory. It is released when dropped or when the process exits.
 #[derive(Debug)]
 pub struct LockFile(File);
 
@@ -49,8 +55,11 @@ impl LockFile {
         Self::for_reading(dir)
     }
 
-    /// Locks an existing directory without checking its owner. So root may lock another user's
-    /// directory, which is safe if it writes nothing else there.
+    /// Locks an existing directory, and writes this process's id into the lock file, so that a
+    /// process that finds the directory locked can name the holder.
+    ///
+    /// Unlike `acquire`, this does not check who owns the directory. So root can lock another
+    /// user's store to read it, which is safe as long as root writes nothing else there.
     pub(super) fn for_reading(dir: &Path) -> Result<Self, StoreError> {
         let path = dir.join(LOCK_FILE);
         let mut file = OpenOptions::new()
@@ -89,7 +98,8 @@ impl LockFile {
     }
 }
 
-/// Removes other users' permissions on a path, if it exists and is ours.
+/// Sets the permissions of `path` to `mode`, if the path exists and other users can access it. A
+/// failure is only logged.
 fn close_to_others(path: &Path, mode: u32) {
     if durable::foreign_mode(path).is_ok_and(|foreign| foreign != 0)
         && let Err(error) = fs::set_permissions(path, fs::Permissions::from_mode(mode))
@@ -112,12 +122,13 @@ pub(super) fn store_dir(dir: &Path) -> PathBuf {
     dir.join("store")
 }
 
-/// The directory of the database.
+/// Returns the directory of RocksDB's files.
 pub(super) fn db_dir(dir: &Path) -> PathBuf {
     store_dir(dir).join("db")
 }
 
-/// Reads the header and checks the identity; `None` if there is no store.
+/// Reads `VERSION`, and checks that the store has the given `identity`. Returns `None` if there is
+/// no store.
 pub(super) fn read_header(dir: &Path, identity: &[u8]) -> Result<Option<Header>, StoreError> {
     if identity.len() > IDENTITY_BYTES_MAX {
         return Err(StoreError::IdentityTooLong { got: identity.len(), max: IDENTITY_BYTES_MAX });
@@ -130,7 +141,8 @@ pub(super) fn read_header(dir: &Path, identity: &[u8]) -> Result<Option<Header>,
     Ok(Some(header))
 }
 
-/// Reads the header and the store's identity in hex; `None` if there is no store.
+/// Parses `VERSION`, and checks its format number. Returns the store's identity in hex and the
+/// `Header` with its mark, or `None` if there is no store.
 pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, StoreError> {
     let store = store_dir(dir);
     match fs::symlink_metadata(&store) {
@@ -185,6 +197,7 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
     Ok(Some((kept.to_owned(), Header { mark })))
 }
 
+/// Returns the content of a `VERSION` file. The last line, `end`, makes truncation detectable.
 fn version_text(identity: &[u8], mark: &[u8; 16]) -> String {
     format!(
         "{TITLE}\nversion {FORMAT_VERSION}\nidentity {}\nmark {}\nend\n",
@@ -193,7 +206,8 @@ fn version_text(identity: &[u8], mark: &[u8; 16]) -> String {
     )
 }
 
-/// Replaces the identity `from` by `to`, atomically. Leaves any other store alone.
+/// Atomically changes the identity in `VERSION` from `from` to `to`. Does nothing if there is no
+/// store, or if its identity is not `from`.
 pub(super) fn transfer(dir: &Path, from: &[u8], to: &[u8]) -> Result<(), StoreError> {
     let Some((_, header)) = read_version(dir)?.filter(|(found, _)| *found == to_hex(from)) else {
         return Ok(());
@@ -203,8 +217,9 @@ pub(super) fn transfer(dir: &Path, from: &[u8], to: &[u8]) -> Result<(), StoreEr
     written.map_err(|source| StoreError::io("write", &path, source))
 }
 
-/// Creates a store under a temporary name, syncs it and renames it. `database` creates the database
-/// in the given directory.
+/// Creates a store under a temporary name, syncs it and renames it, so that a crash leaves either a
+/// complete store or none. The callback `database` creates the database in the directory that is
+/// passed to it.
 pub(super) fn create(
     dir: &Path,
     identity: &[u8],
@@ -256,12 +271,14 @@ pub(super) fn require_database(dir: &Path) -> Result<(), StoreError> {
     }
 }
 
+/// Syncs a directory, so that the files created or renamed in it survive a crash.
 pub(super) fn sync_dir(path: &Path) -> Result<(), StoreError> {
     File::open(path)
         .and_then(|dir| dir.sync_all())
         .map_err(|source| StoreError::io("sync", path, source))
 }
 
+/// Encodes bytes as lower-case hex, as they appear in `VERSION`.
 fn to_hex(bytes: &[u8]) -> String {
     bytes.iter().fold(String::new(), |mut text, byte| {
         write!(text, "{byte:02x}").expect("writing to a string cannot fail");
@@ -269,6 +286,7 @@ fn to_hex(bytes: &[u8]) -> String {
     })
 }
 
+/// Parses the mark in `VERSION`, which must be exactly 32 hex digits.
 fn parse_mark(text: &str) -> Option<[u8; 16]> {
     if text.len() != 32 || !text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return None;

@@ -1,4 +1,5 @@
 //! Splits RocksDB's write-ahead log and manifest files into records (see its `db/log_format.h`).
+//! `wal.rs` uses this to check the files for damage before RocksDB opens them.
 //!
 //! A file consists of blocks of 32 KiB. Each record is stored as one or more *fragments*, and a
 //! fragment never crosses a block boundary. If fewer than seven bytes remain at the end of a block,
@@ -8,7 +9,9 @@
 //! Numbers are little endian. Type 1 is a whole record, and types 2, 3 and 4 are a record's first,
 //! middle and last fragment.
 
+/// The size of a block, in bytes.
 pub(super) const BLOCK: usize = 32 * 1024;
+/// The size of a fragment's checksum, length and type, in bytes.
 pub(super) const FRAGMENT_HEADER: usize = 7;
 
 /// One item found while reading a file: an intact record, or damage.
@@ -25,26 +28,28 @@ pub(super) enum Frame<'a> {
     Damage {
         /// The offset of the damage in the file, in bytes.
         offset: usize,
-        /// The rest of the block if its framing cannot be trusted, else empty.
+        /// The rest of the block, if a corrupt fragment has made it impossible to locate the
+        /// fragments that follow. Otherwise empty.
         rest: &'a [u8],
     },
 }
 
 /// A record whose last fragment is still to come.
 #[derive(Debug)]
-struct Open {
-    /// Position of its first fragment.
+struct PartialRecord {
+    /// The offset of the record's first fragment in the file, in bytes.
     offset: usize,
+    /// The record's first bytes, up to the number that the caller asked for.
     head: Vec<u8>,
 }
 
 /// Calls `visitor` for each intact record, with its first `head_bytes` bytes, and for each damaged
 /// stretch. Reading continues after damage.
 pub(super) fn walk(bytes: &[u8], head_bytes: usize, mut visitor: impl FnMut(Frame<'_>)) {
-    // A record may span blocks, so it is kept across them.
-    let mut open: Option<Open> = None;
-    // Set after damage. Fragments without a beginning then belong to a record that has already been
-    // reported as damaged.
+    // The record that is being assembled. It may span several blocks.
+    let mut open: Option<PartialRecord> = None;
+    // True from any damage until the next record begins. Middle and last fragments in between
+    // belong to a record that has already been reported as damaged.
     let mut resync = false;
     let mut block_start: usize = 0;
     for block in bytes.chunks(BLOCK) {
@@ -62,13 +67,15 @@ pub(super) fn walk(bytes: &[u8], head_bytes: usize, mut visitor: impl FnMut(Fram
             };
             at = at.saturating_add(FRAGMENT_HEADER).saturating_add(payload.len());
             match kind {
+                // A new record begins, so a previous record that is still unfinished is damaged.
                 1 | 2 => {
                     if let Some(open) = open.take().filter(|open| !open.head.is_empty()) {
                         visitor(Frame::Damage { offset: open.offset, rest: &[] });
                     }
                     resync = false;
-                    open = Some(Open { offset, head: Vec::new() });
+                    open = Some(PartialRecord { offset, head: Vec::new() });
                 }
+                // This is a middle or last fragment whose first fragment is missing.
                 3 | 4 if open.is_none() => {
                     if !resync {
                         visitor(Frame::Damage { offset, rest: &[] });
@@ -101,12 +108,13 @@ pub(super) fn walk(bytes: &[u8], head_bytes: usize, mut visitor: impl FnMut(Fram
     }
 }
 
-/// Type and payload of the fragment at the start of `bytes`, if it is intact.
+/// Returns the type and payload of the fragment at the start of `bytes`, if it is intact.
 pub(super) fn fragment(bytes: &[u8]) -> Option<(u8, &[u8])> {
     let crc = u32::from_le_bytes(*bytes.first_chunk()?);
     let length = u16::from_le_bytes(*bytes.get(4..)?.first_chunk()?);
     let covered = bytes.get(6..)?.get(..usize::from(length).saturating_add(1))?;
-    // RocksDB masks its checksums (util/crc32c.h).
+    // RocksDB *masks* a stored checksum by rotating it and adding a constant (util/crc32c.h). Undo
+    // both.
     let unmasked = crc.wrapping_sub(0xa282_ead8).rotate_left(15);
     if crc32c(covered) != unmasked {
         return None;
@@ -118,6 +126,8 @@ pub(super) fn fragment(bytes: &[u8]) -> Option<(u8, &[u8])> {
 
 const CRC32C: [u32; 256] = crc32c_table();
 
+/// Computes the lookup table for `crc32c` at compile time, with one entry for each byte value.
+/// `0x82f6_3b78` is the Castagnoli polynomial with its bits reversed.
 #[expect(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
@@ -140,12 +150,12 @@ const fn crc32c_table() -> [u32; 256] {
     table
 }
 
-/// CRC-32C (Castagnoli) with one table lookup per byte. That is fast enough for a few MiB per
-/// start.
+/// Computes CRC-32C (Castagnoli) with one table lookup per byte. That is fast enough, because only
+/// a few MiB are checked each time a node starts.
 pub(super) fn crc32c(bytes: &[u8]) -> u32 {
     !bytes.iter().fold(!0, |crc: u32, byte| {
         let [low, ..] = crc.to_le_bytes();
-        // The index is a byte, the table has 256 entries.
+        // The lookup cannot fail, because the index is a byte and the table has 256 entries.
         let entry = CRC32C.get(usize::from(low ^ byte)).copied().unwrap_or(0);
         (crc >> 8) ^ entry
     })

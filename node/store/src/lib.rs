@@ -1,13 +1,14 @@
 //! A replica's store: all its persistent records in one RocksDB, behind a small interface.
 //!
 //! **Layout.** A store's directory contains the file `lock` and the folder `store/`. That folder
-//! has the database in `db/`, and a file `VERSION` with the format number, the owner's identity and
-//! a secret that tags the store's commits.
+//! has the database in `db/`, and a file `VERSION` with the format number, the *identity* of the
+//! replica that owns the store, and a secret that tags the store's commits in RocksDB's write-ahead
+//! log.
 //!
-//! RocksDB has only one column family here, and a [`Column`] is simply the first byte of a key.
-//! Dozens of stores may share a process, and each column family would need its own write buffers
-//! and files. All stores of a process share the block cache, the write-buffer budget and the
-//! background threads of one [`StoreContext`].
+//! Records are grouped by kind into columns. A [`Column`] is simply the first byte of a key, not a
+//! RocksDB column family, because dozens of stores may share a process and each column family would
+//! need its own write buffers and files. All stores of a process share the block cache, the
+//! write-buffer budget and the background threads of one [`StoreContext`].
 //!
 //! **Guarantees.**
 //! 1. A [`WriteSet`] is atomic. After a crash it exists completely or not at all, and no later set
@@ -24,9 +25,10 @@
 //! 5. Only one process can use a store. A store of another replica or network, or of a newer
 //!    format, is refused and not changed.
 //!
-//! **Recovery of the write-ahead log.** A crash may damage unsynced bytes, page by page in any
-//! order. The store must tolerate that, but must refuse to open if synced data is damaged. None of
-//! RocksDB's recovery modes does both:
+//! **Recovery of the write-ahead log.** The kernel writes unsynced pages to disk in any order, so
+//! after a crash the log can have intact records that follow damaged ones. The store must tolerate
+//! that, but must refuse to open if synced data is damaged. None of RocksDB's recovery modes does
+//! both:
 //!
 //! - *Point in time* drops everything after the first damaged byte, even synced data.
 //! - *Tolerate corrupted tail* refuses some damaged tails, but silently skips synced records after
@@ -34,9 +36,9 @@
 //! - *Absolute* refuses every damaged tail.
 //!
 //! So [`wal`] checks the log first, and then RocksDB replays it in point-in-time mode. Each commit
-//! begins with a *mark*, which has the sequence number up to which everything was synced at that
-//! time. If an intact mark after the first damage shows that the damaged part had been synced, data
-//! is lost, and the store refuses to open.
+//! begins with a *mark*, which records how far the log had been synced when the commit began. If an
+//! intact mark after the first damage shows that the damaged part had been synced, data is lost,
+//! and the store refuses to open.
 //!
 //! The check cannot detect damage to the last synced writes if nothing intact follows them, nor a
 //! log that has been cut short. Both look like an interrupted write. The protocol covers these
@@ -78,7 +80,8 @@ use smt_consensus::Write;
 use commit::Writer;
 pub use files::{LOCK_FILE, LockFile};
 
-/// Counts the records of a write-ahead log or manifest, for the fuzz targets (`node/fuzz`).
+/// Counts the records of a write-ahead log or manifest, for the fuzz targets (`node/fuzz`). `mark`
+/// is the secret that tags a store's commits.
 #[doc(hidden)]
 #[must_use]
 pub fn log_records(bytes: &[u8], mark: &[u8; 16]) -> usize {
@@ -91,7 +94,8 @@ pub type Entry = (Vec<u8>, Vec<u8>);
 /// A replica's store. Reads run in parallel, commits one after another.
 ///
 /// Dropping it closes the database and releases the directory, but does not sync.
-/// [`Durability::Buffered`] commits survive the end of the process, not of the machine.
+/// [`Durability::Buffered`] commits survive an exit or crash of the process, but not a crash of the
+/// machine.
 #[derive(Debug)]
 pub struct Store {
     writer: Writer,
@@ -121,8 +125,8 @@ impl Store {
     /// must match later.
     ///
     /// # Errors
-    /// [`StoreError::Locked`] if another handle uses the directory, [`StoreError::Version`] for a
-    /// later format, [`StoreError::Identity`] for another owner, [`StoreError::Corrupt`] for
+    /// [`StoreError::Locked`] if another handle uses the directory, [`StoreError::Version`] for an
+    /// unsupported format, [`StoreError::Identity`] for another owner, [`StoreError::Corrupt`] for
     /// damage, [`StoreError::Io`] and [`StoreError::Database`] for other failures.
     pub fn open(dir: &Path, context: &StoreContext, identity: &[u8]) -> Result<Store, StoreError> {
         let lock = LockFile::acquire(dir)?;
@@ -153,15 +157,16 @@ impl Store {
         })
     }
 
-    /// The identity of the store in `dir`, in hex; `None` if there is no store.
+    /// Returns the identity of the store in `dir` in hex, or `None` if there is no store.
     ///
     /// # Errors
-    /// Its version file is damaged or of another format.
+    /// The store's `VERSION` file is damaged or of another format.
     pub fn identity(dir: &Path) -> Result<Option<String>, StoreError> {
         Ok(files::read_version(dir)?.map(|(identity, _)| identity))
     }
 
-    /// Gives the store in `dir` the identity `to`, if there is one and it has the identity `from`.
+    /// Changes the identity of the store in `dir` from `from` to `to`. Does nothing if there is no
+    /// store, or if its identity is not `from`.
     ///
     /// # Errors
     /// As [`Store::open`].
@@ -170,19 +175,19 @@ impl Store {
         files::transfer(dir, from, to)
     }
 
-    /// Whether `dir` has a store, even a damaged one.
+    /// Returns whether `dir` has a store, even a damaged one.
     #[must_use]
     pub fn exists(dir: &Path) -> bool {
         files::store_dir(dir).exists()
     }
 
-    /// Opens the store in `dir` read-only: nothing changes, and commits fail. No node can use it
-    /// meanwhile.
+    /// Opens the store in `dir` read-only, whatever its identity, for offline inspection. Commits
+    /// to it fail. The directory is locked, so no node can use the store meanwhile.
     ///
     /// # Errors
     /// As [`Store::open`], and [`StoreError::Missing`] if there is no store.
     pub fn examine(dir: &Path, context: &StoreContext) -> Result<Examined, StoreError> {
-        // Check this before locking, which would create a lock file.
+        // Check that a store exists before locking, which would create a lock file.
         let version = files::read_version(dir)?;
         let (identity, header) =
             version.ok_or_else(|| StoreError::Missing { dir: dir.to_path_buf() })?;
@@ -202,13 +207,13 @@ impl Store {
         Ok(Examined { store, identity, tear })
     }
 
-    /// The directory this store was opened in.
+    /// Returns the directory that this store was opened in.
     #[must_use]
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// The value at `key`, if any, as of the last commit.
+    /// Returns the value at `key`, if any, as of the last commit.
     ///
     /// # Errors
     /// [`StoreError::Corrupt`] if its block is damaged, [`StoreError::Database`] if it cannot be
@@ -220,10 +225,10 @@ impl Store {
             .map_err(|source| self.read_error("read", column, source))
     }
 
-    /// Up to `limit` entries of `range` in `order`, from one consistent view.
+    /// Returns up to `limit` entries of `range` in `order`, from one consistent view.
     ///
-    /// The next page starts at [`KeyRange::after`] the last key of this one, or backward at
-    /// [`KeyRange::before`].
+    /// To read the next page, pass the last returned key to [`KeyRange::after`], or to
+    /// [`KeyRange::before`] if the order is descending.
     ///
     /// # Errors
     /// As [`Store::get`].
@@ -245,8 +250,8 @@ impl Store {
         Ok(entries)
     }
 
-    /// Calls `visitor` for the entries of `range` in `order`, from one consistent view, until it
-    /// breaks. Memory does not grow with the range.
+    /// Calls `visitor` for the entries of `range` in `order`, from one consistent view, until
+    /// `visitor` returns `Break`. Memory use does not grow with the range.
     ///
     /// # Errors
     /// As [`Store::get`].
@@ -297,7 +302,7 @@ impl Store {
     }
 
     /// Commits any number of writes in order, as a series of write sets of a few megabytes each.
-    /// The whole is not atomic, and becomes durable with the next synced commit.
+    /// The series is not atomic, and becomes durable with the next synced commit.
     ///
     /// Calls `should_continue` before each set, and stops early if that returns `false`. Returns
     /// whether all writes were committed.
@@ -324,32 +329,33 @@ impl Store {
         Ok(false)
     }
 
-    /// Rewrites all tables without deleted and replaced data. Takes as long as writing the store,
-    /// and temporarily the same space again.
+    /// Rewrites all of RocksDB's table files, dropping deleted and overwritten data. This takes as
+    /// long as writing the whole store, and temporarily doubles its disk space.
     pub fn compact(&self) {
         self.db.compact_range(None::<&[u8]>, None::<&[u8]>);
     }
 
-    /// Counters of this handle's commits.
+    /// Returns statistics on the commits since the store was opened.
     #[must_use]
     pub fn counters(&self) -> StoreCounters {
         self.writer.counters()
     }
 
-    /// A property of the database, if available.
+    /// Returns an integer property of RocksDB, if it is available.
     fn property(&self, name: &str) -> Option<u64> {
         self.db.property_int_value(name).ok().flatten()
     }
 
-    /// Size of its tables and value files in bytes, if available.
+    /// Returns the total size in bytes of RocksDB's table files and of its blob files, which hold
+    /// large values. Returns `None` if RocksDB does not report the sizes.
     #[must_use]
     pub fn table_bytes(&self) -> Option<u64> {
         self.property("rocksdb.total-sst-files-size")?
             .checked_add(self.property("rocksdb.total-blob-file-size")?)
     }
 
-    /// Used and maximum size in bytes of the process's cache for stores, including write buffers,
-    /// if available.
+    /// Returns the usage and the capacity, in bytes, of the cache that all stores of the process
+    /// share. Both include the write buffers. Returns `None` if RocksDB does not report them.
     #[must_use]
     pub fn cache_bytes(&self) -> Option<(u64, u64)> {
         Some((
@@ -358,12 +364,13 @@ impl Store {
         ))
     }
 
-    /// Whether a write has failed, so that all further commits fail.
+    /// Returns whether a write has failed, so that all further commits fail.
     #[must_use]
     pub fn is_failed(&self) -> bool {
         self.writer.is_failed()
     }
 
+    /// Wraps RocksDB's error for a failed read, adding the directory, the operation and the column.
     fn read_error(
         &self,
         operation: &'static str,

@@ -1,21 +1,24 @@
-//! Returns the space of deleted rows to the file system.
+//! Frees the disk space of records that a replica has deleted from its store.
 //!
-//! RocksDB does so during its compactions, with two exceptions. First, long values are stored in
-//! *blob files*, and a blob file stays as long as any of its values is live. So a single long-lived
-//! value in each file would keep all deleted ones forever. Second, compactions start only after
-//! hundreds of megabytes of new writes, which is a lot for a small store, and never happens in an
-//! idle one.
+//! RocksDB frees space when it compacts its *tables* (SST files). That leaves two problems, which
+//! `Reclaimer` solves:
+//!
+//! 1. Long values are stored outside the tables, in *blob files*. A blob file is kept as long as
+//!    any of its values is live, so one long-lived value retains all deleted values in its file.
+//!    `Reclaimer` therefore turns on blob garbage collection, which moves live values to new files.
+//! 2. Compactions start only after hundreds of megabytes of new writes. That is a lot for a small
+//!    store, and an idle store never gets there. `Reclaimer` therefore starts compactions itself.
 
 use crate::{Store, StoreError};
 
 /// The number of deleted bytes below which a compaction is not worthwhile.
 const DELETED_MIN: u64 = 4 << 20;
 
-/// The size in bytes of the largest store that is fully compacted while in use. That takes seconds,
-/// during which other compactions wait.
+/// The maximum size of a store that `Reclaimer` compacts, in bytes. A full compaction of that size
+/// takes seconds, during which other compactions wait.
 const COMPACTED_MAX: u64 = 1 << 30;
 
-/// Keeps the size of a store on disk close to the size of its live rows.
+/// Keeps the size of a store on disk close to the size of its live records.
 #[derive(Debug, Default)]
 pub struct Reclaimer {
     /// Bytes deleted since the last compaction.
@@ -28,8 +31,8 @@ pub struct Reclaimer {
 
 impl Reclaimer {
     /// Adjusts blob garbage collection, and compacts the store if enough has been deleted. Call it
-    /// about once a second, with the bytes of rows `deleted` since the last call. It may block for
-    /// some seconds.
+    /// about once a second, and pass in `deleted` the number of bytes deleted since the last call.
+    /// It may block for some seconds.
     ///
     /// # Errors
     /// [`StoreError::Database`] if an option cannot be set.
@@ -38,18 +41,19 @@ impl Reclaimer {
         let (tables, values) =
             (size("rocksdb.total-sst-files-size"), size("rocksdb.total-blob-file-size"));
         // Compact only if enough has been deleted, because a compaction has to rewrite all tables.
-        // With these thresholds, it writes at most twice as much as it frees.
+        // For example, once a third of the tables' bytes is deleted, it rewrites the other two
+        // thirds, which is twice as much as it frees.
         let all = tables.saturating_add(values);
         self.deleted = self.deleted.saturating_add(deleted);
-        let compacts =
+        let should_compact =
             all <= COMPACTED_MAX && self.deleted >= DELETED_MIN.max(tables / 3).max(all / 4);
         // RocksDB counts a value as garbage only after a compaction has processed its deletion, so
         // add what the coming compaction will find.
-        let found = if compacts { std::mem::take(&mut self.deleted) } else { 0 };
+        let found = if should_compact { std::mem::take(&mut self.deleted) } else { 0 };
         let garbage = size("rocksdb.live-blob-file-garbage-size").saturating_add(found);
-        // If a certain fraction of the blob bytes is garbage, collect about the same fraction of
-        // the files, oldest first. Newer files hold values that will soon be deleted anyway, so
-        // moving them would be wasted work.
+        // Once at least two tenths of the blob bytes are garbage, collect a slightly larger
+        // fraction of the files, oldest first. Newer files hold values that will soon be deleted
+        // anyway, so moving them would be wasted work.
         let garbage = garbage.saturating_mul(10).checked_div(values);
         let tenths = garbage
             .filter(|tenths| *tenths >= 2)
@@ -67,7 +71,7 @@ impl Reclaimer {
             })?;
             self.tenths = tenths;
         }
-        if compacts {
+        if should_compact {
             store.compact();
         }
         Ok(())

@@ -1,26 +1,35 @@
-//! Checks the write-ahead log before RocksDB reads it, to distinguish an interrupted write from
-//! lost data (see the documentation of [`super`]).
+//! Checks RocksDB's write-ahead log when a replica's store is opened, before RocksDB replays it.
+//!
+//! A crash can damage writes that were not synced yet. That is harmless, and the store should open
+//! without them. But if synced writes are damaged, the replica may have lost votes that it has
+//! sent, so the store must refuse to open. RocksDB cannot tell the two cases apart (see the
+//! documentation of [`super`]), so this module does.
 //!
 //! RocksDB gives each write a *sequence number*. Recent writes are in the log, older ones are in
 //! *table files*, and the *manifest* lists those files as a series of *edits*.
 //!
 //! **Marks.** A log record is a write batch: the sequence number of its first write (8 bytes), the
 //! number of writes (4 bytes), and the operations. Each of our batches begins with a [`Mark`],
-//! which goes only into the log and not into the database. A mark has two sequence numbers:
+//! which goes only into the log and not into the database. A mark has the store's random *secret*,
+//! so that a client's data cannot pass for a mark, and two sequence numbers:
 //!
 //! - `synced`: all writes up to this one were on disk when the commit began.
 //! - `floor`: all writes up to this one were in synced table files when the store was opened.
 //!
 //! **Replay.** The check simulates RocksDB's replay, which reads records up to the first damage.
-//! Let *end* be the last sequence number that it reaches. The replay continues in the next file
-//! only if that file starts at end + 1, as it does after a crash, a recovery and a second crash.
+//! Let *end* be the last sequence number that it reaches. After damage, the replay resumes only if
+//! a later file starts at end + 1. Such a file shows that the damage is from an earlier crash, from
+//! which the store has already recovered.
 //!
-//! A gap between two files counts as damage too, unless the table files have the missing writes. It
-//! means that the earlier file was truncated at the end of a record, which RocksDB does not notice.
+//! A gap in the sequence numbers between two files counts as damage too, unless the table files
+//! have the missing writes. Such a gap means that the earlier file was truncated at the end of a
+//! record, which RocksDB does not notice.
 //!
-//! **Lost data.** Synced data is lost if an intact mark after the damage has a `synced` that is
-//! above *end*, and also above everything in the table files. How far the table files reach is
-//! known from each `floor`, and from the manifest's last sequence number.
+//! **Lost data.** A write can be recovered if the replay reaches it or the table files have it. The
+//! table files have all writes up to the highest `floor`, and up to the manifest's last sequence
+//! number. Data is lost if an intact mark after the damage has a `synced` beyond the last
+//! recoverable write. For example, the replay stops at write 90, the table files end at 50, and a
+//! later mark has `synced` = 100. Then writes 91 to 100 were synced, but are gone.
 //!
 //! **The manifest** is checked as well, because RocksDB mistakes a truncated manifest for one whose
 //! last edit was interrupted. If the manifest ends before a `floor`, or there is a gap between its
@@ -32,8 +41,10 @@ use std::path::{Path, PathBuf};
 use crate::StoreError;
 use crate::frames::{FRAGMENT_HEADER, Frame, fragment, walk};
 
+/// The size of a write batch's sequence number and count, in bytes.
 const BATCH_HEADER: usize = 12;
-/// Tag of a log-only operation and the length of its payload.
+/// The two bytes before a mark: RocksDB's tag for data that goes only into the log, and the mark's
+/// length.
 pub(super) const MARK_PREFIX: [u8; 2] = [3, 32];
 /// Length of the batch header and the mark.
 pub(super) const BATCH_HEAD: usize = BATCH_HEADER + 2 + 32;
@@ -55,6 +66,7 @@ pub(super) struct Mark {
 }
 
 impl Mark {
+    /// Encodes the mark as the secret, `floor` and `synced`, with both numbers in little endian.
     pub(super) fn encode(&self) -> [u8; 32] {
         let mut bytes = [0; 32];
         let parts =
@@ -65,6 +77,8 @@ impl Mark {
         bytes
     }
 
+    /// Decodes the mark at the start of `bytes`. Returns `None` if the bytes are too short or do
+    /// not begin with the store's secret.
     fn decode(bytes: &[u8], store: &[u8; 16]) -> Option<Self> {
         let rest = bytes.strip_prefix(store)?;
         Some(Self {
@@ -75,22 +89,24 @@ impl Mark {
     }
 }
 
+/// An intact write batch in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Record {
-    /// Sequence number of its first write.
+    /// The sequence number of the batch's first write.
     start: u64,
-    /// Sequence number of its last write.
+    /// The sequence number of the batch's last write.
     end: u64,
-    /// `None` for a record that RocksDB wrote for itself.
+    /// The batch's mark, or `None` for a record that RocksDB wrote for itself.
     mark: Option<Mark>,
 }
 
+/// One item found while reading a log file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Finding {
     Record(Record),
-    /// An intact mark after damaged data.
+    /// An intact mark that a byte-by-byte search has found in the rest of a damaged block.
     Stray(Mark),
-    /// Damage or an incomplete end from this byte on.
+    /// Damaged or incomplete data, which begins at this offset in the file.
     Damage(usize),
 }
 
@@ -108,7 +124,7 @@ pub struct Tear {
 
 /// Checks the log in `db_dir` of the store in `dir`, and truncates a damaged end if RocksDB might
 /// replay records after the damage. Later files are emptied first, so that a crash in between
-/// leaves the same damage to be found again.
+/// leaves the same damage to be found again. `store` is the store's secret.
 ///
 /// # Errors
 /// As [`inspect`], and [`StoreError::Io`] if the end cannot be removed.
@@ -132,7 +148,7 @@ pub(super) fn check(dir: &Path, db_dir: &Path, store: &[u8; 16]) -> Result<(), S
 }
 
 /// Checks the log without changing it. Returns its damaged end, if it has one in which no synced
-/// data was lost.
+/// data was lost. `store` is the store's secret.
 ///
 /// # Errors
 /// [`StoreError::Corrupt`] if synced data is lost, [`StoreError::Io`] if a log cannot be read.
@@ -151,8 +167,8 @@ pub(super) fn inspect(
         Replay { tables: tables.as_ref().map_or(0, |(_, tables)| *tables), ..Replay::default() };
     let logs = log_files(db_dir)?;
     if logs.is_empty() {
-        // RocksDB always keeps at least one log file, so it must have been deleted. RocksDB would
-        // start without it, and the replica would lose its newest votes.
+        // RocksDB always keeps at least one log file, so somebody has deleted the log. RocksDB
+        // would start without the log, and the replica would lose its newest votes.
         let detail = format!(
             "{}/*.log: missing; these files hold the newest data, and must not be deleted",
             db_dir.display()
@@ -163,6 +179,8 @@ pub(super) fn inspect(
         let bytes = fs::read(&path).map_err(|source| StoreError::io("read", &path, source))?;
         replay.file(&path, bytes.len(), &findings(&bytes, store));
     }
+    // The table files must have every write before `begin`. If the manifest ends earlier, it has
+    // lost edits.
     let begin = replay.first.unwrap_or(0).max(replay.floor.saturating_add(1));
     if let Some((manifest, tables)) = &tables
         && begin.saturating_sub(1) > *tables
@@ -175,13 +193,13 @@ pub(super) fn inspect(
     let Some((path, offset)) = &replay.damage else {
         return Ok(None);
     };
-    let reach = replay.end.unwrap_or(0).max(replay.floor).max(replay.tables);
-    if replay.synced > reach {
+    let recoverable = replay.end.unwrap_or(0).max(replay.floor).max(replay.tables);
+    if replay.synced > recoverable {
         return Err(corrupt(
             "check the write-ahead log",
             format!(
                 "{}: damaged at byte {offset}; writes up to {} were synced, but those after \
-                 {reach} cannot be read",
+                 {recoverable} cannot be read",
                 path.display(),
                 replay.synced
             ),
@@ -218,8 +236,9 @@ fn manifest_end(db_dir: &Path) -> Result<Option<(PathBuf, u64)>, StoreError> {
     Ok(Some((path, end)))
 }
 
-/// The last sequence number in a manifest edit (RocksDB `VersionEdit::EncodeTo`). Only two strings
-/// and some numbers precede it.
+/// Returns the field "last sequence number" of a manifest edit, if the edit has that field. An edit
+/// is a list of tagged fields (see RocksDB's `VersionEdit::EncodeTo`). The wanted field has tag 4,
+/// and only two strings and some numbers can precede it.
 fn last_sequence(mut edit: &[u8]) -> Option<u64> {
     loop {
         match varint(&mut edit)? {
@@ -252,7 +271,7 @@ fn varint(bytes: &mut &[u8]) -> Option<u64> {
     None
 }
 
-/// The log files, oldest first.
+/// Lists the log files, oldest first.
 fn log_files(db_dir: &Path) -> Result<Vec<PathBuf>, StoreError> {
     let failed = |source| StoreError::io("list", db_dir, source);
     let mut files = Vec::new();
@@ -269,8 +288,7 @@ fn log_files(db_dir: &Path) -> Result<Vec<PathBuf>, StoreError> {
     Ok(files.into_iter().map(|(_, path)| path).collect())
 }
 
-/// The state of a simulated replay of the log files, with the highest `floor` and `synced` of all
-/// marks seen.
+/// The state of a simulated replay of the log files.
 #[derive(Debug, Default)]
 struct Replay {
     /// First sequence number in the log.
@@ -279,7 +297,9 @@ struct Replay {
     end: Option<u64>,
     /// The last sequence number in table files, from the manifest.
     tables: u64,
+    /// The highest `floor` of all marks seen.
     floor: u64,
+    /// The highest `synced` of all marks seen, including those after damage.
     synced: u64,
     /// The file and offset of the first damage. It is cleared again if a later file continues with
     /// the next sequence number, because then an earlier recovery has dealt with it.
@@ -302,16 +322,20 @@ impl Replay {
                     let in_later_file = self.damage.as_ref().is_some_and(|(at, _)| at != path);
                     let continues =
                         self.end.and_then(|end| end.checked_add(1)) == Some(record.start);
+                    // A later file that resumes exactly where the replay stopped shows that an
+                    // earlier recovery has dealt with the damage.
                     if in_later_file && position == 0 && continues {
                         self.damage = None;
                         self.behind = false;
                     }
-                    let held = self.tables.max(self.floor).saturating_add(1);
+                    // If this file starts after a gap that the table files do not fill, the
+                    // previous file was truncated. Record damage at the end of that file.
+                    let first_not_in_tables = self.tables.max(self.floor).saturating_add(1);
                     if position == 0
                         && self.damage.is_none()
                         && self.end.is_some()
                         && !continues
-                        && record.start > held
+                        && record.start > first_not_in_tables
                     {
                         self.damage = self.last.clone();
                     }
@@ -336,14 +360,15 @@ impl Replay {
         self.last = Some((path.to_path_buf(), bytes));
     }
 
+    /// Raises `floor` and `synced` to the values in `mark`.
     fn mark(&mut self, mark: &Mark) {
         self.floor = self.floor.max(mark.floor);
         self.synced = self.synced.max(mark.synced);
     }
 }
 
-/// Lists the records, damage and stray marks of a log file, in order. `store` is the store's secret
-/// mark.
+/// Lists the records, damage and stray marks of a log file, in order. `store` is the store's
+/// secret.
 fn findings(bytes: &[u8], store: &[u8; 16]) -> Vec<Finding> {
     let mut findings = Vec::new();
     walk(bytes, BATCH_HEAD, |frame| match frame {
@@ -371,12 +396,15 @@ fn record(head: &[u8], store: &[u8; 16]) -> Option<Record> {
     Some(Record { start, end, mark })
 }
 
-/// Searches a damaged block byte by byte for intact marks of this store.
+/// Searches a damaged block byte by byte for intact marks of this store. For each occurrence of the
+/// secret `store`, steps back to where its *fragment* would begin, and verifies that fragment's
+/// checksum. A fragment is the part of a record that lies in one 32 KiB block of the file.
 fn stray_marks<'a>(bytes: &'a [u8], store: &'a [u8; 16]) -> impl Iterator<Item = Mark> + use<'a> {
     const BEFORE: usize = FRAGMENT_HEADER + BATCH_HEADER + MARK_PREFIX.len();
     bytes.windows(store.len()).enumerate().filter(move |(_, window)| *window == store).filter_map(
         move |(at, _)| {
             let (kind, payload) = fragment(bytes.get(at.checked_sub(BEFORE)?..)?)?;
+            // Only a whole record (type 1) or a record's first fragment (type 2) has a mark.
             if !matches!(kind, 1 | 2) {
                 return None;
             }

@@ -1,5 +1,9 @@
 //! Converts the wallet's errors into command failures, each with an exit code, an error kind and
 //! advice for the user.
+//!
+//! The error kind is a stable name, such as `wrong_passphrase`, that scripts read from the JSON
+//! output. `Failure::with` adds further fields to that output. The exit code is `Exit::Unfinished`
+//! if repeating the command can complete its work, and `Exit::Failed` if it would fail again.
 
 use crate::keystore::KeystoreError;
 use crate::names::NamesError;
@@ -21,12 +25,15 @@ use smt_types::proof::Fate;
 pub struct ReportedPayments(pub Journal, pub Vec<Seq>);
 
 impl Reported for ReportedPayments {
+    /// Marks the payments as reported in the journal. This is called only after the command's
+    /// output has been written, so that a crash cannot hide an outcome from the user.
     fn note(&self) -> Result<(), Failure> {
         self.1.iter().try_for_each(|seq| self.0.reported(*seq)).map_err(IntoFailure::into_failure)
     }
 }
 
-/// `Into<Failure>` for the errors of `smt-client`, which knows nothing of commands.
+/// A substitute for `Into<Failure>` for the errors of `smt-client`. That crate does not depend on
+/// `Failure`, and the orphan rule forbids implementing `From` here.
 pub trait IntoFailure {
     /// Converts the error into a failure with an exit code and advice.
     fn into_failure(self) -> Failure;
@@ -72,6 +79,8 @@ impl IntoFailure for JournalError {
     }
 }
 
+/// Chooses the exit code and the error kind for an error of the journal. Only `Busy`, which means
+/// that the journal is locked, is worth a retry.
 fn journal_failure(error: &JournalError) -> Failure {
     let (exit, kind) = match error {
         JournalError::OtherPayment { .. } => (Exit::Failed, "seq_given_out"),
@@ -85,6 +94,8 @@ fn journal_failure(error: &JournalError) -> Failure {
 }
 
 impl IntoFailure for Error {
+    /// Converts the error of a request to a node. If `refused` is set, an object's program has
+    /// refused the call and has chosen the error's kind and message.
     fn into_failure(self) -> Failure {
         if self.refused {
             return Failure::foreign(Exit::Failed, &self.kind, &self.message).with("refused", true);
@@ -99,6 +110,7 @@ impl IntoFailure for Error {
 }
 
 impl IntoFailure for Refusal {
+    /// Converts an object's refusal of a payment into a failure that states that nothing was paid.
     fn into_failure(self) -> Failure {
         let text = format!(
             "the object has refused the payment, so the amount comes back: {}",
@@ -111,6 +123,8 @@ impl IntoFailure for Refusal {
 /// Prepares the error of a request for printing. Connection failures are mapped to the error kinds
 /// that commands use, and text from the endpoint is reduced to one line.
 pub(crate) fn printable(error: Error) -> Error {
+    // If no endpoint accepted a connection, the detail `cause` has the kind of the underlying
+    // error.
     let cause = error.details.get("cause").filter(|_| error.is(&["unreachable", "wrong_network"]));
     let (kind, retryable, advice) = match cause.unwrap_or(&error.kind).as_str() {
         "wrong_network" if cause.is_some() => (
@@ -171,6 +185,8 @@ impl IntoFailure for ProofError {
 }
 
 impl IntoFailure for SendError {
+    /// Converts the error of sending a payment, and adds advice on how to continue without paying
+    /// twice. If the error concerns a signed payment, the JSON output gets its seq and id.
     fn into_failure(self) -> Failure {
         let error = self;
         let with_payment = |failure: Failure, seq: Seq, id: String| {
@@ -182,6 +198,7 @@ impl IntoFailure for SendError {
                 let exit = if cause.retryable { Exit::Unfinished } else { Exit::Failed };
                 Failure::new(exit, &cause.kind, &error)
             }
+            // An earlier payment must get its outcome before a new one can be signed.
             SendError::InTheWay { seq, id, cause } => {
                 let unfinished = matches!(**cause, SendError::Unfinished { .. });
                 let exit = if unfinished { Exit::Unfinished } else { Exit::Failed };
@@ -214,16 +231,19 @@ impl IntoFailure for SendError {
                 let stage = stage.map(|stage| Value::from(stage.word())).unwrap_or_default();
                 with_payment(failure, *seq, id.to_string()).with("stage", stage)
             }
+            // No signed state confirms the next seq that the endpoint reports.
             SendError::NextSeq { .. } => Failure::text(
                 Exit::Unfinished,
                 "next_seq_not_shown",
                 format!("{error} (--rpc URL)"),
             ),
+            // Another device may already have paid with this idempotency key.
             SendError::Unsearched { seq, .. } => {
                 let text = format!("{error} (--rpc URL, --idempotency-period SECONDS)");
                 Failure::text(Exit::Unfinished, "outcome_unknown", text)
                     .with("unsearched_seq", seq.to_string())
             }
+            // A payment with the same terms and an unknown outcome exists at another seq.
             SendError::Equal { .. } => {
                 let text = format!(
                     "{error}. To continue the first payment, omit --seq. To pay again anyway, add \
@@ -236,6 +256,7 @@ impl IntoFailure for SendError {
                 *seq,
                 id.to_string(),
             ),
+            // It is proven that the payment will never be applied.
             SendError::Dead { seq, id, fate } => {
                 let kind =
                     if *fate == Fate::Void { ErrorKind::SlotVoid } else { ErrorKind::SeqUsed };
@@ -249,6 +270,7 @@ impl IntoFailure for SendError {
                     refusal.clone().into_failure().with("reply_receipt", hex::encode(receipt));
                 with_payment(failure, *seq, id.to_string())
             }
+            // The endpoint claims, without proof, that another payment has used the seq.
             SendError::Unshown { seq, id, is_passed, .. } => {
                 let (exit, more) = if *is_passed {
                     let text = "Its seq is settled: the payment was applied, or never will be. \

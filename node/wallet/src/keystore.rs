@@ -1,4 +1,5 @@
-//! The key store, which keeps each key in an encrypted file that is named after the key.
+//! The wallet's key store, which keeps each of the user's signing keys in an encrypted file that is
+//! named after the key.
 //!
 //! A file is canonical JSON with the version, the address, the Argon2id cost and salt, the
 //! XChaCha20-Poly1305 nonce, the encrypted secret with its tag, and a BLAKE3 checksum. The secret
@@ -27,7 +28,7 @@ use std::path::{Path, PathBuf};
 use unicode_normalization::UnicodeNormalization as _;
 use zeroize::Zeroizing;
 
-/// The version of new files and the only one accepted.
+/// The format version of key files. Files of any other version are refused.
 pub const VERSION: u32 = 1;
 
 /// The maximum size of a key file, in bytes.
@@ -39,7 +40,7 @@ pub const KEYS_MAX: usize = 10_000;
 /// BLAKE3 context of the checksum.
 const CHECKSUM_CONTEXT: &str = "smt 2026-11-20 wallet key file checksum";
 
-/// The cost of one guess at a passphrase.
+/// The Argon2id parameters, which determine how expensive each guess at a passphrase is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Cost {
@@ -60,6 +61,7 @@ impl Cost {
     /// memory or time.
     pub const MAX: Cost = Cost { memory_kib: 1_024 * 1_024, passes: 32, lanes: 16 };
 
+    /// Returns whether no parameter exceeds its limit in `Cost::MAX`.
     fn is_bounded(self) -> bool {
         self.memory_kib <= Cost::MAX.memory_kib
             && self.passes <= Cost::MAX.passes
@@ -67,7 +69,7 @@ impl Cost {
     }
 }
 
-/// A key's name: 1 to 64 of `a–z 0–9 - _`, starting with a letter or digit.
+/// A key's name: 1 to 64 characters from `a–z 0–9 - _`, starting with a letter or digit.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct KeyName(String);
 
@@ -184,7 +186,8 @@ pub enum KeystoreError {
     },
 }
 
-/// The fields that the checksum covers, in the file's order.
+/// An encrypted key with the parameters for decrypting it. These are the fields that the checksum
+/// covers, in the file's order. Binary values are in hex.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Sealed {
@@ -195,9 +198,11 @@ struct Sealed {
     salt: String,
     cipher: String,
     nonce: String,
+    /// The whole encrypted secret, not only the seed, followed by its authentication tag.
     seed: String,
 }
 
+/// The JSON document in a key file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct KeyFile {
@@ -213,7 +218,8 @@ impl Sealed {
         Ok(hex::encode(blake3::derive_key(CHECKSUM_CONTEXT, &serde_json::to_vec(self)?)))
     }
 
-    /// The associated data of the encryption.
+    /// Returns the associated data of the encryption. It is authenticated, so decryption fails if
+    /// somebody has altered the version, the address or the cost.
     fn associated(&self) -> Vec<u8> {
         let cost = self.cost;
         format!(
@@ -224,6 +230,7 @@ impl Sealed {
     }
 }
 
+/// Serialises a key with its checksum, in the canonical form of a key file.
 fn file_bytes(key: Sealed) -> Result<Vec<u8>, serde_json::Error> {
     let checksum = key.checksum()?;
     let mut bytes = serde_json::to_vec_pretty(&KeyFile { key, checksum })?;
@@ -247,7 +254,7 @@ impl Keystore {
         let dir = wallet_dir.join("keys");
         durable::make_dir(&dir)
             .map_err(|source| KeystoreError::File { path: dir.clone(), source })?;
-        refuse_open(&dir, 0o700)?;
+        check_permissions(&dir, 0o700)?;
         Ok(Keystore { dir })
     }
 
@@ -265,8 +272,8 @@ impl Keystore {
         self.store(name, seed.as_bytes(), crate::address_of(seed), passphrase, cost)
     }
 
-    /// Derives the key of account 0 from `phrase`, and encrypts both the key and the phrase into a
-    /// new file.
+    /// Derives the first key (account number 0) from the recovery phrase, and encrypts both the key
+    /// and the phrase into a new file.
     ///
     /// # Errors
     /// As [`Keystore::create`].
@@ -284,7 +291,7 @@ impl Keystore {
         self.store(name, &secret, crate::address_of(&public), passphrase, cost)
     }
 
-    /// Encrypts both secrets of a recovered account into a new file.
+    /// Encrypts a recovered key's two seeds, for public and for private payments, into a new file.
     ///
     /// # Errors
     /// As [`Keystore::create`].
@@ -299,6 +306,8 @@ impl Keystore {
         self.store(name, &secret, crate::address_of(public), passphrase, cost)
     }
 
+    /// Encrypts `secret` and writes it durably to a new key file. Fails if the store already has a
+    /// key with this name or this address.
     fn store(
         &self,
         name: &KeyName,
@@ -314,7 +323,7 @@ impl Keystore {
         if let Some(held) = self.list()?.into_iter().find(|entry| entry.address == address) {
             return Err(KeystoreError::Held(held.name));
         }
-        let sealed = seal(&path, secret, address, &composed(passphrase), cost)?;
+        let sealed = seal(&path, secret, address, &normalised(passphrase), cost)?;
         let bytes = file_bytes(sealed).map_err(|error| damaged(&path, error))?;
         durable::create(&path, &bytes).map_err(|source| match source.kind() {
             io::ErrorKind::AlreadyExists => KeystoreError::Taken(name.clone()),
@@ -359,7 +368,8 @@ impl Keystore {
         Ok(KeyEntry { name: name.clone(), address: read(&path)?.1 })
     }
 
-    /// Decrypts a key. Takes one Argon2id run at the file's cost.
+    /// Decrypts a key. This is slow, because it runs Argon2id with the parameters in the key's
+    /// file.
     ///
     /// # Errors
     /// [`KeystoreError::Passphrase`] if the passphrase is wrong.
@@ -367,7 +377,7 @@ impl Keystore {
         Ok(self.decrypt(name, passphrase)?.0)
     }
 
-    /// Decrypts a key together with the secret of its private payments.
+    /// Decrypts a key together with the seed for its private payments.
     ///
     /// # Errors
     /// As [`Keystore::unlock`], and [`KeystoreError::OnlyPublic`].
@@ -387,6 +397,7 @@ impl Keystore {
     /// As [`Keystore::unlock`], and [`KeystoreError::NoPhrase`].
     pub fn phrase(&self, name: &KeyName, passphrase: &Passphrase) -> Result<Phrase, KeystoreError> {
         let (_, rest) = self.decrypt(name, passphrase)?;
+        // The phrase's entropy follows the 32 bytes of the seed for private payments.
         rest.get(32..)
             .and_then(Phrase::from_entropy)
             .ok_or_else(|| KeystoreError::NoPhrase(name.clone()))
@@ -405,16 +416,16 @@ impl Keystore {
         }
         let (sealed, address) = read(&path)?;
         let nonce = unhex::<24>(&path, "nonce", &sealed.nonce)?;
-        let hidden =
+        let ciphertext =
             hex::decode(&sealed.seed).map_err(|error| damaged(&path, format!("seed: {error}")))?;
         let salt = unhex::<16>(&path, "salt", &sealed.salt)?;
-        let payload = Payload { msg: &hidden, aad: &sealed.associated() };
-        let opened = cipher(&composed(passphrase), &salt, sealed.cost)?
+        let payload = Payload { msg: &ciphertext, aad: &sealed.associated() };
+        let plaintext = cipher(&normalised(passphrase), &salt, sealed.cost)?
             .decrypt(&XNonce::from(nonce), payload);
-        let opened =
-            opened.map(Zeroizing::new).map_err(|_| KeystoreError::Passphrase(name.clone()))?;
+        let plaintext =
+            plaintext.map(Zeroizing::new).map_err(|_| KeystoreError::Passphrase(name.clone()))?;
         let (bytes, rest) =
-            opened.split_first_chunk().ok_or_else(|| KeystoreError::Foreign(name.clone()))?;
+            plaintext.split_first_chunk().ok_or_else(|| KeystoreError::Foreign(name.clone()))?;
         let seed = Seed::new(*bytes);
         if crate::address_of(&seed) != address {
             return Err(KeystoreError::Foreign(name.clone()));
@@ -429,7 +440,8 @@ impl Keystore {
     }
 }
 
-fn refuse_open(path: &Path, want: u32) -> Result<(), KeystoreError> {
+/// Fails if other users can access `path`. `want` is the mode that the error message recommends.
+fn check_permissions(path: &Path, want: u32) -> Result<(), KeystoreError> {
     let mode = durable::foreign_mode(path)
         .map_err(|source| KeystoreError::File { path: path.to_owned(), source })?;
     if mode != 0 {
@@ -442,6 +454,7 @@ fn damaged(path: &Path, reason: impl std::fmt::Display) -> KeystoreError {
     KeystoreError::Damaged { path: path.to_owned(), reason: reason.to_string() }
 }
 
+/// Decodes `text` as exactly `N` bytes in hex. `path` and `field` name its source in the error.
 fn unhex<const N: usize>(path: &Path, field: &str, text: &str) -> Result<[u8; N], KeystoreError> {
     let mut bytes = [0u8; N];
     hex::decode_to_slice(text, &mut bytes)
@@ -449,14 +462,17 @@ fn unhex<const N: usize>(path: &Path, field: &str, text: &str) -> Result<[u8; N]
     Ok(bytes)
 }
 
-/// Reads a file and checks everything that needs no passphrase.
+/// Reads a key file, and checks everything that needs no passphrase. Returns the encrypted key and
+/// its address.
 fn read(path: &Path) -> Result<(Sealed, Address), KeystoreError> {
-    refuse_open(path, 0o600)?;
+    check_permissions(path, 0o600)?;
     let bytes = durable::read(path, FILE_BYTES_MAX)
         .map_err(|source| KeystoreError::File { path: path.to_owned(), source })?;
     parse(path, &bytes)
 }
 
+/// Parses the bytes of a key file, and checks its checksum, version, canonical form, algorithms and
+/// cost. Returns the encrypted key and its address. `path` is used only in errors.
 fn parse(path: &Path, bytes: &[u8]) -> Result<(Sealed, Address), KeystoreError> {
     let text = smt_base::text::decode(bytes).map_err(|error| damaged(path, error))?;
     let value: serde_json::Value =
@@ -493,6 +509,8 @@ fn parse(path: &Path, bytes: &[u8]) -> Result<(Sealed, Address), KeystoreError> 
     Ok((key, address))
 }
 
+/// Encrypts `secret` under the passphrase, with a fresh random salt and nonce. `path` is used only
+/// in errors.
 fn seal(
     path: &Path,
     secret: &[u8],
@@ -512,19 +530,21 @@ fn seal(
         seed: String::new(),
     };
     let payload = Payload { msg: secret, aad: &sealed.associated() };
-    let hidden = cipher(passphrase, &salt, cost)?
+    let ciphertext = cipher(passphrase, &salt, cost)?
         .encrypt(&XNonce::from(nonce), payload)
         .map_err(|_| damaged(path, "encryption failed"))?;
-    sealed.seed = hex::encode(hidden);
+    sealed.seed = hex::encode(ciphertext);
     Ok(sealed)
 }
 
 /// Normalises the passphrase to Unicode form NFC, because systems encode the same text in different
 /// ways.
-fn composed(passphrase: &Passphrase) -> Passphrase {
+fn normalised(passphrase: &Passphrase) -> Passphrase {
     Zeroizing::new(passphrase.nfc().collect())
 }
 
+/// Derives the encryption key from the passphrase with Argon2id, and returns a cipher with that
+/// key.
 fn cipher(
     passphrase: &Passphrase,
     salt: &[u8],

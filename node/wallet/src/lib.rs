@@ -1,4 +1,5 @@
-//! The wallet: keys, payments and receipts of a user.
+//! The library behind `smt-node wallet` and the other commands that act for a user. It stores the
+//! user's keys and networks, and connects to nodes to send payments.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -41,8 +42,8 @@ pub fn address_of(seed: &Seed) -> Address {
     SecretKey::from_seed(*seed.as_bytes()).public().address()
 }
 
-/// Whether a text may name a key or a network: 1 to 64 of `a–z 0–9 - _`, starting with a letter or
-/// digit.
+/// Returns whether `text` is a valid name for a key or a network: 1 to 64 characters from
+/// `a–z 0–9 - _`, starting with a letter or digit.
 fn is_name(text: &str) -> bool {
     let is_letter = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
     text.len() <= 64

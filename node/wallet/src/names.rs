@@ -1,13 +1,18 @@
-//! The user's names for networks.
+//! Stores the names that the user has given to networks, such as `testnet`. Commands resolve
+//! `--network NAME` here.
 //!
 //! A name maps to a genesis hash and to the endpoints that serve that network. All names and the
-//! default are in one file, `networks.json`, which is replaced as a whole under a lock. The genesis
-//! itself is pinned by [`network`](crate::network), so a named network's receipts and proofs can be
-//! verified offline.
+//! default are in one file, `networks.json`, which is replaced as a whole under a lock. The module
+//! [`network`](crate::network) *pins* the genesis itself: it stores the file, and accepts no other
+//! genesis for that network's number. So a named network's receipts and proofs can be verified
+//! offline.
 //!
-//! A name can be pointed at a new genesis hash only if the new network continues the old one after
-//! a restart. Otherwise the name must be removed first. The name `local` is built in. It always
-//! refers to the development network on this machine, never to another kind of network.
+//! A name normally keeps its genesis hash until the name is removed. The exception is a restart, in
+//! which a stopped network continues under a new genesis that lists the old genesis as an
+//! *ancestor*. The name can then be moved to the new genesis.
+//!
+//! The name `local` is built in. It always refers to the development network on this machine, never
+//! to another kind of network.
 
 use crate::network::{Network, NetworkError};
 use serde::{Deserialize, Serialize};
@@ -23,8 +28,8 @@ const FILE: &str = "networks.json";
 const LOCK_FILE: &str = "networks.lock";
 const LOCAL: &str = "local";
 
-/// The format version of the file. A file of this version has no `version` field, but later ones
-/// do.
+/// The format version of the file. Version 1 is implied by the absence of a `version` field, which
+/// any later format must have.
 const VERSION: u32 = 1;
 
 /// The maximum number of names in a wallet.
@@ -40,13 +45,13 @@ const URL_BYTES_MAX: usize = 512;
 /// maximum number of URLs.
 const FILE_BYTES_MAX: usize = 4 << 20;
 
-/// A network's name. It follows the same rules as a key's name.
+/// A network's name: 1 to 64 characters from `a–z 0–9 - _`, starting with a letter or digit.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String")]
 pub struct NetworkName(String);
 
 impl NetworkName {
-    /// The built-in name of the development network on this machine.
+    /// Returns the built-in name of the development network on this machine.
     #[must_use]
     pub fn local() -> NetworkName {
         NetworkName(LOCAL.to_owned())
@@ -60,6 +65,7 @@ impl NetworkName {
 impl TryFrom<String> for NetworkName {
     type Error = NamesError;
 
+    /// Validates a name. The error quotes at most 80 characters of an invalid name.
     fn try_from(text: String) -> Result<Self, NamesError> {
         if crate::is_name(&text) {
             Ok(NetworkName(text))
@@ -95,7 +101,7 @@ pub struct Named {
     pub endpoints: Vec<String>,
 }
 
-/// The names of a wallet.
+/// The content of `networks.json`: a wallet's named networks, and which of them is the default.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Names {
@@ -185,13 +191,13 @@ impl Names {
         }
     }
 
-    /// The name that commands use without `--network`.
+    /// Returns the name that commands use without `--network`.
     #[must_use]
     pub fn default_name(&self) -> NetworkName {
         self.default.clone().unwrap_or_else(NetworkName::local)
     }
 
-    /// All networks except `local`, in order of their names.
+    /// Iterates over all networks except `local`, in order of their names.
     pub fn iter(&self) -> impl Iterator<Item = (&NetworkName, &Named)> {
         self.networks.iter()
     }
@@ -237,8 +243,8 @@ impl Names {
 /// and is idempotent.
 ///
 /// If `name` is `None`, the network keeps its current name, or is called `testnet`, `mainnet` or
-/// `devnet`. The new `endpoints` are placed before the known ones. The first network that is saved
-/// becomes the default.
+/// `devnet`. The new `endpoints` are placed before those already stored for the name. The first
+/// network that is saved becomes the default.
 ///
 /// # Errors
 /// [`NamesError`]. The names are then unchanged.
@@ -254,6 +260,8 @@ pub fn save(
         if name.is_some_and(NetworkName::is_local) {
             return Err(NamesError::Local);
         }
+        // A name that is in use can move only to a network that continues the named one after a
+        // restart, and never to a development network.
         let taken = name.and_then(|name| names.networks.get_key_value(name));
         let ancestors = crate::network::read_genesis(genesis_file, Some(hash))?.0;
         let ancestors = if ancestors.is_development() { &[] } else { ancestors.ancestors() };
@@ -308,7 +316,8 @@ pub fn remove(wallet_dir: &Path, name: &NetworkName) -> Result<(), NamesError> {
     })
 }
 
-/// Checks the form of an endpoint's URL.
+/// Checks that `url` is an HTTP or HTTPS URL with a host, in printable ASCII and not too long, and
+/// returns a copy.
 ///
 /// # Errors
 /// [`NamesError::Url`].
@@ -351,7 +360,7 @@ fn damaged(path: PathBuf, error: &serde_json::Error) -> NamesError {
     NetworkError::Damaged { path, reason: error.to_string() }.into()
 }
 
-/// A genesis hash as 64 hex digits.
+/// Serialises and deserialises a genesis hash as 64 hex digits.
 mod hash_text {
     use serde::{Deserialize as _, Deserializer, Serializer, de::Error as _};
     use smt_types::Digest;

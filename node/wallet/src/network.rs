@@ -1,10 +1,13 @@
-//! The wallet's networks, each identified by its genesis.
+//! Stores and loads the genesis of each network that the wallet uses, and checks endpoints against
+//! it.
 //!
-//! Payments and the journal name a network by a 32-bit number. On first contact, the wallet *pins*
-//! the network: it records the genesis hash for this number and stores the genesis file. From then
-//! on it refuses an endpoint with the same number but another genesis, because a payment signed for
-//! that endpoint would be valid in both networks. [`smt_client::Network`] verifies receipts and
-//! proofs against the pinned genesis.
+//! Payments and the journal name a network only by a 32-bit number. If two networks had the same
+//! number, a payment signed for one would also be valid in the other.
+//!
+//! So on first contact the wallet *pins* the network: it records the genesis hash for this number
+//! (the *pin*), and stores the genesis file. From then on it refuses an endpoint with the same
+//! number but another genesis. [`smt_client::Network`] verifies receipts and proofs against the
+//! pinned genesis.
 
 use smt_api::schema::NodeInfo;
 use smt_base::durable;
@@ -21,9 +24,11 @@ use std::path::{Path, PathBuf};
 /// A network whose genesis is pinned.
 #[derive(Clone, Debug)]
 pub struct Network {
+    /// The network's directory in the wallet, with the pin, the genesis and the journals.
     dir: PathBuf,
     verified: smt_client::Network,
-    news: Option<String>,
+    /// A message for the user, set only if the network has just been pinned.
+    notice: Option<String>,
 }
 
 impl Deref for Network {
@@ -41,7 +46,7 @@ pub enum NetworkError {
     /// The endpoint did not answer.
     #[error(transparent)]
     Call(#[from] smt_client::Error),
-    /// The endpoint has another genesis than the pinned one.
+    /// The endpoint's genesis differs from the pinned one.
     #[error(
         "this wallet knows network {network} with genesis {pinned}, but the endpoint has genesis {found}. \
          Payments would be valid in both networks. {}",
@@ -64,7 +69,7 @@ pub enum NetworkError {
          --genesis-hash HASH"
     )]
     Unnamed(NetworkId),
-    /// The file has another hash than expected.
+    /// The genesis does not have the expected hash.
     #[error("the genesis file has hash {found} instead of {wanted}")]
     Hash {
         /// The file's hash.
@@ -72,7 +77,7 @@ pub enum NetworkError {
         /// The expected hash.
         wanted: String,
     },
-    /// The endpoint belongs to another network than requested.
+    /// The endpoint does not belong to the requested network.
     #[error("the endpoint belongs to network {found} instead of {wanted}")]
     Number {
         /// The endpoint's network.
@@ -136,7 +141,7 @@ fn advice(network: NetworkId, is_development: bool) -> String {
 
 /// Computes the genesis hash, which identifies a network in replies, flags and messages.
 ///
-/// Takes one hash per account and about 1 ms per shard.
+/// This builds the initial state, which costs one hash per account and about 1 ms per shard.
 ///
 /// # Errors
 /// [`NetworkError::Genesis`] or [`NetworkError::State`] if the genesis is invalid.
@@ -182,20 +187,21 @@ impl Network {
             // A missing or damaged genesis file is safe to fetch again, because it is verified
             // against its hash.
             Err(NetworkError::Damaged { .. } | NetworkError::Unknown(_)) => {
-                adopt(dir, network, found, fetch(found)?, wanted.is_some())
+                pin_and_store(dir, network, found, fetch(found)?, wanted.is_some())
             }
             loaded => loaded,
         }
     }
 
-    /// Pins the genesis with this hash, which the user has from a trusted source. Works offline.
+    /// Verifies the genesis `file` against `hash`, which the user has obtained from a trusted
+    /// source, and pins its network. Works offline.
     ///
     /// # Errors
     /// [`NetworkError`].
     pub fn pin(wallet_dir: &Path, hash: Digest, file: &[u8]) -> Result<Network, NetworkError> {
         let network =
             Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(GenesisError::from)?.network;
-        adopt(
+        pin_and_store(
             dir_for(wallet_dir, network, hash)?,
             network,
             hash,
@@ -212,7 +218,7 @@ impl Network {
         Network::load(&network_dir(wallet_dir, network))
     }
 
-    /// The known network with this genesis hash. Works offline.
+    /// Loads the pinned network with this genesis hash. Works offline.
     ///
     /// # Errors
     /// [`NetworkError::Unknown`] if there is none.
@@ -229,7 +235,8 @@ impl Network {
         Err(unknown())
     }
 
-    /// Moves all data about a network to another directory and returns its path.
+    /// Moves all data about a network to another directory, and returns the new path. The network's
+    /// number can then be pinned to another genesis.
     ///
     /// # Errors
     /// [`NetworkError::Unknown`] if there is none.
@@ -252,6 +259,8 @@ impl Network {
         Ok(away)
     }
 
+    /// Loads a pinned network from its directory. Checks the stored genesis against the file digest
+    /// in the pin, which is cheaper than recomputing the genesis hash.
     fn load(dir: &Path) -> Result<Network, NetworkError> {
         let Some(Pin { hash, file }) = Pin::read(dir)? else {
             return Err(NetworkError::Unknown(format!("the network of {}", dir.display())));
@@ -273,36 +282,37 @@ impl Network {
         Ok(Network {
             dir: dir.to_owned(),
             verified: smt_client::Network::trusted(genesis, hash).stored_in(dir),
-            news: None,
+            notice: None,
         })
     }
 
-    /// The network's number.
+    /// Returns the network's number.
     #[must_use]
     pub fn id(&self) -> NetworkId {
         self.genesis().network
     }
 
-    /// A notice for the user if the network is new to the wallet, with its genesis hash.
+    /// Returns a message that tells the user the genesis hash, if the network has just been pinned.
     #[must_use]
-    pub fn news(&self) -> Option<&str> {
-        self.news.as_deref()
+    pub fn first_contact_notice(&self) -> Option<&str> {
+        self.notice.as_deref()
     }
 
-    /// The fee of each payment. It comes from the pinned genesis, so no endpoint can misstate it.
+    /// Returns the fee of each payment. It comes from the pinned genesis, so no endpoint can
+    /// misstate it.
     #[must_use]
     pub fn fee(&self) -> smt_types::Amount {
         self.genesis().limits.fee()
     }
 
-    /// The directory that holds the network's journals, which record each account's signed
+    /// Returns the directory that holds the network's journals, which record each account's signed
     /// payments.
     #[must_use]
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// The prefix of the network's addresses.
+    /// Returns the prefix of the network's addresses (the human-readable part of Bech32).
     #[must_use]
     pub fn hrp(&self) -> Hrp {
         self.genesis().hrp()
@@ -314,7 +324,7 @@ impl Network {
         address.to_bech32(self.hrp())
     }
 
-    /// An account's journal.
+    /// Opens the journal of the payments that `payer` has signed in this network.
     #[must_use]
     pub fn journal(&self, payer: Address) -> Journal {
         Journal::open(&self.dir, self.id(), payer)
@@ -333,6 +343,8 @@ fn dir_for(wallet_dir: &Path, network: NetworkId, found: Digest) -> Result<PathB
     }
 }
 
+/// Builds the error for a genesis hash, `found`, that differs from the pinned hash. Looks up
+/// whether the pinned network is a development network, because the error's advice depends on that.
 fn other_genesis(dir: &Path, network: NetworkId, pinned: Digest, found: Digest) -> NetworkError {
     let is_development = match Network::load(dir) {
         Ok(pinned) => pinned.genesis().is_development(),
@@ -346,21 +358,21 @@ fn other_genesis(dir: &Path, network: NetworkId, pinned: Digest, found: Digest) 
 /// Checks that `genesis`, whose hash is `hash`, belongs to `network`, then pins the network and
 /// stores the genesis.
 ///
-/// `is_named` is true if the user obtained the hash or the file from a source other than the
-/// endpoint. Without that, only a development network can be newly pinned.
-fn adopt(
+/// `is_user_supplied` is true if the user obtained the hash or the file from a source other than
+/// the endpoint. If it is false, only a development network can be newly pinned.
+fn pin_and_store(
     dir: PathBuf,
     network: NetworkId,
     hash: Digest,
     genesis: Genesis,
-    is_named: bool,
+    is_user_supplied: bool,
 ) -> Result<Network, NetworkError> {
     if genesis.network != network {
         return Err(NetworkError::Number { found: genesis.network, wanted: network });
     }
     let is_new = Pin::read(&dir)?.is_none();
     let verified = smt_client::Network::trusted(genesis, hash).stored_in(&dir);
-    if is_new && !is_named && !verified.is_development() {
+    if is_new && !is_user_supplied && !verified.is_development() {
         return Err(NetworkError::Unnamed(network));
     }
     // Another process may be pinning the same network concurrently, so check which pin was kept.
@@ -371,13 +383,13 @@ fn adopt(
     let path = dir.join("genesis");
     durable::replace(&path, &verified.genesis().to_bytes())
         .map_err(|source| file_error(&path, source))?;
-    let news = is_new.then(|| first_contact(&dir, network, hash, is_named));
-    Ok(Network { dir, verified, news })
+    let notice = is_new.then(|| first_contact(&dir, network, hash, is_user_supplied));
+    Ok(Network { dir, verified, notice })
 }
 
 /// Returns the notice that tells the user about a newly pinned network.
-fn first_contact(dir: &Path, network: NetworkId, hash: Digest, is_named: bool) -> String {
-    let source = if is_named { "" } else { ", according to the endpoint" };
+fn first_contact(dir: &Path, network: NetworkId, hash: Digest, is_user_supplied: bool) -> String {
+    let source = if is_user_supplied { "" } else { ", according to the endpoint" };
     let mut text =
         format!("network {network} is new to this wallet; its genesis hash is {hash}{source}");
     let others = dir

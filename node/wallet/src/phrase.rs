@@ -1,4 +1,6 @@
-//! Recovery phrases: words from which a key can be derived again.
+//! Generates and parses recovery phrases, and derives keys from them. A recovery phrase is a list
+//! of words that the user writes down as the backup of a wallet key. One phrase yields many keys,
+//! which are selected by an *account number*.
 //!
 //! [BIP-39] turns the English words into 64 bytes, with an empty BIP-39 passphrase. [SLIP-10]
 //! derives an ed25519 key from these bytes, at the path `m/44'/7564660'/ACCOUNT'`. The coin type,
@@ -27,7 +29,7 @@ const PRIVATE_PATH: [u32; 2] = [32, 0x73_6d_74];
 /// The bit that marks an index as hardened. SLIP-10 allows only hardened indexes for ed25519.
 const HARDENED: u32 = 1 << 31;
 
-/// The largest number of an account.
+/// The highest account number.
 pub const ACCOUNT_MAX: u32 = HARDENED - 1;
 
 /// The capacity for the text of 24 words, in bytes. Reserving it prevents a reallocation, which
@@ -38,7 +40,7 @@ const TEXT_BYTES: usize = 24 * 9;
 pub struct Phrase(Mnemonic);
 
 impl Phrase {
-    /// A new phrase of 24 words.
+    /// Generates a random phrase of 24 words.
     ///
     /// # Errors
     /// [`SecretError::Random`] if the system has no random bytes.
@@ -65,7 +67,7 @@ impl Phrase {
         })
     }
 
-    /// The words, with a space between them.
+    /// Returns the words, separated by spaces.
     #[must_use]
     pub fn words(&self) -> Zeroizing<String> {
         let mut text = Zeroizing::new(String::with_capacity(TEXT_BYTES));
@@ -90,12 +92,13 @@ impl Phrase {
         Seeds { public, private }
     }
 
-    /// The phrase that encodes these bytes; `None` for a length that BIP-39 does not allow.
+    /// Returns the phrase that encodes `entropy`, or `None` for a length that BIP-39 does not
+    /// allow.
     pub(crate) fn from_entropy(entropy: &[u8]) -> Option<Phrase> {
         Mnemonic::from_entropy_in(Language::English, entropy).ok().map(Phrase)
     }
 
-    /// The bytes that the words encode.
+    /// Returns the random bytes that the words encode.
     pub(crate) fn entropy(&self) -> Zeroizing<Vec<u8>> {
         let all = Zeroizing::new(self.0.to_entropy_array());
         Zeroizing::new(all.0.get(..all.1).unwrap_or_default().to_vec())

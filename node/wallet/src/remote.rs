@@ -1,9 +1,12 @@
-//! The endpoints of the network that a command uses, behind one [`Connection`] of the client
-//! library.
+//! Gives commands blocking RPC calls to a network. `Remote` holds the URLs of the network's
+//! endpoints, and reaches them through one [`Connection`] of the client library.
 //!
 //! A command starts with the first endpoint that is ready, and fails over to the next if that one
 //! fails, hangs or lags behind. A request tries each endpoint only once, so the user learns
 //! promptly if none works.
+//!
+//! A *named* network is one that the user has saved in the wallet under a name, with its genesis
+//! hash and its endpoints.
 
 use crate::IntoFailure as _;
 use crate::names::{Named, NetworkName};
@@ -35,6 +38,7 @@ pub struct Remote {
     /// the development network on this machine is found.
     endpoints: OnceLock<Vec<String>>,
     connection: OnceLock<Connection>,
+    /// The key to log in with, once `log_in` has set it.
     user: OnceLock<Key>,
 }
 
@@ -64,28 +68,31 @@ impl Remote {
         }
     }
 
-    /// The network's name, if it was chosen by one.
+    /// Returns the network's name, if it is a named network.
     #[must_use]
     pub fn name(&self) -> Option<&NetworkName> {
         self.name.as_ref()
     }
 
-    /// The genesis hash of the network, if it was chosen by name.
+    /// Returns the expected genesis hash, if the network is a named one.
     #[must_use]
     pub fn genesis_hash(&self) -> Option<Digest> {
         self.genesis_hash
     }
 
-    /// Whether no endpoint is known yet, so that the development network on this machine still has
-    /// to be found.
+    /// Returns whether no endpoint is known yet, so that the development network on this machine
+    /// still has to be found.
     #[must_use]
     pub fn is_local(&self) -> bool {
         self.endpoints.get().is_none()
     }
 
-    /// Opens a second connection, which starts at the first endpoint that satisfies `is_wanted`,
-    /// and returns it with the number 0. If no endpoint does, the connection starts at the first
-    /// endpoint that answers, and the returned number counts the endpoints that did not answer.
+    /// Returns a copy of this `Remote` with a new connection, which starts at the first endpoint
+    /// that satisfies `is_wanted`, for example one that runs a faucet. If there is no such
+    /// endpoint, the connection starts at the first endpoint that answers.
+    ///
+    /// Also returns the number of endpoints that did not answer, and so might have satisfied
+    /// `is_wanted`. That number is 0 if a wanted endpoint was found.
     ///
     /// # Errors
     /// No endpoint answers.
@@ -93,11 +100,12 @@ impl Remote {
         &self,
         is_wanted: impl Fn(&NodeInfo) -> bool,
     ) -> Result<(Remote, usize), Failure> {
-        let (connection, silent) = self.connect(is_wanted).map_err(Error::into_failure)?;
-        Ok((Remote { connection: connection.into(), ..self.clone() }, silent))
+        let (connection, unreachable) = self.connect(is_wanted).map_err(Error::into_failure)?;
+        Ok((Remote { connection: connection.into(), ..self.clone() }, unreachable))
     }
 
-    /// The connection, with the user's login if there is one.
+    /// Returns the connection, and opens it on first use. After `log_in`, the returned connection
+    /// logs in with the user's key.
     ///
     /// # Errors
     /// No endpoint answers.
@@ -112,7 +120,7 @@ impl Remote {
         Ok(self.user.get().map_or_else(|| connection.clone(), |key| connection.with_login(key)))
     }
 
-    /// The URL of the endpoint in use.
+    /// Returns the URL of the endpoint in use.
     ///
     /// # Errors
     /// No endpoint answers.
@@ -121,14 +129,15 @@ impl Remote {
         let index = match self.name {
             Some(_) => block_on(self.connection().map_err(Error::into_failure)?.endpoint_index())
                 .map_err(Error::into_failure)?,
+            // A network without a name has exactly one endpoint.
             None => 0,
         };
         Ok(endpoints.get(index).expect("the connection was made with these endpoints"))
     }
 
-    /// Returns the endpoint's network. If the wallet knows a network with that number, the genesis
-    /// hashes must match. Otherwise the wallet records the new network's hash. From then on, the
-    /// connection uses no endpoint of another network.
+    /// Returns the endpoint's network. If the wallet knows a network with the same network number,
+    /// the genesis hashes must match. Otherwise the wallet records the new network's hash. From
+    /// then on, the connection uses no endpoint of another network.
     ///
     /// `wanted` is the genesis hash that the user has from another source, if any.
     ///
@@ -167,7 +176,8 @@ impl Remote {
         self.user.get_or_init(|| key.clone().into());
     }
 
-    /// Calls a method that is safe to retry. All methods are, except the faucet.
+    /// Calls the RPC method `M`, trying one endpoint after another. The method must be safe to
+    /// retry, which is true of all methods except the faucet's.
     ///
     /// # Errors
     /// The last endpoint's error.
@@ -189,7 +199,7 @@ impl Remote {
         serde_json::from_value(reply).map_err(malformed)
     }
 
-    /// What the endpoint in use reports about itself.
+    /// Fetches what the endpoint in use reports about itself.
     ///
     /// # Errors
     /// As [`Remote::call`].
@@ -197,7 +207,7 @@ impl Remote {
         self.call::<methods::GetNodeInfo>(&Empty {})
     }
 
-    /// An account, according to the endpoint.
+    /// Fetches an account's state, without verifying it.
     ///
     /// # Errors
     /// As [`Remote::call`].
@@ -205,8 +215,9 @@ impl Remote {
         self.call::<methods::GetAccount>(&ByAddress { address: address.into() })
     }
 
-    /// Fetches the value at `key` of an object's state, and verifies its proof. Returns the value
-    /// with the header that it is proven under, which the object's committee has signed.
+    /// Fetches the value at `key` of an object's state, and verifies its proof. Returns the value,
+    /// or `None` if the key is absent, and the certified header of the object's shard against which
+    /// the proof was verified.
     ///
     /// # Errors
     /// The node's error, or `proof_refused`.
@@ -247,10 +258,13 @@ impl Remote {
         reply.map_err(Error::into_failure)
     }
 
+    /// Does the same as `call`, but returns the client library's error instead of a `Failure`.
     fn request<M: MethodDef>(&self, params: &M::Params) -> smt_client::Result<M::Reply> {
         block_on(self.connection()?.call_each(M::NAME, &json!(params)))
     }
 
+    /// Returns the endpoints' URLs. If the user gave none, looks for a development network at the
+    /// default local URLs, and remembers the URL that it finds.
     fn endpoints(&self) -> smt_client::Result<&[String]> {
         if let Some(endpoints) = self.endpoints.get() {
             return Ok(endpoints);
@@ -259,6 +273,8 @@ impl Remote {
         Ok(self.endpoints.get_or_init(|| vec![url.to_owned()]))
     }
 
+    /// Opens a connection that prefers an endpoint that satisfies `is_wanted`. Also returns the
+    /// number of endpoints that did not answer, or 0 if a wanted endpoint was found.
     fn connect(
         &self,
         is_wanted: impl Fn(&NodeInfo) -> bool,
@@ -276,7 +292,7 @@ impl Remote {
         let connection = builder.build()?;
         let is_wanted =
             |info: &Value| serde_json::from_value(info.clone()).is_ok_and(|info| is_wanted(&info));
-        block_on(connection.prefer(is_wanted)).map(|silent| (connection.clone(), silent))
+        block_on(connection.prefer(is_wanted)).map(|unreachable| (connection.clone(), unreachable))
     }
 }
 

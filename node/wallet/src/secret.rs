@@ -1,5 +1,6 @@
-//! Reads secrets from a terminal, a file, a file descriptor or standard input. Secrets never come
-//! from the command line or the environment, because other processes can read those.
+//! Reads the wallet's secrets (keys, passphrases and recovery phrases) from a terminal, a file, a
+//! file descriptor or standard input. Secrets never come from the command line or the environment,
+//! because other processes can read those.
 
 use smt_base::durable::{self, MOUNTED_SECRETS};
 use smt_base::text::{self, NotText};
@@ -41,7 +42,7 @@ impl Seed {
         Ok(Seed(bytes))
     }
 
-    /// Reads 64 hex digits, which may follow `0x`, with white space around them.
+    /// Parses a seed of 64 hex digits. Ignores a leading `0x` and surrounding white space.
     ///
     /// # Errors
     /// [`SecretError::NotHex`] or [`SecretError::NotASeed`] for anything else; the text is not part
@@ -60,7 +61,7 @@ impl Seed {
         }
     }
 
-    /// The bytes.
+    /// Returns the secret bytes.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8; 32] {
         &self.0
@@ -77,9 +78,9 @@ impl std::fmt::Debug for Seed {
 /// given only the `public` seed cannot touch the account's private money.
 #[derive(Clone, Debug)]
 pub struct Seeds {
-    /// Signs public payments and calls.
+    /// The seed that signs public payments and calls.
     pub public: Seed,
-    /// Finds and spends the account's notes in the shielded pool.
+    /// The seed that finds and spends the account's notes in the shielded pool.
     pub private: Seed,
 }
 
@@ -106,7 +107,7 @@ pub enum SecretError {
     /// A seed of a wrong length.
     #[error("expected a key of 64 hex digits, but it has {digits}")]
     NotASeed {
-        /// Length of what was read.
+        /// The number of hex digits found.
         digits: usize,
     },
     /// The seed contains a character that is not a hex digit.
@@ -168,7 +169,8 @@ pub struct PassphraseSource {
 }
 
 impl PassphraseSource {
-    /// The passphrase of an existing key called `name`.
+    /// Reads the passphrase of the existing key called `name`, from the source that the flags
+    /// select, or else by prompting on the terminal.
     ///
     /// # Errors
     /// [`SecretError`].
@@ -183,7 +185,7 @@ impl PassphraseSource {
     /// twice.
     ///
     /// # Errors
-    /// [`SecretError`]; also if it is too short.
+    /// [`SecretError`]; also if the passphrase is too short.
     pub fn ask_new(&self, name: &str) -> Result<Passphrase, SecretError> {
         let passphrase = match self.read_given()? {
             Some(passphrase) => passphrase,
@@ -203,6 +205,8 @@ impl PassphraseSource {
         Ok(passphrase)
     }
 
+    /// Reads the first line from `--passphrase-fd` or `--passphrase-file`. Returns `None` if
+    /// neither is set.
     fn read_given(&self) -> Result<Option<Passphrase>, SecretError> {
         let path = match (&self.passphrase_fd, &self.passphrase_file) {
             // Reopen the descriptor by its path, because safe Rust cannot take ownership of a raw
@@ -222,16 +226,16 @@ impl PassphraseSource {
 /// Reads a hex seed from `path`, or from standard input if it is `-`.
 ///
 /// # Errors
-/// [`SecretError`]; also if others than the owner can read the file.
+/// [`SecretError`]; also if users other than the owner can read the file.
 pub fn read_seed(path: &Path) -> Result<Seed, SecretError> {
     Seed::from_hex(&read_input(path, KEY_FILE_BYTES_MAX)?)
 }
 
-/// The text of a recovery phrase: from `path`, from standard input if that is `-`, or else from the
-/// terminal, without echo.
+/// Reads the text of a recovery phrase from `path`, or from standard input if `path` is `-`.
+/// Without a path, prompts on the terminal with echo turned off.
 ///
 /// # Errors
-/// [`SecretError`]; also if others than the owner can read the file.
+/// [`SecretError`]; also if users other than the owner can read the file.
 pub fn read_words(path: Option<&Path>) -> Result<Zeroizing<String>, SecretError> {
     match path {
         Some(path) => read_input(path, PHRASE_FILE_BYTES_MAX),
@@ -247,6 +251,7 @@ pub fn prompt_seed() -> Result<Seed, SecretError> {
     Seed::from_hex(&prompt("the key", "Key (64 hex digits): ")?)
 }
 
+/// Reads a secret of at most `max` bytes from a file, or from standard input if `path` is `-`.
 fn read_input(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> {
     if path == Path::new("-") {
         bounded_text(io::stdin().lock(), "standard input", max)
@@ -255,6 +260,7 @@ fn read_input(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError>
     }
 }
 
+/// Reads a secret of at most `max` bytes from a file. Fails if other users can access the file.
 fn read_text(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> {
     let name = path.display().to_string();
     // The user may have passed the secret itself instead of a path, so keep it out of error
@@ -267,6 +273,8 @@ fn read_text(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> 
     bounded_text(File::open(path).map_err(fault)?, name, max)
 }
 
+/// Reads at most `max` bytes of text into a string that is wiped when dropped. `from` names the
+/// source in errors.
 fn bounded_text(
     source: impl io::Read,
     from: &str,
@@ -282,6 +290,8 @@ fn bounded_text(
     }
 }
 
+/// Shows the prompt `text` on the terminal, and reads a line with echo turned off. `what` names the
+/// secret in the error if there is no terminal.
 fn prompt(what: &'static str, text: &str) -> Result<Zeroizing<String>, SecretError> {
     // The prompt goes to the controlling terminal itself, so standard output stays clean for
     // --json.

@@ -1,5 +1,8 @@
-//! Sends payments for a command: the blocking form of [`smt_client::send::Sender`], over a
-//! command's connection.
+//! Sends payments for the wallet's commands.
+//!
+//! The async [`smt_client::send::Sender`] does the signing, journalling and retrying. This file
+//! wraps it in blocking calls, and prepares its errors for printing. Each call has a `Patience`,
+//! which is the stage that the payment should reach and the deadline for reaching it.
 
 use crate::failure::printable;
 use crate::network::Network;
@@ -20,7 +23,7 @@ pub type Finished = (Entry, Result<Sent, SendError>);
 /// Sends the payments of one account in one network.
 pub struct Sender<'a> {
     remote: &'a Remote,
-    /// The network, pinned.
+    /// The network, whose genesis the wallet has verified and stored.
     pub network: &'a Network,
     /// The account's journal.
     pub journal: Journal,
@@ -28,7 +31,7 @@ pub struct Sender<'a> {
 }
 
 impl<'a> Sender<'a> {
-    /// The sender for an account.
+    /// Creates a sender for the account `payer`, which uses the endpoints of `remote`.
     #[must_use]
     pub fn new(remote: &'a Remote, network: &'a Network, payer: Address) -> Sender<'a> {
         Sender { remote, network, journal: network.journal(payer), on_resend: |_, _| {} }
@@ -37,7 +40,7 @@ impl<'a> Sender<'a> {
     /// Sets a callback that receives the seq and id of each earlier payment that is resent before a
     /// new one.
     #[must_use]
-    pub fn telling(self, on_resend: fn(Seq, PaymentId)) -> Sender<'a> {
+    pub fn with_on_resend(self, on_resend: fn(Seq, PaymentId)) -> Sender<'a> {
         Sender { on_resend, ..self }
     }
 
@@ -52,15 +55,19 @@ impl<'a> Sender<'a> {
         request: &Request,
         patience: Patience,
     ) -> Result<Sent, SendError> {
-        block_on(self.rules(&self.endpoint()?).send(&Key::from(key.clone()), request, patience))
+        block_on(self.async_sender(&self.endpoint()?).send(
+            &Key::from(key.clone()),
+            request,
+            patience,
+        ))
     }
 
-    /// Records and sends a payment that was signed earlier, here or elsewhere.
+    /// Records and sends a payment that was signed earlier, by this wallet or another one.
     ///
     /// # Errors
     /// [`SendError`].
     pub fn submit(&self, signed: &SignedPayment, patience: Patience) -> Result<Sent, SendError> {
-        block_on(self.rules(&self.endpoint()?).submit(signed, patience))
+        block_on(self.async_sender(&self.endpoint()?).submit(signed, patience))
     }
 
     /// Resends all unfinished payments in the journal that no other process is sending.
@@ -68,16 +75,19 @@ impl<'a> Sender<'a> {
     /// # Errors
     /// [`SendError::Journal`].
     pub fn finish(&self, patience: Patience) -> Result<Vec<Finished>, SendError> {
-        block_on(self.rules(&self.endpoint()?).finish(patience))
+        block_on(self.async_sender(&self.endpoint()?).finish(patience))
     }
 
+    /// Connects if necessary, and returns an `Endpoint` for one call of the async sender. Its
+    /// `Round` fails over between the network's nodes, and gives up once all have been tried.
     fn endpoint(&self) -> Result<Printable, SendError> {
         let connection =
             self.remote.connection().map_err(|error| SendError::Call(printable(error)))?;
         Ok(Printable(Round::new(&connection)))
     }
 
-    fn rules<'b>(&'b self, endpoint: &'b Printable) -> smt_client::send::Sender<'b> {
+    /// Builds the client library's async sender for this account.
+    fn async_sender<'b>(&'b self, endpoint: &'b Printable) -> smt_client::send::Sender<'b> {
         let Sender { network, journal, on_resend, .. } = self;
         smt_client::send::Sender { endpoint, network, journal: journal.clone(), on_resend }
     }
@@ -87,6 +97,7 @@ impl<'a> Sender<'a> {
 struct Printable(Round);
 
 impl Endpoint for Printable {
+    /// Sends `query` to the current node, and prepares any error for printing.
     fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, smt_client::Result<Value>> {
         Box::pin(async move {
             let mut reply = self.0.ask(query).await.map_err(printable);
@@ -102,6 +113,7 @@ impl Endpoint for Printable {
         })
     }
 
+    /// Switches to another node after an unusable answer. Returns whether a retry is worthwhile.
     fn fail_over(&self) -> bool {
         self.0.fail_over()
     }

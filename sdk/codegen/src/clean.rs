@@ -1,8 +1,12 @@
-//! Sanitises a program's description, so that it can be written as code in a target language.
+//! Sanitises a program's *description*, the list of its methods, events and types, before a
+//! generator turns it into a TypeScript, Python or Rust client.
 //!
-//! Anybody can publish a description, so its names and texts are untrusted. Every name becomes a
-//! valid identifier that is unique in its scope, and every text becomes a single line. In a
-//! description, a *record* is a struct and a *choice* is an enum, whose variants are its *cases*.
+//! Anybody can publish a program, so its names and its documentation (`text`) are untrusted, and
+//! must not be able to inject code. Every name becomes a valid identifier that is unique in its
+//! scope, and every text becomes a single line.
+//!
+//! In a description, a *record* is a struct and a *choice* is an enum, whose variants are its
+//! *cases*. A `Named` is a field or a parameter, with its type in `of`.
 
 use crate::library::Library;
 use smt_ledger::objects::{
@@ -18,16 +22,20 @@ use unicode_xid::UnicodeXID as _;
 pub(super) struct Rules {
     /// Converts the name of a method, a parameter or a field to the language's convention.
     pub(super) spell: fn(&str) -> String,
+    /// The words that no type may have as its name.
     pub(super) types: &'static str,
+    /// The words that no enum variant may have as its name.
     pub(super) cases: &'static str,
     /// The words that no method, parameter or field may have as its name.
     pub(super) members: &'static str,
+    /// Further words that are reserved for methods only.
     pub(super) methods: &'static str,
+    /// Further words that are reserved for parameters only.
     pub(super) parameters: &'static str,
     /// The tuple lengths that the language supports. A tuple of any other length becomes a record.
     pub(super) tuples: RangeInclusive<usize>,
-    /// Whether any value can be a key. If not, a set or a map whose keys fail [`is_key`] becomes a
-    /// list.
+    /// Whether the language accepts values of any type as set elements and map keys. If not, a set
+    /// or a map whose keys fail [`is_key`] becomes a list.
     pub(super) takes_any_key: bool,
 }
 
@@ -41,15 +49,17 @@ pub(super) struct Program {
     /// The methods that clients can call.
     pub(super) methods: Vec<Method>,
     pub(super) events: Vec<Event>,
-    /// The name of the client's function that creates an object, and the arguments of `init`.
+    /// The name of the client's function that creates an object, and the arguments of the program's
+    /// `init` method, which sets a new object's state.
     pub(super) create: (String, Vec<Named>),
     /// The client's member for the object's `Presence` field, if there is one, and the type of that
-    /// field's values.
+    /// field's values. Such a field tracks the users who are online, with a value for each.
     pub(super) presence: Option<Named>,
+    /// Where the client imports its library from.
     pub(super) library: Library,
 }
 
-/// A declared event.
+/// An event that the program declares, and to which clients can subscribe.
 pub(super) struct Event {
     /// The event's name as the program emits it. It has only ASCII letters, digits and `_`, so it
     /// is safe inside a string literal.
@@ -58,16 +68,23 @@ pub(super) struct Event {
     /// `onPosted`.
     pub(super) method: String,
     pub(super) text: String,
+    /// The type of the event's value.
     pub(super) of: Type,
 }
 
+/// Sanitises the description `of` according to a language's `rules`.
+///
+/// Methods, event subscriptions, the presence member and the function that creates an object all
+/// become members of one class, so they share one scope. The program's methods get their names
+/// first.
 pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Program {
     let mut types = Types { rules, names: Names::new(rules.types), declared: Vec::new() };
-    let name = types.names.free(pascal(&of.name));
+    let name = types.names.reserve(pascal(&of.name));
     let mut names = Names::new(&format!("{} {}", rules.members, rules.methods));
+    // The generators add these parameters to a *payable* method, whose calls can carry money.
     let paying = format!("{} pay idempotency_key idempotency_period", rules.parameters);
     let method = |method: &Method| Method {
-        name: names.free((rules.spell)(&method.name)),
+        name: names.reserve((rules.spell)(&method.name)),
         text: line(&method.text),
         returns: types.clean(&method.returns),
         arguments: types
@@ -82,28 +99,31 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
             .chars()
             .filter(|letter| letter.is_ascii_alphanumeric() || *letter == '_')
             .collect(),
-        method: names.free((rules.spell)(&format!("on_{}", event.name))),
+        method: names.reserve((rules.spell)(&format!("on_{}", event.name))),
         text: line(&event.text),
         of: types.clean(&event.of),
     };
     let events = of.events.iter().map(event).collect();
     let presence =
         of.state.iter().find(|field| field.kind == FieldKind::Presence).map(|field| Named {
-            name: names.free_of(
+            name: names.reserve_either(
                 [field.name.clone(), format!("{}_presence", field.name)]
                     .map(|name| (rules.spell)(&name)),
             ),
             of: types.clean(&field.of),
         });
+    // The generators add these parameters to the function that creates an object.
     let taken = format!("{} cls connection near program signer", rules.parameters);
     let init = of.init().map(|init| types.members(&init.arguments, &taken)).unwrap_or_default();
-    let create = (names.free_of(["create", "create_object"].map(rules.spell)), init);
+    let create = (names.reserve_either(["create", "create_object"].map(rules.spell)), init);
     let types = types.declared.into_iter().map(|(_, clean)| clean).collect();
     Program { name, text: line(&of.text), types, methods, events, create, presence, library }
 }
 
+/// Sanitises types, and collects the records and choices that the client has to declare.
 struct Types<'a> {
     rules: &'a Rules,
+    /// The type names that are taken.
     names: Names,
     /// Each declared type, in its original and its sanitised form. Lookups compare the whole
     /// original type, because two modules of a program can have types of the same name.
@@ -111,6 +131,9 @@ struct Types<'a> {
 }
 
 impl Types<'_> {
+    /// Returns the sanitised form of a type, in which any set, map or tuple that the language
+    /// cannot express is replaced as `Rules` describes. Adds each new record or choice to
+    /// `declared`, after the types that it uses.
     fn clean(&mut self, of: &Type) -> Type {
         if let Some((_, clean)) = self.declared.iter().find(|(known, _)| known == of) {
             return clean.clone();
@@ -146,7 +169,7 @@ impl Types<'_> {
             Type::Choice { choice, cases } => {
                 let mut names = Names::new(self.rules.cases);
                 let cases = cases.iter().map(|case| self.case(case, &mut names)).collect();
-                Type::Choice { choice: self.names.free(title(choice)), cases }
+                Type::Choice { choice: self.names.reserve(title(choice)), cases }
             }
         };
         if matches!(clean, Type::Record { .. } | Type::Choice { .. }) {
@@ -165,13 +188,16 @@ impl Types<'_> {
                 .collect(),
             false => self.members(&case.fields, ""),
         };
-        Case { name: names.free(pascal(&case.name)), fields }
+        Case { name: names.reserve(pascal(&case.name)), fields }
     }
 
+    /// Builds a record with a unique type name and sanitised fields.
     fn record(&mut self, name: &str, fields: &[Named]) -> Type {
-        Type::Record { record: self.names.free(title(name)), fields: self.members(fields, "") }
+        Type::Record { record: self.names.reserve(title(name)), fields: self.members(fields, "") }
     }
 
+    /// Sanitises the names and types of a list of fields or parameters. `taken` lists further names
+    /// to avoid, separated by spaces.
     fn members(&mut self, members: &[Named], taken: &str) -> Vec<Named> {
         let types: Vec<_> = members.iter().map(|member| self.clean(&member.of)).collect();
         let mut names = Names::new(&format!("{} {taken}", self.rules.members));
@@ -180,25 +206,26 @@ impl Types<'_> {
         members
             .iter()
             .zip(types)
-            .map(|(member, of)| Named { name: names.free((self.rules.spell)(&member.name)), of })
+            .map(|(member, of)| Named { name: names.reserve((self.rules.spell)(&member.name)), of })
             .collect()
     }
 }
 
-/// Whether Python can hash the values of a type, and Rust can order them.
+/// Returns whether a type can be a set element or a map key in both Python, which has to hash its
+/// values, and Rust, which has to order them.
 fn is_key(of: &Type) -> bool {
     match of {
         Type::Plain(plain) => !matches!(plain, Plain::F32 | Plain::F64),
         Type::Bytes { .. } => true,
         Type::Option { option } => is_key(option),
         Type::Tuple { tuple } => tuple.iter().all(is_key),
-        Type::Choice { cases, .. } => are_words(cases),
+        Type::Choice { cases, .. } => is_fieldless(cases),
         _ => false,
     }
 }
 
-/// Whether no variant has fields.
-pub(super) fn are_words(cases: &[Case]) -> bool {
+/// Returns whether none of an enum's variants has fields.
+pub(super) fn is_fieldless(cases: &[Case]) -> bool {
     cases.iter().all(Case::is_unit)
 }
 
@@ -206,18 +233,19 @@ pub(super) fn are_words(cases: &[Case]) -> bool {
 pub(super) struct Names(BTreeSet<String>);
 
 impl Names {
+    /// Creates a scope in which the space-separated words of `taken` are already reserved.
     pub(super) fn new(taken: &str) -> Names {
         Names(taken.split_whitespace().map(str::to_owned).collect())
     }
 
     /// Reserves and returns the first name, or the second if the first is taken.
-    fn free_of(&mut self, [first, second]: [String; 2]) -> String {
-        self.free(if self.0.contains(&first) { second } else { first })
+    fn reserve_either(&mut self, [first, second]: [String; 2]) -> String {
+        self.reserve(if self.0.contains(&first) { second } else { first })
     }
 
-    /// Reserves and returns a unique identifier for `name`. If the name is taken, this appends `_`,
-    /// and then a number.
-    pub(super) fn free(&mut self, name: String) -> String {
+    /// Reserves and returns a unique identifier for `name`. If the name is taken, this appends `_`.
+    /// If that name is taken too, it also appends a number.
+    pub(super) fn reserve(&mut self, name: String) -> String {
         let mut name = identifier(&name);
         while !self.0.insert(name.clone()) {
             name += &if name.ends_with('_') { self.0.len().to_string() } else { "_".into() };
@@ -247,6 +275,7 @@ fn words(name: &str) -> Vec<String> {
     words
 }
 
+/// Converts the first letter of `word` to upper case.
 fn capital(word: String) -> String {
     word.chars().take(1).flat_map(char::to_uppercase).chain(word.chars().skip(1)).collect()
 }
@@ -289,15 +318,16 @@ fn line(text: &str) -> String {
     text.split(is_gap).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
-/// Returns whether these are the fields of the SDK's `PageRange`. The client libraries define that
-/// type themselves, so that they can page through the results of any program. A generated client
-/// must then use the library's type.
+/// Returns whether these are the fields of `PageRange`, the SDK's type for requesting one page of a
+/// long list. The client libraries define that type themselves, so that they can page through the
+/// results of any program. A generated client must then use the library's type.
 pub(super) fn is_page_range(fields: &[Named]) -> bool {
     matches!(fields, [after, until, Named { name, of: Type::Plain(Plain::U32) }]
         if is_cursor(after, "after") && is_cursor(until, "until") && name == "limit")
 }
 
-/// The type of the items, if these are the fields of the SDK's `Page`.
+/// Returns the item type if these are the fields of `Page`, the SDK's type for one page of a long
+/// list. Otherwise returns `None`.
 pub(super) fn page_item(fields: &[Named]) -> Option<&Type> {
     match fields {
         [Named { name, of: Type::List { list } }, next]
@@ -309,13 +339,15 @@ pub(super) fn page_item(fields: &[Named]) -> Option<&Type> {
     }
 }
 
+/// Returns whether `field` is called `name` and has the type of a pagination cursor, which is an
+/// optional byte string.
 fn is_cursor(field: &Named, name: &str) -> bool {
     field.name == name
         && matches!(&field.of, Type::Option { option } if **option == Type::Plain(Plain::Bytes))
 }
 
-/// Writes each item, with a separator between them.
-pub(super) fn each<T>(
+/// Formats each item with `write`, and joins the results with `separator`.
+pub(super) fn map_join<T>(
     items: impl IntoIterator<Item = T>,
     separator: &str,
     write: impl Fn(T) -> String,
@@ -352,7 +384,7 @@ mod tests {
 
     #[test]
     fn names_have_only_what_every_compiler_takes() {
-        let free = |name| Names::new("").free(pascal(name));
+        let free = |name| Names::new("").reserve(pascal(name));
         // Alphabetic but in no identifier; a mark that cannot begin one; a joiner and a letter that
         // Python 3.11 does not take.
         let names = ["a\u{1f150}b", "\u{93e}a", "a\u{200d}b", "a\u{31350}b"];
@@ -361,6 +393,6 @@ mod tests {
         assert_eq!(free("नमस्ते"), "नमस्ते");
 
         let mut names = Names::new("");
-        assert_eq!(["ı\u{301}", "í"].map(|name| names.free(pascal(name))), ["Í", "Í_"]);
+        assert_eq!(["ı\u{301}", "í"].map(|name| names.reserve(pascal(name))), ["Í", "Í_"]);
     }
 }

@@ -8,7 +8,8 @@
 
 use toml::{Table, Value};
 
-/// The files by their path in the copy. `build.rs` lists them.
+/// The source files and manifests to copy, each as its path in the copy and its content. `build.rs`
+/// generates this list.
 const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/crates.rs"));
 
 const LICENCES: [(&str, &[u8]); 2] = [
@@ -16,12 +17,13 @@ const LICENCES: [(&str, &[u8]); 2] = [
     ("smt-client/LICENSE-MIT", include_bytes!("../../../LICENSE-MIT")),
 ];
 
+/// This project's workspace manifest, from which the copied manifests inherit settings.
 const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 
 /// Manifest settings that turn off tests, because the copy lacks their dependencies.
 const SETTINGS: &str = "[lib]\ntest = false\ndoctest = false\n";
 
-/// The path and content of each file of the copy. All are in the folder `smt-client`.
+/// Returns the path and content of each file of the copy. All are in the folder `smt-client`.
 #[must_use]
 pub fn rust_library() -> Vec<(String, Vec<u8>)> {
     let workspace = table(&parse(WORKSPACE), "workspace");
@@ -47,6 +49,8 @@ fn standalone(manifest: &Table, workspace: &Table, folder: &str) -> String {
     let (mut package, mut dependencies) = (inherited("package"), inherited("dependencies"));
     package.remove("include");
     package.insert("publish".into(), false.into());
+    // `smt-client` is at the root of the copy, and every other crate is in a subfolder that has the
+    // crate's name. Point the path dependencies at those subfolders.
     let up = if folder.contains('/') { "../" } else { "" };
     for (name, dependency) in &mut dependencies {
         if let Some(path) = dependency.get_mut("path") {
@@ -63,8 +67,9 @@ fn standalone(manifest: &Table, workspace: &Table, folder: &str) -> String {
     format!("{}\n{SETTINGS}", sections.join("\n"))
 }
 
-/// Replaces `workspace = true` in `own` with the workspace's value, `common`. Features that a
-/// dependency adds are merged in.
+/// Replaces `workspace = true` in `own` with the workspace's value, `common`. Returns `own`
+/// unchanged if it inherits nothing. If `own` is a dependency with features of its own, they are
+/// added to the workspace's features.
 fn inherit(own: Value, common: Option<&Value>) -> Value {
     let Some(common) = common.filter(|_| own.get("workspace").is_some()) else { return own };
     let features =
@@ -84,6 +89,7 @@ fn parse(manifest: &str) -> Table {
     manifest.parse().expect("cargo has read this manifest")
 }
 
+/// Returns the sub-table called `name`, or an empty table if there is none.
 fn table(of: &Table, name: &str) -> Table {
     of.get(name).and_then(Value::as_table).cloned().unwrap_or_default()
 }

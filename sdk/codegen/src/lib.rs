@@ -1,7 +1,10 @@
-//! Generates a typed client for an object from the description of its program.
+//! Generates a typed client for a shared object, for the command `smt-node object client`. The
+//! input is the *description* of the object's program, which lists its methods, events and types
+//! with their documentation.
 //!
-//! Anybody can publish a description, so the generators never see the original. [`clean`] first
-//! turns every name into an unused identifier, and every text into one line.
+//! Anybody can publish a program, so a description could try to inject code into the client. The
+//! generators therefore never see the original. [`clean`] first turns every name into a valid,
+//! unique identifier, and every documentation text into one line.
 //!
 //! Every generated enum has an extra variant for unknown values. So old clients keep working when a
 //! program adds a variant, and the program need not give its methods new ids.
@@ -30,7 +33,8 @@ pub enum Language {
     Rust,
 }
 
-/// The text with which the first line of each generated client ends.
+/// The text with which the first line of each generated client ends. The command recognises its own
+/// files by this text.
 pub const MARK: &str = "made by `smt-node object client`. Do not edit.";
 
 /// A generated file.
@@ -43,7 +47,8 @@ pub struct Client {
     pub code: String,
 }
 
-/// The client in `language` for objects that run the described program.
+/// Generates a client in `language` for objects that run the described program. `library` selects
+/// whether the client imports the package `smt-client` or a local copy of that package.
 #[must_use]
 pub fn generate(language: Language, description: &Description, library: Library) -> Client {
     let (rules, write, comment): (_, fn(&clean::Program) -> String, _) = match language {
@@ -54,7 +59,8 @@ pub fn generate(language: Language, description: &Description, library: Library)
     let program = clean::program(description, rules, library);
     // Append `_client` to the file's name. A program could otherwise choose a name such as
     // `json.py` or `build.rs`, which Python or cargo would run.
-    let module = clean::Names::new("smt").free(clean::snake(&program.name)) + "_client";
+    // The name `smt` is reserved, because `smt_client` is the library's own module.
+    let module = clean::Names::new("smt").reserve(clean::snake(&program.name)) + "_client";
     let file = match language {
         Language::Typescript => format!("{}.ts", program.name),
         Language::Python => module + ".py",

@@ -1,4 +1,5 @@
-//! Whether a generated client imports the package `smt-client` or a local copy of it.
+//! The option of `smt-node object client` that selects whether a generated client imports the
+//! package `smt-client` or a local copy of that package.
 
 use clap::ValueEnum;
 

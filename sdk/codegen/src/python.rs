@@ -1,11 +1,21 @@
-//! Generates Python clients, which build on the library in `sdk/python`.
+//! Generates the Python client of a program, which builds on the library in `sdk/python`.
 //!
-//! A *form* is the library's codec for a type, such as `t.list(t.u32)`. It converts values to bytes
-//! and back.
+//! The input is the program's *description*, the list of its methods, events and types. `clean.rs`
+//! has already made its names valid identifiers. In a description, a *record* is a struct and a
+//! *choice* is an enum, whose variants are its *cases*. A field called `of` holds a type, and
+//! `text` holds documentation. A *payable* method is a mutator whose calls can carry money.
+//!
+//! Each generated enum has an extra variant for unknown values, so that the client keeps working
+//! when the program adds a variant.
+//!
+//! The generated code passes the library a *codec* for each type, such as `t.list(t.u32)`, which
+//! converts values to bytes and back. The library calls a codec a `Form`.
 
-use crate::clean::{Event, Names, Program, Rules, are_words, each, is_page_range, snake};
+use crate::clean::{Event, Names, Program, Rules, is_fieldless, is_page_range, map_join, snake};
 use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
+/// Python's naming convention, reserved names and supported types, which `clean.rs` applies to the
+/// description.
 pub(super) const RULES: Rules = Rules {
     spell: snake,
     types: "Address Answer Dict False List Literal None Set SharedObject True Tuple",
@@ -43,19 +53,28 @@ const PAYING: (&str, &str, &str) = (
 );
 
 /// The code fragments in which the blocking class differs from the asyncio class.
-struct Manner {
+struct Flavour {
+    /// The client's base class.
     base: &'static str,
+    /// The class that getters return.
     answer: &'static str,
     /// The prefix of the names of the library's other classes.
     library: &'static str,
+    /// The keywords that define a method that waits for the network.
     def: &'static str,
+    /// The prefix of a call that waits for the network.
     wait: &'static str,
 }
 
-const BLOCKING: Manner =
-    Manner { base: "SharedObject", answer: "Answer", library: "smt_client.", def: "def", wait: "" };
+const BLOCKING: Flavour = Flavour {
+    base: "SharedObject",
+    answer: "Answer",
+    library: "smt_client.",
+    def: "def",
+    wait: "",
+};
 
-const ASYNCIO: Manner = Manner {
+const ASYNCIO: Flavour = Flavour {
     base: "smt_client.AsyncSharedObject",
     answer: "smt_client.AsyncAnswer",
     library: "smt_client.Async",
@@ -63,36 +82,41 @@ const ASYNCIO: Manner = Manner {
     wait: "await ",
 };
 
-/// Generates the client's source. It is the same for the package and for a copy of the library,
-/// because Python imports either as `smt_client`.
+/// Generates the client's source: the imports, the program's types, a blocking class and an asyncio
+/// class. The source is the same for the package and for a copy of the library, because Python
+/// imports either as `smt_client`.
 pub(super) fn write(
     Program { name, text, types, methods, events, create, presence, .. }: &Program,
 ) -> String {
-    let class = |name: &str, manner: &Manner| {
+    let class = |name: &str, flavour: &Flavour| {
         // The constructor and the presence property must come first in the class. One of the
         // program's methods could be called `classmethod` or `property`, and would shadow that
         // decorator for everything after it.
-        let first = constructor(name, create, manner)
-            + &each(presence, "", |of| presence_field(of, manner));
+        let first = constructor(name, create, flavour)
+            + &map_join(presence, "", |of| presence_field(of, flavour));
         let members = first
-            + &each(methods, "", |of| method(of, manner))
-            + &each(events, "", |of| event(of, manner));
-        format!("\n\nclass {name}({}):\n{}", manner.base, block(comment(text, "    ") + &members))
+            + &map_join(methods, "", |of| method(of, flavour))
+            + &map_join(events, "", |of| event(of, flavour));
+        format!("\n\nclass {name}({}):\n{}", flavour.base, block(comment(text, "    ") + &members))
     };
-    let mut names = Names::new(&format!("{} {name} {}", RULES.types, each(types, " ", shown)));
-    let twin = names.free(format!("Async{name}"));
+    let mut names =
+        Names::new(&format!("{} {name} {}", RULES.types, map_join(types, " ", type_name)));
+    let async_name = names.reserve(format!("Async{name}"));
     let types: String = types.iter().map(|of| declare(of, &mut names)).collect();
-    format!("{IMPORTS}{types}{}{}", class(name, &BLOCKING), class(&twin, &ASYNCIO))
+    format!("{IMPORTS}{types}{}{}", class(name, &BLOCKING), class(&async_name, &ASYNCIO))
 }
 
+/// Generates the client's method for one getter or mutator. The generated method passes the numeric
+/// method id and the arguments to the library: to `ask` for a getter, and to `change` or its paying
+/// counterpart for a mutator.
 fn method(
     Method { id, name, kind, text, arguments, returns, payable }: &Method,
-    manner: &Manner,
+    flavour: &Flavour,
 ) -> String {
-    let Manner { answer, def, wait, .. } = manner;
+    let Flavour { answer, def, wait, .. } = flavour;
     let (parameters, call) =
-        (parameters(arguments), format!("{id}, {}, {}", values(arguments), form(returns)));
-    let (returns, text) = (shown(returns), comment(text, "        "));
+        (parameters(arguments), format!("{id}, {}, {}", values(arguments), codec(returns)));
+    let (returns, text) = (type_name(returns), comment(text, "        "));
     if *kind == MethodKind::Getter {
         format!(
             "\n    def {name}(self{parameters}) -> {answer}[{returns}]:\n{text}        return \
@@ -110,10 +134,12 @@ fn method(
     }
 }
 
+/// Generates the class method `name`, which creates a new object and returns a client for it.
+/// `arguments` are those of the program's `init` method.
 fn constructor(
     class: &str,
     (name, arguments): &(String, Vec<Named>),
-    Manner { library, def, wait, .. }: &Manner,
+    Flavour { library, def, wait, .. }: &Flavour,
 ) -> String {
     format!(
         r#"
@@ -127,43 +153,55 @@ fn constructor(
     )
 }
 
+/// Generates a list of annotated parameters, each preceded by a comma.
 fn parameters(arguments: &[Named]) -> String {
-    each(arguments, "", |Named { name, of }| format!(", {name}: {}", shown(of)))
+    map_join(arguments, "", |Named { name, of }| format!(", {name}: {}", type_name(of)))
 }
 
 /// Returns two Python expressions: the codec for the tuple of arguments, and the list of their
 /// values.
 fn values(arguments: &[Named]) -> String {
-    let forms = each(arguments, ", ", |argument| form(&argument.of));
-    format!("t.tuple({forms}), [{}]", each(arguments, ", ", |argument| argument.name.clone()))
+    let codecs = map_join(arguments, ", ", |argument| codec(&argument.of));
+    format!("t.tuple({codecs}), [{}]", map_join(arguments, ", ", |argument| argument.name.clone()))
 }
 
-fn presence_field(Named { name, of }: &Named, Manner { library, .. }: &Manner) -> String {
-    let head = format!("def {name}(self) -> {library}Presence[{}]", shown(of));
-    format!("\n    @property\n    {head}:\n        return {library}Presence(self, {})\n", form(of))
+/// Generates the property for the object's `Presence` field, which tracks the users who are online,
+/// with a value of type `of` for each.
+fn presence_field(Named { name, of }: &Named, Flavour { library, .. }: &Flavour) -> String {
+    let head = format!("def {name}(self) -> {library}Presence[{}]", type_name(of));
+    format!("\n    @property\n    {head}:\n        return {library}Presence(self, {})\n", codec(of))
 }
 
-fn event(Event { name, method, text, of }: &Event, Manner { library, .. }: &Manner) -> String {
+/// Generates the client's method that subscribes to one of the program's events, and returns a
+/// stream of the decoded events.
+fn event(Event { name, method, text, of }: &Event, Flavour { library, .. }: &Flavour) -> String {
     let parameters = "self, start: int | None = None, failed: smt_client.Failed | None = None";
-    let head =
-        format!("def {method}({parameters}) -> {library}Stream[smt_client.Event[{}]]", shown(of));
+    let head = format!(
+        "def {method}({parameters}) -> {library}Stream[smt_client.Event[{}]]",
+        type_name(of)
+    );
     let text = comment(text, "        ");
     format!(
         "\n    {head}:\n{text}        return self.events(\"{name}\", {}, start, failed)\n",
-        form(of)
+        codec(of)
     )
 }
 
+/// Generates the declaration of a record or a choice. Other types need no declaration. `names` has
+/// the class names that are taken.
+///
+/// A record becomes a dataclass, except that the pagination type `PageRange` becomes an alias of
+/// the library's class. A choice without fields becomes a `Literal` of its variants' names.
 fn declare(of: &Type, names: &mut Names) -> String {
     match of {
         Type::Record { record, fields } if is_page_range(fields) => {
             format!("\n\n{record} = smt_client.PageRange\n")
         }
         Type::Record { record, fields } => dataclass(record, fields),
-        Type::Choice { choice, cases } if are_words(cases) => {
+        Type::Choice { choice, cases } if is_fieldless(cases) => {
             format!(
                 "\n\n{choice} = Literal[{}\"unknown\"]\n",
-                each(cases, "", |case| format!("\"{}\", ", case.name))
+                map_join(cases, "", |case| format!("\"{}\", ", case.name))
             )
         }
         Type::Choice { choice, cases } => variants(choice, cases, names),
@@ -171,8 +209,10 @@ fn declare(of: &Type, names: &mut Names) -> String {
     }
 }
 
+/// Generates a dataclass with the given fields.
 fn dataclass(name: &str, fields: &[Named]) -> String {
-    let fields = each(fields, "", |field| format!("    {}: {}\n", field.name, shown(&field.of)));
+    let fields =
+        map_join(fields, "", |field| format!("    {}: {}\n", field.name, type_name(&field.of)));
     format!("\n\n@dataclass\nclass {name}:\n{}", block(fields))
 }
 
@@ -180,18 +220,18 @@ fn dataclass(name: &str, fields: &[Named]) -> String {
 /// of these classes, and the union's codec. The codec's name begins with `_`, so it cannot collide
 /// with any other name.
 fn variants(choice: &str, cases: &[Case], names: &mut Names) -> String {
-    let class = |case: &Case| (names.free(format!("{choice}{}", case.name)), attributes(case));
+    let class = |case: &Case| (names.reserve(format!("{choice}{}", case.name)), attributes(case));
     let classes: Vec<_> = cases.iter().map(class).collect();
-    let unknown = names.free(format!("{choice}Unknown"));
+    let unknown = names.reserve(format!("{choice}Unknown"));
     format!(
         "{}{}\n\n{choice} = {} | {unknown}\n_{choice}: t.Form[{choice}] = t.variants({}, \
          unknown={unknown})\n",
-        each(&classes, "", |(class, fields)| dataclass(class, fields)),
+        map_join(&classes, "", |(class, fields)| dataclass(class, fields)),
         dataclass(&unknown, &[]),
-        each(&classes, " | ", |(class, _)| class.clone()),
-        each(&classes, ", ", |(class, fields)| format!(
+        map_join(&classes, " | ", |(class, _)| class.clone()),
+        map_join(&classes, ", ", |(class, fields)| format!(
             "({class}, [{}])",
-            each(fields, ", ", |field| form(&field.of))
+            map_join(fields, ", ", |field| codec(&field.of))
         )),
     )
 }
@@ -206,7 +246,8 @@ fn attributes(case: &Case) -> Vec<Named> {
     if case.is_tuple() { case.fields.iter().map(named).collect() } else { case.fields.clone() }
 }
 
-fn shown(of: &Type) -> String {
+/// Returns the Python annotation for a type, such as `List[int]`.
+fn type_name(of: &Type) -> String {
     match of {
         Type::Plain(Plain::Unit) => "None".into(),
         Type::Plain(Plain::Bool) => "bool".into(),
@@ -215,43 +256,47 @@ fn shown(of: &Type) -> String {
         Type::Plain(Plain::String | Plain::Char) => "str".into(),
         Type::Plain(Plain::Address) => "Address".into(),
         Type::Plain(_) => "int".into(),
-        Type::Option { option } => format!("{} | None", shown(option)),
-        Type::List { list: of } | Type::Array { array: of, .. } => format!("List[{}]", shown(of)),
-        Type::Set { set } => format!("Set[{}]", shown(set)),
-        Type::Map { key, map } => format!("Dict[{}, {}]", shown(key), shown(map)),
-        Type::Tuple { tuple } => format!("Tuple[{}]", subscript(each(tuple, ", ", shown))),
+        Type::Option { option } => format!("{} | None", type_name(option)),
+        Type::List { list: of } | Type::Array { array: of, .. } => {
+            format!("List[{}]", type_name(of))
+        }
+        Type::Set { set } => format!("Set[{}]", type_name(set)),
+        Type::Map { key, map } => format!("Dict[{}, {}]", type_name(key), type_name(map)),
+        Type::Tuple { tuple } => format!("Tuple[{}]", subscript(map_join(tuple, ", ", type_name))),
         Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => name.clone(),
     }
 }
 
 /// Returns the expression for the type's codec, which converts its values to bytes and back.
-fn form(of: &Type) -> String {
+fn codec(of: &Type) -> String {
     match of {
         Type::Plain(word) => format!("t.{word}"),
-        Type::Option { option } => format!("t.option({})", form(option)),
-        Type::List { list } => format!("t.list({})", form(list)),
+        Type::Option { option } => format!("t.option({})", codec(option)),
+        Type::List { list } => format!("t.list({})", codec(list)),
         Type::Bytes { bytes } => format!("t.byte_array({bytes})"),
-        Type::Array { array, len } => format!("t.list({}, {len})", form(array)),
-        Type::Set { set } => format!("t.set({})", form(set)),
-        Type::Map { key, map } => format!("t.map({}, {})", form(key), form(map)),
-        Type::Tuple { tuple } => format!("t.tuple({})", each(tuple, ", ", form)),
+        Type::Array { array, len } => format!("t.list({}, {len})", codec(array)),
+        Type::Set { set } => format!("t.set({})", codec(set)),
+        Type::Map { key, map } => format!("t.map({}, {})", codec(key), codec(map)),
+        Type::Tuple { tuple } => format!("t.tuple({})", map_join(tuple, ", ", codec)),
         Type::Record { record, fields } => {
             format!(
                 "t.record({record}{})",
-                each(fields, "", |field| format!(", {}", form(&field.of)))
+                map_join(fields, "", |field| format!(", {}", codec(&field.of)))
             )
         }
-        Type::Choice { cases, .. } if are_words(cases) => {
-            format!("t.choice({})", each(cases, ", ", |case| format!("\"{}\"", case.name)))
+        Type::Choice { cases, .. } if is_fieldless(cases) => {
+            format!("t.choice({})", map_join(cases, ", ", |case| format!("\"{}\"", case.name)))
         }
         Type::Choice { choice, .. } => format!("_{choice}"),
     }
 }
 
+/// Returns `lines` as the body of a class, or `pass` if there are no lines.
 fn block(lines: String) -> String {
     if lines.is_empty() { "    pass\n".into() } else { lines }
 }
 
+/// Returns the text for the brackets of `Tuple[…]`. Python spells the empty tuple `Tuple[()]`.
 fn subscript(items: String) -> String {
     if items.is_empty() { "()".into() } else { items }
 }

@@ -1,10 +1,20 @@
-//! Generates Rust clients, which build on the library in `sdk/rust`.
+//! Generates the Rust client of a program, which builds on the library in `sdk/rust`.
+//!
+//! The input is the program's *description*, the list of its methods, events and types. `clean.rs`
+//! has already made its names valid identifiers. In a description, a *record* is a struct and a
+//! *choice* is an enum, whose variants are its *cases*. A field called `of` holds a type, and
+//! `text` holds documentation. A *payable* method is a mutator whose calls can carry money.
+//!
+//! Each generated enum has an extra variant for unknown values, so that the client keeps working
+//! when the program adds a variant.
 
 use crate::clean::{
-    Event, Names, Program, Rules, are_words, each, is_page_range, page_item, snake,
+    Event, Names, Program, Rules, is_fieldless, is_page_range, map_join, page_item, snake,
 };
 use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
+/// Rust's naming convention, reserved names and supported types, which `clean.rs` applies to the
+/// description.
 pub(super) const RULES: Rules = Rules {
     spell: snake,
     types: "Option Self String Vec",
@@ -13,7 +23,8 @@ pub(super) const RULES: Rules = Rules {
               extern false final fn for gen if impl in let loop macro match mod move mut override \
               priv pub ref return self static struct super trait true try type typeof unsafe \
               unsized use virtual where while yield",
-    // These names are reserved, because a method of the program would shadow the client's own.
+    // These names are reserved, because a program's method with such a name would shadow a built-in
+    // method of the client.
     methods: "ask change change_paying clone deref into new object_address operations simulate \
               to_owned with_timeout",
     parameters: "",
@@ -22,17 +33,20 @@ pub(super) const RULES: Rules = Rules {
 };
 
 /// The flavour of client to generate: asynchronous or blocking.
-struct Form {
+struct Flavour {
     /// The path of the library module that this flavour uses.
     library: &'static str,
     is_async: bool,
 }
 
+/// Generates the client's source: the program's types, the async client, and a module `blocking`
+/// with the blocking client.
 pub(super) fn write(program: &Program) -> String {
-    let types = each(&program.types, "", declare);
-    let asynchronous = client(program, &Form { library: "smt_client", is_async: true });
-    let blocking = client(program, &Form { library: "smt_client::blocking", is_async: false });
-    let blocking = each(blocking.lines(), "\n", |line| format!("    {line}").trim_end().to_owned());
+    let types = map_join(&program.types, "", declare);
+    let asynchronous = client(program, &Flavour { library: "smt_client", is_async: true });
+    let blocking = client(program, &Flavour { library: "smt_client::blocking", is_async: false });
+    let blocking =
+        map_join(blocking.lines(), "\n", |line| format!("    {line}").trim_end().to_owned());
     format!(
         "#![allow(dead_code, missing_docs, nonstandard_style, unused_imports, clippy::all, reason \
          = \"the program chooses names and methods\")]
@@ -48,15 +62,19 @@ pub mod blocking {{
     )
 }
 
+/// Generates the client's struct with all its methods, in one flavour. The struct wraps the
+/// library's untyped `SharedObject`.
 fn client(
     Program { name, text, methods, events, create, presence, .. }: &Program,
-    form: &Form,
+    flavour: &Flavour,
 ) -> String {
-    let (text, library) = (comment(text, ""), form.library);
-    let (methods, events) =
-        (each(methods, "", |of| method(of, form)), each(events, "", |of| event(of, form)));
+    let (text, library) = (comment(text, ""), flavour.library);
+    let (methods, events) = (
+        map_join(methods, "", |of| method(of, flavour)),
+        map_join(events, "", |of| event(of, flavour)),
+    );
     let (create, presence) =
-        (constructor(create, form), each(presence, "", |of| presence_field(of, form)));
+        (constructor(create, flavour), map_join(presence, "", |of| presence_field(of, flavour)));
     format!(
         "{text}#[derive(Clone)]
 pub struct {name} {{
@@ -88,16 +106,19 @@ impl {name} {{
     )
 }
 
+/// Generates the client's method for one getter or mutator. The generated method passes the numeric
+/// method id and the arguments to the library: to `ask` for a getter, and to `change` or its paying
+/// counterpart for a mutator.
 fn method(
     Method { id, name, kind, text, arguments, returns, payable }: &Method,
-    form: &Form,
+    flavour: &Flavour,
 ) -> String {
-    let (answer, verb) = match (kind, form.is_async) {
-        (MethodKind::Getter, _) => (format!("{}::Answer", form.library), "ask"),
+    let (answer, verb) = match (kind, flavour.is_async) {
+        (MethodKind::Getter, _) => (format!("{}::Answer", flavour.library), "ask"),
         (_, true) => ("smt_client::Call".into(), "change"),
         (_, false) => ("smt_client::Result".into(), "change"),
     };
-    let (parameters, values) = passed(arguments);
+    let (parameters, values) = parameters_and_values(arguments);
     let (verb, pay, paid) = if *payable {
         ("change_paying", ", pay: smt_client::Pay", ", pay")
     } else {
@@ -107,16 +128,18 @@ fn method(
         "\n{}    pub fn {name}(&self{parameters}{pay}) -> {answer}<{}> {{\n        \
          self.object.{verb}({id}, &[{values}]{paid})\n    }}\n",
         comment(text, "    "),
-        shown(returns),
+        type_name(returns),
     )
 }
 
+/// Generates the associated function `name`, which creates a new object and returns a client for
+/// it. `arguments` are those of the program's `init` method.
 fn constructor(
     (name, arguments): &(String, Vec<Named>),
-    Form { library, is_async }: &Form,
+    Flavour { library, is_async }: &Flavour,
 ) -> String {
     let (function, wait) = if *is_async { ("async fn", ".await") } else { ("fn", "") };
-    let (parameters, values) = passed(arguments);
+    let (parameters, values) = parameters_and_values(arguments);
     format!(
         "
     /// Creates an object of a published program, owned by the signer.
@@ -131,24 +154,28 @@ fn constructor(
 
 /// Returns the parameter list of a generated method, and the expressions that pass the arguments to
 /// the library.
-fn passed(arguments: &[Named]) -> (String, String) {
+fn parameters_and_values(arguments: &[Named]) -> (String, String) {
     let pass = |Named { name, of }: &Named| match of {
         Type::Plain(Plain::String) => (format!(", {name}: &str"), format!("&{name}.to_owned()")),
-        _ => (format!(", {name}: {}", shown(of)), format!("&{name}")),
+        _ => (format!(", {name}: {}", type_name(of)), format!("&{name}")),
     };
     let (parameters, values): (String, Vec<_>) = arguments.iter().map(pass).unzip();
     (parameters, values.join(", "))
 }
 
-fn presence_field(Named { name, of }: &Named, Form { library, .. }: &Form) -> String {
-    let head = format!("pub fn {name}(&self) -> {library}::Presence<{}>", shown(of));
+/// Generates the accessor for the object's `Presence` field, which tracks the users who are online,
+/// with a value of type `of` for each.
+fn presence_field(Named { name, of }: &Named, Flavour { library, .. }: &Flavour) -> String {
+    let head = format!("pub fn {name}(&self) -> {library}::Presence<{}>", type_name(of));
     format!("\n    {head} {{\n        {library}::Presence::new(&self.object)\n    }}\n")
 }
 
-fn event(Event { name, method, text, of }: &Event, form: &Form) -> String {
+/// Generates the client's method that subscribes to one of the program's events, and returns a
+/// stream of the decoded events.
+fn event(Event { name, method, text, of }: &Event, flavour: &Flavour) -> String {
     let (function, stream, wait) =
-        if form.is_async { ("async fn", "Watch", ".await") } else { ("fn", "Iter", "") };
-    let stream = format!("{}::{stream}<smt_client::Event<{}>>", form.library, shown(of));
+        if flavour.is_async { ("async fn", "Watch", ".await") } else { ("fn", "Iter", "") };
+    let stream = format!("{}::{stream}<smt_client::Event<{}>>", flavour.library, type_name(of));
     format!(
         "\n{}    pub {function} {method}(&self, from: Option<u64>) -> \
          smt_client::Result<{stream}> {{
@@ -159,6 +186,11 @@ fn event(Event { name, method, text, of }: &Event, form: &Form) -> String {
     )
 }
 
+/// Generates the declaration of a record or a choice, inside the library's `data!` macro, which
+/// implements its encoding. Other types need no declaration.
+///
+/// The pagination types `PageRange` and `Page` become aliases of the library's types, so that the
+/// library can page through the program's results.
 fn declare(of: &Type) -> String {
     let (word, lines) = match of {
         Type::Record { fields, .. } if is_page_range(fields) => {
@@ -166,22 +198,22 @@ fn declare(of: &Type) -> String {
         }
         Type::Record { fields, .. } => {
             if let Some(item) = page_item(fields) {
-                return format!("\npub type {of} = smt_client::Page<{}>;\n", shown(item));
+                return format!("\npub type {of} = smt_client::Page<{}>;\n", type_name(item));
             }
             (
                 "pub struct",
-                each(fields, "", |field| {
-                    format!("        pub {}: {},\n", field.name, shown(&field.of))
+                map_join(fields, "", |field| {
+                    format!("        pub {}: {},\n", field.name, type_name(&field.of))
                 }),
             )
         }
         Type::Choice { cases, .. } => {
-            let known = each(cases.iter().enumerate(), "", |(place, case)| {
+            let known = map_join(cases.iter().enumerate(), "", |(place, case)| {
                 format!("        {} = {place},\n", variant(case))
             });
-            let unknown =
-                Names::new(&each(cases, " ", |case| case.name.clone())).free("Unknown".into());
-            let word = if are_words(cases) {
+            let unknown = Names::new(&map_join(cases, " ", |case| case.name.clone()))
+                .reserve("Unknown".into());
+            let word = if is_fieldless(cases) {
                 "#[derive(Copy, Eq, PartialOrd, Ord, Hash)]\n    pub enum"
             } else {
                 "pub enum"
@@ -197,7 +229,9 @@ fn declare(of: &Type) -> String {
 /// these are called `_0`, `_1` and so on.
 fn variant(case: &Case) -> String {
     let fields = |start| {
-        each(&case.fields, ", ", |Named { name, of }| format!("{start}{name}: {}", shown(of)))
+        map_join(&case.fields, ", ", |Named { name, of }| {
+            format!("{start}{name}: {}", type_name(of))
+        })
     };
     match case {
         _ if case.is_unit() => case.name.clone(),
@@ -206,23 +240,28 @@ fn variant(case: &Case) -> String {
     }
 }
 
-fn shown(of: &Type) -> String {
+/// Returns the Rust syntax for a type, such as `Vec<u32>`.
+fn type_name(of: &Type) -> String {
     match of {
         Type::Plain(Plain::Unit) => "()".into(),
         Type::Plain(Plain::String) => "String".into(),
         Type::Plain(Plain::Bytes) => "smt_client::Bytes".into(),
         Type::Plain(Plain::Address) => "smt_client::Address".into(),
         Type::Plain(word) => word.to_string(),
-        Type::Option { option } => format!("Option<{}>", shown(option)),
-        Type::List { list } => format!("Vec<{}>", shown(list)),
+        Type::Option { option } => format!("Option<{}>", type_name(option)),
+        Type::List { list } => format!("Vec<{}>", type_name(list)),
         Type::Bytes { bytes } => format!("smt_client::ByteArray<{bytes}>"),
-        Type::Array { array, len } => format!("[{}; {len}]", shown(array)),
-        Type::Set { set } => format!("std::collections::BTreeSet<{}>", shown(set)),
+        Type::Array { array, len } => format!("[{}; {len}]", type_name(array)),
+        Type::Set { set } => format!("std::collections::BTreeSet<{}>", type_name(set)),
         Type::Map { key, map } => {
-            format!("std::collections::BTreeMap<{}, {}>", shown(key), shown(map))
+            format!("std::collections::BTreeMap<{}, {}>", type_name(key), type_name(map))
         }
         Type::Tuple { tuple } => {
-            format!("({}{})", each(tuple, ", ", shown), if tuple.len() == 1 { "," } else { "" })
+            format!(
+                "({}{})",
+                map_join(tuple, ", ", type_name),
+                if tuple.len() == 1 { "," } else { "" }
+            )
         }
         Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => name.clone(),
     }

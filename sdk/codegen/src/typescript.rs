@@ -1,13 +1,23 @@
-//! Generates TypeScript clients, which build on the package `smt-client` in `sdk/typescript`, or on
-//! a copy of it.
+//! Generates the TypeScript client of a program, which builds on the package `smt-client` in
+//! `sdk/typescript`, or on a copy of that package.
 //!
-//! A *form* is the library's codec for a type, such as `t.list(t.u32)`. It converts values to bytes
-//! and back.
+//! The input is the program's *description*, the list of its methods, events and types. `clean.rs`
+//! has already made its names valid identifiers. In a description, a *record* is a struct and a
+//! *choice* is an enum, whose variants are its *cases*. A field called `of` holds a type, and
+//! `text` holds documentation. A *payable* method is a mutator whose calls can carry money.
+//!
+//! Each generated enum has an extra variant for unknown values, so that the client keeps working
+//! when the program adds a variant.
+//!
+//! The generated code passes the library a *codec* for each type, such as `t.list(t.u32)`, which
+//! converts values to bytes and back. The library calls a codec a `Form`.
 
-use crate::clean::{Event, Program, Rules, are_words, camel, each};
+use crate::clean::{Event, Program, Rules, camel, is_fieldless, map_join};
 use crate::library::Library;
 use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
+/// TypeScript's naming convention, reserved names and supported types, which `clean.rs` applies to
+/// the description.
 pub(super) const RULES: Rules = Rules {
     spell: camel,
     types: "Address Answer Array Connection CreateOptions Map Object ObjectEvent PayingOptions \
@@ -26,13 +36,19 @@ pub(super) const RULES: Rules = Rules {
     takes_any_key: true,
 };
 
+/// Generates the client's source: the imports, the program's types, and a class with a member for
+/// each of the program's methods and events.
 pub(super) fn write(
     Program { name, text, types, methods, events, create, presence, library }: &Program,
 ) -> String {
-    let types = each(types, "", declare);
+    let types = map_join(types, "", declare);
     let first: Vec<_> =
         presence.iter().map(presence_field).chain([constructor(name, create)]).collect();
-    let code = first.concat() + &each(methods, "", body) + &each(events, "", follow) + &types;
+    // This is the code without the program's documentation. It serves only to find the imports.
+    let code = first.concat()
+        + &map_join(methods, "", method_code)
+        + &map_join(events, "", event_code)
+        + &types;
     // Import only what the code uses, because strict projects refuse unused imports.
     let imports = [
         ("type Address", code.contains("t.address")),
@@ -48,20 +64,23 @@ pub(super) fn write(
         ("t", true),
         ("type WaitOptions", methods.iter().any(|method| !method.payable)),
     ];
-    let methods = methods.iter().map(|method| comment(&method.text, "  ") + &body(method));
-    let events = events.iter().map(|event| comment(&event.text, "  ") + &follow(event));
+    let methods = methods.iter().map(|method| comment(&method.text, "  ") + &method_code(method));
+    let events = events.iter().map(|event| comment(&event.text, "  ") + &event_code(event));
     let from = if *library == Library::Package { "smt-client" } else { "./smt-client/index.js" };
     format!(
         "import {{ {} }} from \"{from}\";\n{types}\n{}export class {name} extends SharedObject \
          {{\n{}}}\n",
-        each(imports.iter().filter(|(_, is_needed)| *is_needed), ", ", |(name, _)| (*name)
+        map_join(imports.iter().filter(|(_, is_needed)| *is_needed), ", ", |(name, _)| (*name)
             .to_owned()),
         comment(text, ""),
-        each(first.into_iter().chain(methods).chain(events), "\n", |member| member),
+        map_join(first.into_iter().chain(methods).chain(events), "\n", |member| member),
     )
 }
 
-fn body(Method { id, name, kind, arguments, returns, payable, .. }: &Method) -> String {
+/// Generates the client's method for one getter or mutator. The generated method passes the numeric
+/// method id and the arguments to the library: to `ask` for a getter, and to `change` or its paying
+/// counterpart for a mutator.
+fn method_code(Method { id, name, kind, arguments, returns, payable, .. }: &Method) -> String {
     let (answer, verb, options) = match (kind, payable) {
         (MethodKind::Getter, _) => ("Answer", "ask", "WaitOptions"),
         (_, false) => ("Promise", "change", "WaitOptions"),
@@ -70,12 +89,14 @@ fn body(Method { id, name, kind, arguments, returns, payable, .. }: &Method) -> 
     format!(
         "  {name}({}): {answer}<{}> {{\n    return this.{verb}({id}, {}, {}, options);\n  }}\n",
         parameters(arguments, options),
-        shown(returns),
+        type_name(returns),
         values(arguments),
-        form(returns),
+        codec(returns),
     )
 }
 
+/// Generates the static method `name`, which creates a new object and returns a client for it.
+/// `arguments` are those of the program's `init` method.
 fn constructor(class: &str, (name, arguments): &(String, Vec<Named>)) -> String {
     format!(
         "  /** Creates an object of a published program, owned by the signer. */
@@ -90,60 +111,72 @@ fn constructor(class: &str, (name, arguments): &(String, Vec<Named>)) -> String 
     )
 }
 
+/// Generates a list of typed parameters, which ends with an optional parameter of the type named by
+/// `options`.
 fn parameters(arguments: &[Named], options: &str) -> String {
-    each(arguments, "", |Named { name, of }| format!("{name}: {}, ", shown(of)))
+    map_join(arguments, "", |Named { name, of }| format!("{name}: {}, ", type_name(of)))
         + "options?: "
         + options
 }
 
 /// Returns two expressions: the codec for the tuple of arguments, and the array of their values.
 fn values(arguments: &[Named]) -> String {
-    let forms = each(arguments, ", ", |argument| form(&argument.of));
-    format!("t.tuple({forms}), [{}]", each(arguments, ", ", |argument| argument.name.clone()))
+    let codecs = map_join(arguments, ", ", |argument| codec(&argument.of));
+    format!("t.tuple({codecs}), [{}]", map_join(arguments, ", ", |argument| argument.name.clone()))
 }
 
+/// Generates the property for the object's `Presence` field, which tracks the users who are online,
+/// with a value of type `of` for each.
 fn presence_field(Named { name, of }: &Named) -> String {
-    format!("  readonly {name}: Presence<{}> = new Presence(this, {});\n", shown(of), form(of))
+    format!("  readonly {name}: Presence<{}> = new Presence(this, {});\n", type_name(of), codec(of))
 }
 
-fn follow(Event { name, method, of, .. }: &Event) -> String {
+/// Generates the client's method that subscribes to one of the program's events, and returns a
+/// stream of the decoded events.
+fn event_code(Event { name, method, of, .. }: &Event) -> String {
     format!(
         "  {method}(from?: bigint): Stream<ObjectEvent<{}>> {{\n    return \
          this.events(\"{name}\", {}, from);\n  }}\n",
-        shown(of),
-        form(of),
+        type_name(of),
+        codec(of),
     )
 }
 
+/// Generates the declaration of a record or a choice, and a function of the same name that returns
+/// its codec. Other types need no declaration.
+///
+/// A record becomes an interface. A choice becomes a union of strings if no variant has fields, and
+/// otherwise a tagged union.
 fn declare(of: &Type) -> String {
     match of {
         Type::Record { record, fields } => format!(
             "\nexport interface {record} {{\n{}}}\nconst {record} = () => t.record<{record}>({{ \
              {} }});\n",
-            each(fields, "", |field| format!("  {}: {};\n", field.name, shown(&field.of))),
-            each(fields, ", ", |field| format!("{}: {}", field.name, form(&field.of))),
+            map_join(fields, "", |field| format!("  {}: {};\n", field.name, type_name(&field.of))),
+            map_join(fields, ", ", |field| format!("{}: {}", field.name, codec(&field.of))),
         ),
-        Type::Choice { choice, cases } if are_words(cases) => format!(
+        Type::Choice { choice, cases } if is_fieldless(cases) => format!(
             "\nexport type {choice} = {}\"unknown\";\nconst {choice} = () => \
              t.choice<{choice}>({});\n",
-            each(cases, "", |case| format!("\"{}\" | ", case.name)),
-            each(cases, ", ", |case| format!("\"{}\"", case.name)),
+            map_join(cases, "", |case| format!("\"{}\" | ", case.name)),
+            map_join(cases, ", ", |case| format!("\"{}\"", case.name)),
         ),
         Type::Choice { choice, cases } => format!(
             "\nexport type {choice} =\n{}  | {{ tag: \"unknown\" }};\nconst {choice} = () => \
              t.variants<{choice}>({});\n",
-            each(cases, "", variant),
-            each(cases, ", ", |case| format!("[\"{}\", {}]", case.name, fields(case, form))),
+            map_join(cases, "", variant),
+            map_join(cases, ", ", |case| format!("[\"{}\", {}]", case.name, fields(case, codec))),
         ),
         _ => String::new(),
     }
 }
 
+/// Generates one member of a tagged union, such as `| { tag: "Move", value: number }`.
 fn variant(case: &Case) -> String {
     let value = match case.fields.as_slice() {
         [] => String::new(),
-        [only] if case.is_tuple() => format!(", value: {}", shown(&only.of)),
-        _ => format!(", value: {}", fields(case, shown)),
+        [only] if case.is_tuple() => format!(", value: {}", type_name(&only.of)),
+        _ => format!(", value: {}", fields(case, type_name)),
     };
     format!("  | {{ tag: \"{}\"{value} }}\n", case.name)
 }
@@ -152,15 +185,16 @@ fn variant(case: &Case) -> String {
 /// produces either the type or the codec of each field.
 fn fields(case: &Case, write: fn(&Type) -> String) -> String {
     match case.is_tuple() {
-        true => format!("[{}]", each(&case.fields, ", ", |field| write(&field.of))),
+        true => format!("[{}]", map_join(&case.fields, ", ", |field| write(&field.of))),
         false => format!(
             "{{ {} }}",
-            each(&case.fields, ", ", |Named { name, of }| format!("{name}: {}", write(of)))
+            map_join(&case.fields, ", ", |Named { name, of }| format!("{name}: {}", write(of)))
         ),
     }
 }
 
-fn shown(of: &Type) -> String {
+/// Returns the TypeScript syntax for a type, such as `Array<number>`.
+fn type_name(of: &Type) -> String {
     match of {
         Type::Plain(Plain::Unit) => "void".into(),
         Type::Plain(Plain::Bool) => "boolean".into(),
@@ -169,26 +203,28 @@ fn shown(of: &Type) -> String {
         Type::Plain(Plain::Bytes) | Type::Bytes { .. } => "Uint8Array".into(),
         Type::Plain(Plain::Address) => "Address".into(),
         Type::Plain(_) => "number".into(),
-        Type::Option { option } => format!("{} | null", shown(option)),
-        Type::List { list: of } | Type::Array { array: of, .. } => format!("Array<{}>", shown(of)),
-        Type::Set { set } => format!("Set<{}>", shown(set)),
-        Type::Map { key, map } => format!("Map<{}, {}>", shown(key), shown(map)),
-        Type::Tuple { tuple } => format!("[{}]", each(tuple, ", ", shown)),
+        Type::Option { option } => format!("{} | null", type_name(option)),
+        Type::List { list: of } | Type::Array { array: of, .. } => {
+            format!("Array<{}>", type_name(of))
+        }
+        Type::Set { set } => format!("Set<{}>", type_name(set)),
+        Type::Map { key, map } => format!("Map<{}, {}>", type_name(key), type_name(map)),
+        Type::Tuple { tuple } => format!("[{}]", map_join(tuple, ", ", type_name)),
         Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => name.clone(),
     }
 }
 
 /// Returns the expression for the type's codec, which converts its values to bytes and back.
-fn form(of: &Type) -> String {
+fn codec(of: &Type) -> String {
     match of {
         Type::Plain(word) => format!("t.{word}"),
-        Type::Option { option } => format!("t.option({})", form(option)),
-        Type::List { list } => format!("t.list({})", form(list)),
+        Type::Option { option } => format!("t.option({})", codec(option)),
+        Type::List { list } => format!("t.list({})", codec(list)),
         Type::Bytes { bytes } => format!("t.byteArray({bytes})"),
-        Type::Array { array, len } => format!("t.list({}, {len})", form(array)),
-        Type::Set { set } => format!("t.set({})", form(set)),
-        Type::Map { key, map } => format!("t.map({}, {})", form(key), form(map)),
-        Type::Tuple { tuple } => format!("t.tuple({})", each(tuple, ", ", form)),
+        Type::Array { array, len } => format!("t.list({}, {len})", codec(array)),
+        Type::Set { set } => format!("t.set({})", codec(set)),
+        Type::Map { key, map } => format!("t.map({}, {})", codec(key), codec(map)),
+        Type::Tuple { tuple } => format!("t.tuple({})", map_join(tuple, ", ", codec)),
         Type::Record { record: name, .. } | Type::Choice { choice: name, .. } => {
             format!("{name}()")
         }

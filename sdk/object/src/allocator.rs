@@ -1,10 +1,13 @@
-//! The bump allocator of a module. An instance lives for only one call, so memory is never freed,
-//! which saves code and fuel.
+//! The global allocator of a program that is compiled to a WebAssembly module.
+//!
+//! It is a bump allocator, which never frees memory. That is enough because an instance of the
+//! module lives for only one call, and it saves code and fuel.
 
 use core::alloc::{GlobalAlloc, Layout};
 use core::arch::wasm32::{memory_grow, memory_size};
 use core::cell::Cell;
 
+/// The size of a page of WebAssembly memory, in bytes.
 const PAGE: usize = 64 * 1024;
 
 unsafe extern "C" {
@@ -23,9 +26,10 @@ unsafe impl Sync for Allocator {}
 #[global_allocator]
 static ALLOCATOR: Allocator = Allocator { free: Cell::new(0) };
 
-// SAFETY: `free` only grows, so blocks never overlap, and `take_until` makes sure that the memory
-// holds them.
+// SAFETY: a new block starts at or after `free`, and no live block extends beyond `free`, so blocks
+// never overlap. `take_until` ensures that the memory is large enough for them.
 unsafe impl GlobalAlloc for Allocator {
+    /// Allocates a block at the first free address that has the required alignment.
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let free =
             if self.free.get() == 0 { &raw const __heap_base as usize } else { self.free.get() };
@@ -36,13 +40,13 @@ unsafe impl GlobalAlloc for Allocator {
 
     unsafe fn dealloc(&self, _: *mut u8, _: Layout) {}
 
-    /// Grows the most recent block in place, and copies any other block.
+    /// Resizes the most recent block in place, and copies any other block.
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         if block as usize + layout.size() == self.free.get() {
             self.take_until((block as usize).saturating_add(size));
             return block;
         }
-        // SAFETY: the caller keeps the rules of `realloc`, which include those of `alloc`.
+        // SAFETY: the caller upholds the contract of `realloc`, which includes that of `alloc`.
         unsafe {
             let new = self.alloc(Layout::from_size_align_unchecked(size, layout.align()));
             new.copy_from_nonoverlapping(block, layout.size().min(size));

@@ -1,4 +1,8 @@
-//! What a method returns: an answer or a refusal.
+//! The return types of a program's methods.
+//!
+//! A method either returns an *answer*, which is any value that can be encoded (`Data`), or rejects
+//! the call with a *refusal*. The code that `#[shared_object]` generates uses the traits here to
+//! check a method's return type and to encode its result.
 
 use core::fmt::Display;
 
@@ -12,7 +16,7 @@ use crate::description::Type;
 pub struct Refusal {
     /// A short identifier by which clients tell refusals apart.
     pub kind: String,
-    /// An explanation for people.
+    /// A human-readable explanation.
     pub text: String,
 }
 
@@ -27,6 +31,7 @@ impl Refusal {
 }
 
 impl From<Malformed> for Refusal {
+    /// Creates the refusal for a call whose arguments cannot be decoded.
     fn from(_: Malformed) -> Self {
         Refusal::new("invalid_arguments", "the arguments do not have the types of the method")
     }
@@ -41,7 +46,7 @@ impl From<Malformed> for Refusal {
             `HashMap` a `BTreeMap`"
 )]
 pub trait Answer {
-    /// The answer's type in the program's description.
+    /// The answer's type in the program's description, from which clients are generated.
     const TYPE: &'static Type;
     /// Encodes the answer, or returns the refusal.
     fn into_bytes(self) -> Result<Vec<u8>>;
@@ -69,7 +74,9 @@ impl<T: Data> Answer for Result<T> {
     }
 }
 
-/// What `#[init]`, `#[joined]` and `#[left]` methods can return.
+/// What `#[init]`, `#[joined]` and `#[left]` methods can return: `()` or `Result<()>`. These
+/// methods run when the object is created or a user joins or leaves, and no client receives an
+/// answer from them.
 #[diagnostic::on_unimplemented(
     message = "this method returns nothing or `Result<()>`, not `{Self}`",
     note = "change the object through `&mut self`"
@@ -79,6 +86,8 @@ pub trait NoAnswer: Answer {}
 impl NoAnswer for () {}
 impl NoAnswer for Result<()> {}
 
+/// Encodes the result of a method that must not return a value. Generated code calls this function,
+/// so that any other return type fails to compile with the message of `NoAnswer`.
 #[doc(hidden)]
 pub fn no_answer<A: NoAnswer>(answer: A) -> Result<Vec<u8>> {
     answer.into_bytes()

@@ -1,12 +1,16 @@
-//! The encoding of values: a subset of CBOR (RFC 8949) in which each value has exactly one
-//! encoding. Lengths are definite and use the shortest form, floats take 8 bytes, and there are no
-//! tags.
+//! Encodes and decodes a program's arguments, answers and stored values. Implementations of the
+//! trait `Data` are built on the `Writer` and the `Reader` here.
+//!
+//! The format is a subset of CBOR (RFC 8949) in which each value has exactly one encoding. Lengths
+//! are definite and use the shortest form, floats take 8 bytes, and there are no tags.
 //!
 //! A value starts with a *head*, which holds its major type and a number. The number is the value
-//! of an integer, or the length of a string or an array.
+//! of an integer, or the length of a string or an array. The major type is in the top three bits of
+//! the first byte, and a number below 24 is in the low five bits. For a larger number, those five
+//! bits are 24, 25, 26 or 27, and the number follows in 1, 2, 4 or 8 bytes.
 //!
-//! The engine charges fuel for the whole body of a function or loop, including branches that are
-//! not taken. Rare cases therefore have functions of their own, which are never inlined.
+//! The WebAssembly engine charges fuel for the whole body of a function or loop, including branches
+//! that are not taken. Rare cases therefore have functions of their own, which are never inlined.
 
 /// The bytes are not a value of the wanted type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,6 +50,8 @@ impl Writer {
         }
     }
 
+    /// Writes a head whose number is at least 24, in the shortest form. `first` is the major type,
+    /// already shifted into the top three bits.
     #[inline(never)]
     fn long_head(&mut self, first: u8, number: u64) {
         match number {
@@ -81,6 +87,7 @@ impl Writer {
         }
     }
 
+    /// Reserves capacity for `more` bytes. This is the rare case of `put`.
     #[inline(never)]
     fn grow(&mut self, more: usize) {
         self.0.reserve(more);
@@ -102,7 +109,8 @@ impl Writer {
         self.head(ARRAY, len as u64);
     }
 
-    /// Writes the start of an enum's variant. The caller then writes its fields.
+    /// Writes the start of an enum's variant. The caller then writes its fields. A variant without
+    /// fields is just its number. Any other variant is an array of its number and its fields.
     #[inline]
     pub fn variant(&mut self, number: u32, fields: usize) {
         if fields > 0 {
@@ -160,6 +168,8 @@ impl<'a> Reader<'a> {
         if short < 24 { Ok(short.into()) } else { self.long_number(short) }
     }
 
+    /// Reads the number that follows a head's first byte. `short` must be 24 to 27, and selects the
+    /// number's length. Fails if the number would have fitted a shorter form.
     #[inline(never)]
     fn long_number(&mut self, short: u8) -> Result<u64, Malformed> {
         let &(len, least) = [(1, 24), (2, 1 << 8), (4, 1 << 16), (8, 1 << 32)]
@@ -191,11 +201,13 @@ impl<'a> Reader<'a> {
         self.number(ARRAY)?.try_into().map_err(|_| Malformed)
     }
 
-    /// Reads the head of an array with at most `most` values, and returns its length.
+    /// Reads the head of an array that holds a struct's fields or a method's arguments, and returns
+    /// its length, which must be at most `max_len`. A shorter array is accepted, because it may
+    /// have been written before the last fields were added.
     #[doc(hidden)]
-    pub fn record(&mut self, most: usize) -> Result<usize, Malformed> {
+    pub fn record(&mut self, max_len: usize) -> Result<usize, Malformed> {
         let len = self.array()?;
-        if len <= most { Ok(len) } else { Err(Malformed) }
+        if len <= max_len { Ok(len) } else { Err(Malformed) }
     }
 
     /// Reads the head of an array with exactly `len` values.

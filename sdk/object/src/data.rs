@@ -1,4 +1,5 @@
-//! The types of arguments, answers and stored values. All use the same encoding, [`crate::cbor`].
+//! Defines the trait `Data` for the types that a program can use as arguments, answers (return
+//! values) and stored values. All of them are encoded as CBOR by [`crate::cbor`].
 
 mod containers;
 mod numbers;
@@ -9,15 +10,15 @@ pub use crate::cbor::Malformed;
 use crate::cbor::{self, Reader, Writer};
 use crate::description::Type;
 
-/// The most items for which decoding a list reserves memory up front, whatever length the input
-/// claims.
+/// The maximum number of items for which decoding a list reserves memory up front, whatever length
+/// the input claims.
 const RESERVED_ITEMS_MAX: usize = 1024;
 
 /// The initial capacity of the buffer for encoding a value, in bytes. Growing the buffer costs more
 /// fuel than writing a small value.
 const RESERVED_BYTES: usize = 64;
 
-/// A string of bytes. It is copied as a whole, so it costs no more than a text.
+/// A string of bytes. It is copied as a whole, so it costs no more fuel than a `String`.
 pub type Bytes = Vec<u8>;
 
 /// A value that can be an argument, an answer, or stored.
@@ -48,14 +49,15 @@ pub type Bytes = Vec<u8>;
     note = "`Map`, `List`, `Value` and `Event` can only be fields of the object itself"
 )]
 pub trait Data: Sized {
-    /// The type in the program's description.
+    /// How this type appears in the program's description, the JSON from which clients are
+    /// generated.
     const TYPE: &'static Type;
 
     /// Whether vectors and arrays of this type are encoded as byte strings.
     #[doc(hidden)]
     const IS_BYTE: bool = false;
 
-    /// Appends the value.
+    /// Appends the value's CBOR to `to`.
     fn write(&self, to: &mut Writer);
 
     /// Reads the next value. Fails if it has another type.
@@ -109,6 +111,8 @@ fn write_array<'a, T: Data + 'a>(items: impl ExactSizeIterator<Item = &'a T>, to
     items.for_each(|item| item.write(to));
 }
 
+/// Reads a CBOR array. The length that the input claims is untrusted, so the initial allocation is
+/// capped.
 fn read_array<T: Data>(from: &mut Reader) -> Result<Vec<T>, Malformed> {
     let len = from.array()?;
     let mut items = Vec::with_capacity(len.min(from.0.len()).min(RESERVED_ITEMS_MAX));
@@ -118,8 +122,7 @@ fn read_array<T: Data>(from: &mut Reader) -> Result<Vec<T>, Malformed> {
     Ok(items)
 }
 
-/// The address of an account or an object. It is displayed as 64 hex digits, so no two addresses
-/// look the same.
+/// The address of an account or an object. It is displayed as 64 hex digits, without abbreviation.
 ///
 /// A program does not know its network's prefix. To give people the form `smt1…`, store and return
 /// the `Address` itself: clients and the command line add the prefix.
@@ -128,20 +131,20 @@ fn read_array<T: Data>(from: &mut Reader) -> Result<Vec<T>, Malformed> {
 pub struct Address(pub [u8; 32]);
 
 impl Address {
-    /// The first 8 hex digits, as a label for people. Never use it as a key or to compare callers:
-    /// anybody can make a key with the same label.
+    /// Returns the first 8 hex digits, as a label for people. Never use it as a key or to compare
+    /// callers: anybody can make a key with the same label.
     pub fn short(&self) -> String {
         hex(&self.0[..4])
     }
 
-    /// Whether the address belongs to an object rather than to a key. Note that an object that
-    /// calls yours can see the answer and then undo the call.
+    /// Returns whether the address belongs to an object rather than to a key. Note that an object
+    /// that calls yours can see the answer and then undo the call.
     pub fn is_object(&self) -> bool {
         *self == Address::of_object(self.0)
     }
 
     /// Builds an object's address: the first half of `hash`, followed by the bitwise complement of
-    /// that half.
+    /// that half. This pattern distinguishes objects from keys.
     pub(crate) fn of_object(hash: [u8; 32]) -> Address {
         Address(core::array::from_fn(|at| if at < 16 { hash[at] } else { !hash[at % 16] }))
     }
@@ -209,7 +212,8 @@ impl Data for char {
     }
 }
 
-/// The CBOR head of a string of 32 bytes.
+/// The two bytes with which CBOR begins a byte string of length 32. The 24 means that the length
+/// follows in one byte.
 const ADDRESS_HEAD: [u8; 2] = [cbor::BYTES << 5 | 24, 32];
 
 impl Data for Address {

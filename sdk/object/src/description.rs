@@ -1,28 +1,38 @@
-//! The description of a program: its state, methods and events, as JSON in the section `smt.object`
-//! of its module. The JSON is built by `const` code at compile time, so it adds no code to the
-//! module, and tools can read it without running anything.
+//! Builds a program's *description*: a JSON document that lists its state, methods and events with
+//! their types. The node reads it, and typed clients are generated from it.
+//!
+//! The SDK's macros describe the program with constants of the types below, and `json` converts
+//! those constants at compile time. The result is stored in the section `smt.object` of the
+//! WebAssembly module. So the description adds no code to the module, and tools can read it without
+//! running anything.
 
 /// The type of a value.
 #[derive(Debug)]
 #[expect(missing_docs, reason = "the names explain them")]
 pub enum Type {
+    /// A built-in type, by name, such as `u32`, `string` or `address`.
     Plain(&'static str),
     Option(&'static Type),
     List(&'static Type),
+    /// A byte array of this fixed length.
     Bytes(usize),
     Array(&'static Type, usize),
     Set(&'static Type),
     Map(&'static Type, &'static Type),
     Tuple(&'static [&'static Type]),
+    /// A struct.
     Record {
         name: &'static str,
         parameters: &'static [&'static Type],
         fields: &'static [Named],
     },
+    /// An enum.
     Choice {
         name: &'static str,
         parameters: &'static [&'static Type],
         cases: &'static [Case],
+        /// Whether the variants are declared in the order of their discriminants. Only then can the
+        /// enum be part of a table's key.
         ascends: bool,
     },
 }
@@ -36,12 +46,12 @@ pub struct Case {
 }
 
 impl Type {
-    /// Whether it is one of the integer types.
+    /// Returns whether this is one of the integer types.
     pub const fn is_integer(&self) -> bool {
         matches!(self, Type::Plain(name) if matches!(name.as_bytes(), [b'u' | b'i', b'0'..=b'9', ..]))
     }
 
-    /// Whether a value can be CBOR's null.
+    /// Returns whether a value of this type can be encoded as CBOR's null.
     pub(crate) const fn can_be_null(&self) -> bool {
         match self {
             Type::Option(_) => true,
@@ -51,7 +61,7 @@ impl Type {
     }
 }
 
-/// An argument, or a field of a record.
+/// A name with a type: an argument of a method, or a field of a struct or variant.
 #[derive(Debug)]
 #[expect(missing_docs, reason = "the names explain them")]
 pub struct Named {
@@ -63,10 +73,14 @@ pub struct Named {
 #[derive(Debug)]
 #[expect(missing_docs, reason = "the types of `state` explain them")]
 pub enum Kind {
+    /// An ordinary value, which is read before every call.
     Plain(&'static Type),
+    /// A value that is read only on demand.
     Value(&'static Type),
     List(&'static Type),
+    /// A table or a map, with the type of its rows or values.
     Table(Keys, &'static Type),
+    /// The users who are online, each with a value of this type.
     Presence(&'static Type),
     /// An event, which is not stored. The description lists it among the events instead of the
     /// state.
@@ -80,7 +94,7 @@ pub struct Keys {
     pub key: &'static Type,
     /// The fields of a row that form the key. The list is empty for a map.
     pub fields: &'static [&'static str],
-    /// Whether the table numbers its rows itself.
+    /// Whether the table assigns auto-incremented keys to its rows.
     pub is_auto: bool,
     /// The table's indexes.
     pub indexes: &'static [Index],
@@ -117,7 +131,8 @@ impl Field {
     }
 }
 
-/// Whether one of the fields is an event with this name.
+/// Returns whether one of the fields is an event with this name. The macros use this to reject a
+/// call of the untyped `emit` with the name of a declared event.
 #[doc(hidden)]
 pub const fn declares(fields: &[Field], name: &str) -> bool {
     const fn equal(left: &[u8], right: &[u8]) -> bool {
@@ -136,7 +151,7 @@ pub const fn declares(fields: &[Field], name: &str) -> bool {
     false
 }
 
-/// A method that clients can call.
+/// A method that has an id, so that clients or the network can call it.
 #[derive(Debug, Clone, Copy)]
 #[expect(missing_docs, reason = "the names explain them")]
 pub struct Method {
@@ -189,7 +204,8 @@ macro_rules! list {
     };
 }
 
-/// Writes a description from its parts.
+/// Returns the description of an object as JSON. `name` and `doc` are the name and the doc comment
+/// of the object's struct.
 pub(crate) const fn json(name: &str, doc: &str, fields: &[Field], methods: &[Method]) -> Text {
     let mut text = Text { bytes: [0; DESCRIPTION_BYTES_MAX], len: 0 };
     text.raw("{\"abi\":1,\"name\":");
@@ -239,6 +255,7 @@ impl Text {
         self.len += 1;
     }
 
+    /// Appends `text` without quoting or escaping it.
     const fn raw(&mut self, text: &str) {
         let mut index = 0;
         while index < text.len() {
@@ -247,6 +264,7 @@ impl Text {
         }
     }
 
+    /// Appends `text` as a JSON string. Control characters, such as line breaks, become spaces.
     const fn quoted(&mut self, text: &str) {
         self.push(b'"');
         let mut index = 0;
@@ -264,6 +282,7 @@ impl Text {
         self.push(b'"');
     }
 
+    /// Appends `number` in decimal.
     const fn number(&mut self, number: u32) {
         if number >= 10 {
             self.number(number / 10);
@@ -271,6 +290,8 @@ impl Text {
         self.push(b'0' + (number % 10) as u8);
     }
 
+    /// Appends the JSON object for a field. A stored field has a `kind`, whereas an event has its
+    /// doc comment as `text`.
     const fn field(&mut self, field: &Field) {
         self.raw("{\"name\":");
         self.quoted(field.name);
@@ -296,13 +317,15 @@ impl Text {
         self.push(b':');
         self.quoted(value);
         self.raw(",\"type\":");
-        self.of(of);
+        self.data_type(of);
         self.raw("}");
     }
 
+    /// Appends the type of a table's key to the JSON object that is being written. Unless the table
+    /// is a map, also appends the names of the key's fields and the indexes.
     const fn keys(&mut self, keys: &Keys) {
         self.raw(",\"key\":");
-        self.of(keys.key);
+        self.data_type(keys.key);
         if !keys.fields.is_empty() {
             self.raw(",\"key_fields\":");
             list!(self, keys.fields, field => self.quoted(field));
@@ -312,16 +335,18 @@ impl Text {
         }
     }
 
+    /// Appends the JSON object for an index of a table.
     const fn index(&mut self, index: &Index) {
         self.raw("{\"name\":");
         self.quoted(index.name);
         self.raw(",\"fields\":");
         list!(self, index.fields, field => self.quoted(field));
         self.raw(",\"key\":");
-        self.of(index.key);
+        self.data_type(index.key);
         self.raw(if index.is_unique { ",\"unique\":true}" } else { ",\"unique\":false}" });
     }
 
+    /// Appends the JSON object for a method.
     const fn method(&mut self, method: &Method) {
         self.raw("{\"id\":");
         self.number(method.id);
@@ -335,28 +360,31 @@ impl Text {
         self.raw(",\"arguments\":");
         list!(self, method.arguments, argument => self.named(argument));
         self.raw(",\"returns\":");
-        self.of(method.returns);
+        self.data_type(method.returns);
         self.raw("}");
     }
 
+    /// Appends a JSON object with a `name` and a `type`.
     const fn named(&mut self, named: &Named) {
         self.raw("{\"name\":");
         self.quoted(named.name);
         self.raw(",\"type\":");
-        self.of(named.of);
+        self.data_type(named.of);
         self.raw("}");
     }
 
-    const fn of(&mut self, of: &Type) {
+    /// Appends the JSON for a type. A built-in type is a string such as `"u32"`, and any other type
+    /// is an object such as `{"list":"u32"}`.
+    const fn data_type(&mut self, of: &Type) {
         match of {
             Type::Plain(name) => return self.quoted(name),
             Type::Option(of) => {
                 self.raw("{\"option\":");
-                self.of(of);
+                self.data_type(of);
             }
             Type::List(of) => {
                 self.raw("{\"list\":");
-                self.of(of);
+                self.data_type(of);
             }
             Type::Bytes(len) => {
                 self.raw("{\"bytes\":");
@@ -364,33 +392,33 @@ impl Text {
             }
             Type::Array(of, len) => {
                 self.raw("{\"array\":");
-                self.of(of);
+                self.data_type(of);
                 self.raw(",\"len\":");
                 self.number(*len as u32);
             }
             Type::Set(of) => {
                 self.raw("{\"set\":");
-                self.of(of);
+                self.data_type(of);
             }
             Type::Map(key, of) => {
                 self.raw("{\"map\":");
-                self.of(of);
+                self.data_type(of);
                 self.raw(",\"key\":");
-                self.of(key);
+                self.data_type(key);
             }
             Type::Tuple(parts) => {
                 self.raw("{\"tuple\":");
-                list!(self, parts, part => self.of(part));
+                list!(self, parts, part => self.data_type(part));
             }
             Type::Record { fields, .. } => {
                 self.raw("{\"record\":\"");
-                self.title(of);
+                self.type_name(of);
                 self.raw("\",\"fields\":");
                 list!(self, fields, field => self.named(field));
             }
             Type::Choice { cases, .. } => {
                 self.raw("{\"choice\":\"");
-                self.title(of);
+                self.type_name(of);
                 self.raw("\",\"cases\":");
                 list!(self, cases, case => self.case(case));
             }
@@ -398,6 +426,7 @@ impl Text {
         self.raw("}");
     }
 
+    /// Appends an enum's variant: only its name if it has no fields, and otherwise a JSON object.
     const fn case(&mut self, case: &Case) {
         if case.fields.is_empty() {
             return self.quoted(case.name);
@@ -410,7 +439,7 @@ impl Text {
     }
 
     /// Writes the name of a type with its type parameters, such as `Page<Message>`.
-    const fn title(&mut self, of: &Type) {
+    const fn type_name(&mut self, of: &Type) {
         let (name, parameters): (_, &[&Type]) = match *of {
             Type::Plain(name) => (name, &[]),
             Type::Bytes(_) => ("ByteArray", &[]),
@@ -428,7 +457,7 @@ impl Text {
         let mut index = 0;
         while index < parameters.len() {
             self.raw(if index == 0 { "<" } else { ", " });
-            self.title(parameters[index]);
+            self.type_name(parameters[index]);
             index += 1;
         }
         if index > 0 {

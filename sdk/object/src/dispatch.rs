@@ -1,4 +1,9 @@
-//! Routes a call to its method. Only the code that `#[shared_object]` generates uses this module.
+//! Routes a call to its method. This module supports the code that `#[shared_object]` generates,
+//! and programs do not use it directly.
+//!
+//! At compile time, `collect` builds a table of the object's methods, and `describe` builds the
+//! program's *description*, the JSON that lists its fields and methods. At run time, the node calls
+//! the function that `export!` defines, which looks the method up by its id and runs it.
 //!
 //! The following examples test that mistakes are caught at compile time. Two `impl` blocks cannot
 //! use the same method id:
@@ -10,7 +15,7 @@
 //! #[shared_object] impl App { #[getter(1)] fn b(&self) {} }
 //! ```
 //!
-//! That also holds for ids above 255, which are checked in another way:
+//! That also holds for ids above 255, where it is `collect` that detects this duplicate:
 //!
 //! ```compile_fail,E0080
 //! # use smt_object::*;
@@ -19,7 +24,8 @@
 //! #[shared_object] impl App { #[getter(900)] fn c(&self) {} }
 //! ```
 //!
-//! A `#[left]` method needs a `Presence` field, because it would otherwise never run:
+//! A `#[left]` method runs when a user goes offline. It would never run without a `Presence` field,
+//! which tracks who is online:
 //!
 //! ```compile_fail,E0080
 //! # use smt_object::*;
@@ -27,7 +33,7 @@
 //! #[shared_object] impl App { #[left] fn left(&mut self, _user: Address) {} }
 //! ```
 //!
-//! An `#[init]` method cannot have an id, because clients cannot call it:
+//! An `#[init]` method, the constructor, cannot have an id, because clients cannot call it:
 //!
 //! ```compile_fail
 //! # use smt_object::*;
@@ -55,17 +61,19 @@ use crate::state::{Loaded, State};
 /// The method id of `#[init]`. This id and all higher ones are reserved for the SDK.
 pub const INIT: u32 = 0xFFFF_FF00;
 
-/// The method id with which an upgrade fills a new index. The description omits it, so nothing else
-/// can call it.
+/// The id of the method that the ledger calls when an upgrade of the program adds an index to a
+/// table. The description omits this method, so nothing else can call it.
 const FILL_INDEX: u32 = 0xFFFF_FF10;
 
-/// Runs a method: reads its arguments, and returns the bytes of its answer.
+/// A function that decodes a method's arguments, runs the method, and returns its encoded answer.
 pub type Handler = fn(&mut Reader) -> Result<Vec<u8>>;
 
-/// Runs the `#[joined]` or `#[left]` method, if there is one.
+/// A function that runs the `#[joined]` or `#[left]` method for a user, or `None` if the program
+/// has no such method.
 pub type Hook = Option<fn(Address) -> Result<Vec<u8>>>;
 
-/// A group of an object's methods, such as those that one field provides.
+/// A group of an object's methods, such as those of one `impl` block, or those that a `Presence`
+/// field adds.
 pub type Group = &'static [Entry];
 
 /// A method of an object.
@@ -84,12 +92,12 @@ pub struct Entry {
 pub trait Object: State + 'static {
     /// The methods in the program's description.
     const METHODS: &'static [Method];
-    /// The handler of each method, by id. The handlers are kept apart from the descriptions, which
-    /// would otherwise be loaded for each call.
+    /// The handler of each method, by id. The handlers are kept apart from `METHODS`, whose names
+    /// and types would otherwise be loaded into the module's memory for each call.
     const HANDLERS: &'static [(u32, Handler)];
-    /// Runs when a user's first session begins.
+    /// The hook that runs when a user comes online.
     const JOINED: Hook;
-    /// Runs when a user's last session has ended.
+    /// The hook that runs when a user has gone offline.
     const LEFT: Hook;
 }
 
@@ -130,7 +138,8 @@ pub const fn count(mut groups: &[Group]) -> usize {
 }
 
 /// Merges `groups` into one table of methods. Aborts the compilation if two methods share an id, if
-/// there are two receivers, or if a presence hook has no `Presence` field.
+/// there are two `#[receiver]` methods (which handle incoming payments), or if the object has a
+/// `#[joined]` or `#[left]` method but no `Presence` field.
 pub const fn collect<T: Object, const COUNT: usize>(mut groups: &[Group]) -> Methods<COUNT> {
     assert!(
         presence_field(T::FIELDS).is_some() || (T::JOINED.is_none() && T::LEFT.is_none()),
@@ -150,7 +159,7 @@ pub const fn collect<T: Object, const COUNT: usize>(mut groups: &[Group]) -> Met
     let mut filled = 0;
     while let &[mut group, ref rest @ ..] = groups {
         while let [Entry { method, handler }, others @ ..] = group {
-            check_against(method, all.descriptions.split_at(filled).0);
+            check_conflicts(method, all.descriptions.split_at(filled).0);
             (all.descriptions[filled], all.handlers[filled]) = (*method, (method.id, *handler));
             (filled, group) = (filled + 1, others);
         }
@@ -159,7 +168,8 @@ pub const fn collect<T: Object, const COUNT: usize>(mut groups: &[Group]) -> Met
     all
 }
 
-const fn check_against(method: &Method, mut others: &[Method]) {
+/// Aborts the compilation if `method` and one of `others` have the same id, or are both receivers.
+const fn check_conflicts(method: &Method, mut others: &[Method]) {
     while let [other, rest @ ..] = others {
         if method.id == other.id {
             description::fail(&[
@@ -193,26 +203,27 @@ pub(crate) const fn presence_field(mut fields: &[Field]) -> Option<&'static str>
     found
 }
 
-/// The description of an object's program.
+/// Returns the description of an object's program.
 pub const fn describe<T: Object>() -> Text {
     description::json(T::NAME, T::TEXT, T::FIELDS, T::METHODS)
 }
 
-/// Runs a getter.
+/// Loads the object and runs a getter on it.
 pub fn view<T: State, A>(getter: impl FnOnce(&T) -> A) -> A {
     host::scratch(|scratch| scratch.is_getter = true);
     getter(&T::load(&mut Loaded::default()))
 }
 
-/// Runs a mutator, and stores the plain fields that it has changed.
+/// Loads the object and runs a mutator on it. If the mutator succeeds, writes back the changed
+/// fields that hold ordinary values. Collections need no such step, because they write at once.
 pub fn change<T: State, A>(mutator: impl FnOnce(&mut T) -> Result<A>) -> Result<A> {
     let mut loaded = Loaded::default();
     let mut object = T::load(&mut loaded);
     mutator(&mut object).inspect(|_| object.store(&mut loaded))
 }
 
-/// Runs one call, whose arguments have `len` bytes. Returns 0 if the method answers, and 1 if it
-/// refuses.
+/// Runs one call for the node: fetches the `len` bytes of arguments, runs the method, and passes
+/// its encoded answer or error back. Returns 0 for an answer, and 1 for an error.
 #[cfg(target_arch = "wasm32")]
 pub fn run<T: Object>(method: u32, len: u32) -> u32 {
     std::panic::set_hook(Box::new(|panic| host::panicked(&panic.to_string())));
@@ -224,6 +235,7 @@ pub fn run<T: Object>(method: u32, len: u32) -> u32 {
     code
 }
 
+/// Runs the method with this id on encoded arguments, and returns its encoded answer.
 pub(crate) fn handle<T: Object>(method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
     match T::HANDLERS.iter().find(|(id, _)| *id == method) {
         Some((_, handler)) => handler(&mut Reader(arguments)),
@@ -234,11 +246,15 @@ pub(crate) fn handle<T: Object>(method: u32, arguments: &[u8]) -> Result<Vec<u8>
     }
 }
 
+/// Returns whether any of the fields is a table with an index.
 const fn has_indexes(fields: &[Field]) -> bool {
     let [field, rest @ ..] = fields else { return false };
     matches!(&field.kind, Kind::Table(keys, _) if !keys.indexes.is_empty()) || has_indexes(rest)
 }
 
+/// Handles a call of `FILL_INDEX`, which adds the next batch of existing rows to a new index. The
+/// arguments are the key prefix that identifies the index, and the cursor from the previous call.
+/// The answer is the next cursor, or `None` when the index is complete.
 #[inline(never)]
 fn fill_index<T: State>(arguments: &[u8]) -> Result<Vec<u8>> {
     let (prefix, cursor) = <(Vec<u8>, Vec<u8>)>::from_bytes(arguments)?;
@@ -246,7 +262,8 @@ fn fill_index<T: State>(arguments: &[u8]) -> Result<Vec<u8>> {
 }
 
 /// In a unit test, checks the arguments of a method that the test calls directly against the
-/// network's limits, and charges fuel for them. In a module this does nothing.
+/// network's limits, and charges fuel for them. A nesting depth of 1 means that the test has called
+/// the method, and not another method of the object. In WebAssembly this does nothing.
 #[inline(always)]
 pub fn measure_arguments(_is_payable: bool, _write: impl FnOnce(&mut Writer)) {
     #[cfg(not(target_arch = "wasm32"))]
@@ -254,7 +271,7 @@ pub fn measure_arguments(_is_payable: bool, _write: impl FnOnce(&mut Writer)) {
         host::machine::check_payable(_is_payable);
         let mut arguments = Writer::default();
         _write(&mut arguments);
-        host::machine::take_arguments(&arguments.0);
+        host::machine::charge_arguments(&arguments.0);
     }
 }
 
@@ -265,12 +282,13 @@ pub fn measure_answer<A: Answer>(method: impl FnOnce() -> A) -> A {
     let answer = method();
     #[cfg(not(target_arch = "wasm32"))]
     if let (Some(0), Some(value)) = (host::machine::nest(-1), answer.value()) {
-        host::machine::give_answer(&value.to_bytes());
+        host::machine::charge_answer(&value.to_bytes());
     }
     answer
 }
 
-/// Makes a type the object of its module.
+/// Exports a type as the shared object of its WebAssembly module: embeds the description, and
+/// defines the entry point `call`.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! export {

@@ -6,11 +6,11 @@ use crate::host;
 use crate::reach::{Sent, fee, pay, registry};
 
 /// Makes a key or an object a member. The object pays for calls up to a rate limit. Each member has
-/// its own limit, while all other callers share the limit for guests. The member's entry takes some
-/// of the object's storage until [`dismiss`] removes it.
+/// its own limit, while all other callers share the limit for guests. The record of the membership
+/// occupies some of the object's storage until [`dismiss`] removes it.
 ///
-/// Never let callers make themselves members. Keys are free, so a stranger could use up the
-/// object's gas.
+/// Never let callers make themselves members. Keys are free, so a stranger could register any
+/// number of them and use up the object's gas.
 pub fn sponsor(member: Address) {
     host::sponsor(&member, true);
 }
@@ -20,7 +20,8 @@ pub fn dismiss(member: Address) {
     host::sponsor(&member, false);
 }
 
-/// The gas that is left to pay for this object's calls. It is 0 on a network without prices.
+/// Returns the gas that is left to pay for this object's calls. It is 0 on a network without
+/// prices.
 pub fn gas() -> u64 {
     host::gas()
 }
@@ -36,12 +37,14 @@ pub fn buy_gas(amount: u64) -> Sent {
 }
 
 /// Buys as many units of storage for this object as `amount` pays for. Like a purchase of gas, this
-/// is a payment to the registry. The registry returns the change to the `#[receiver]`, or to the
-/// method that [`Sent::then`] names.
+/// is a payment to the registry. The registry refunds any remainder to this object's `#[receiver]`
+/// method, or to the method that [`Sent::then`] names.
 pub fn buy_storage(amount: u64) -> Sent {
     buy(amount, "storage")
 }
 
+/// Pays the registry, with `goods` as the memo. Pays nothing on a network without prices, where the
+/// fee is 0.
 fn buy(amount: u64, goods: &str) -> Sent {
     pay(registry(), if fee() == 0 { 0 } else { amount }, goods)
 }

@@ -1,4 +1,5 @@
-//! Shared objects: a struct with getters and mutators that a whole network keeps and agrees on.
+//! The SDK for writing shared objects. A shared object is a struct with getters and mutators, whose
+//! state the network stores and agrees on. Its program is compiled to a WebAssembly module.
 //!
 //! ```
 //! use smt_object::*;
@@ -23,9 +24,9 @@
 //! }
 //! ```
 //!
-//! Clients call a method by its id, so names may change and ids may not. A method without an id is
-//! private. All state is public. If a mutator returns an error or panics, nothing that it changed
-//! is kept.
+//! Clients call a method by its id, so you can rename a method, but must keep its id. A method
+//! without an id is private. All state is public. If a mutator returns an error or panics, nothing
+//! that it changed is kept.
 //!
 //! | module | contents |
 //! | --- | --- |
@@ -33,7 +34,7 @@
 //! | [`cbor`] | the byte form of these values |
 //! | [`state`] | fields of an object: plain values, [`Value`], [`List`] and [`Event`] |
 //! | [`table`] | [`Table`] and [`Map`]: ordered keys, indexes, queries and pages |
-//! | [`context`] | the caller, the time and the rest of what a method can ask; undeclared events |
+//! | [`context`] | the caller, the time and other facts about the current call; untyped events |
 //! | [`reach`] | payments, calls of other objects, messages, scheduled calls, new objects |
 //! | [`funding`] | members whose calls the object pays for; buying gas and storage |
 //! | [`presence`] | who is online |
@@ -42,7 +43,7 @@
 //! | [`zk`] | zero-knowledge proofs and the Poseidon hash |
 //! | [`call`](mod@call) | what a method can return; [`Refusal`] |
 //! | [`description`] | the description of a program, from which clients are generated |
-//! | [`host`] | the functions that the host offers to a program |
+//! | [`host`] | the functions that the host (the node) offers to a program |
 //! | `test` | objects in unit tests |
 
 // The macros generate paths that start with `::smt_object`, which have to resolve inside this crate
@@ -95,8 +96,9 @@ pub use zk::{groth16_verify, poseidon};
 /// Refuses the call unless the condition holds: `ensure!(caller() == owner(), "not_owner", "only {}
 /// may do this", owner())`.
 ///
-/// Nothing that the call changed is kept. The client receives the kind, which code can match on,
-/// and the text, which is meant for people.
+/// Nothing that the call changed is kept. The client receives the second argument as the error's
+/// kind, which code can match on. The remaining arguments format the error's text, which is meant
+/// for people.
 #[macro_export]
 macro_rules! ensure {
     ($condition:expr, $kind:expr, $($text:tt)+) => {

@@ -1,18 +1,20 @@
-//! Tracks which users are online.
+//! Defines `Presence`, a field with which an object tracks which users are online.
 //!
 //! Each connection of a user is a *session* with a lease, which its client renews. A session ends
 //! when the client leaves or the lease runs out. A single scheduled call, the *sweep*, expires the
 //! leases of all users, so the number of users does not count against the limit of scheduled calls.
 //!
+//! The field is stored as these key-value entries in the object's state:
+//!
 //! | key, after the field's name | value |
 //! | --- | --- |
 //! | none | the number of users who are present |
-//! | `v`, user | the user's presence value. A renewal changes neither this nor the count, so it wakes no watcher |
+//! | `v`, user | the user's presence value. A renewal changes neither this nor the count, so getters that clients watch need not run again |
 //! | `s`, user | the user's `Sessions` |
 //! | `d`, time, user | empty; the key records when the sweep is due to visit the user |
-//! | `r`, user | zeros, which reserve the storage that leaving needs |
+//! | `r`, user | zeros, which reserve storage for scheduling the program's `#[left]` method |
 //!
-//! Presence is a library of ordinary entries and calls, so the ledger needs no notion of sessions.
+//! Presence is built from ordinary entries and calls, so the ledger needs no notion of sessions.
 
 mod methods;
 mod sessions;
@@ -23,14 +25,14 @@ use crate::data::{Address, Data};
 use crate::description::Kind;
 use crate::dispatch::{Group, Object, Probe};
 use crate::host;
-use crate::state::{Stored, key, known, read};
+use crate::state::{Stored, expect_decoded, key, read};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use methods::{JOIN, LEAVE};
-use sessions::{Roster, VALUES};
+use sessions::{SessionStore, VALUES};
 
-/// The users who are connected to the object, each with a value of at most 1 KiB, such as a cursor
-/// or a status. Clients set it with `room.online.join(value)`, and the program only reads it. An
-/// object has at most one such field.
+/// The users who are connected to the object, each with a value of at most 1 KiB, such as a mouse
+/// position or a status. Clients set the value with `room.online.join(value)`, and the program only
+/// reads it. An object has at most one such field.
 ///
 /// ```
 /// # use smt_object::*;
@@ -64,32 +66,33 @@ impl<T: Data> Presence<T> {
     /// Returns the user's value. If the user has several sessions, this is the value that changed
     /// most recently.
     pub fn get(&self, user: &Address) -> Option<T> {
-        read(&Roster(self.name).key(VALUES, user))
+        read(&SessionStore(self.name).key(VALUES, user))
     }
 
-    /// Whether the user has a session.
+    /// Returns whether the user has a session.
     pub fn contains(&self, user: &Address) -> bool {
-        host::read(&Roster(self.name).key(VALUES, user)).is_some()
+        host::read(&SessionStore(self.name).key(VALUES, user)).is_some()
     }
 
-    /// How many users are present.
+    /// Returns how many users are present.
     pub fn len(&self) -> u32 {
-        Roster(self.name).len()
+        SessionStore(self.name).len()
     }
 
-    /// Whether nobody is present.
+    /// Returns whether nobody is present.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// The users and their values, in the order of their addresses. Each step reads one entry.
+    /// Returns the users and their values, in the order of their addresses. Each step reads one
+    /// entry.
     pub fn iter(&self) -> impl Iterator<Item = (Address, T)> + use<T> {
         let prefix = key(self.name, &[VALUES]);
         let mut after = prefix.clone();
         core::iter::from_fn(move || {
             let value;
             (after, value) = host::next(&prefix, &after)?;
-            Some((Address(*after.last_chunk()?), known(T::from_bytes(&value))))
+            Some((Address(*after.last_chunk()?), expect_decoded(T::from_bytes(&value))))
         })
     }
 }
@@ -102,6 +105,7 @@ impl<T: Data> Stored for Presence<T> {
 }
 
 impl<O: Object, T: Data> Probe<(O, Presence<T>)> {
-    /// The methods that a presence field adds to its object.
+    /// The methods that a presence field adds to its object. `#[shared_object]` reads this constant
+    /// for the type of every field, and gets an empty default for all other types.
     pub const METHODS: Group = &methods::all::<O, T>();
 }

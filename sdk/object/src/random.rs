@@ -1,13 +1,13 @@
-//! Random numbers that are the same on every replica.
+//! Random numbers for programs. Every replica that runs a call draws the same numbers.
 //!
 //! Each number is a SipHash-2-4 hash whose key comes from the call's [`seed`]. The hashed message
 //! contains the object's address, and grows with each draw. SipHash is a pseudorandom function, so
 //! knowing some of the numbers reveals nothing about the others.
 //!
 //! **Anyone who can read the shard's log can compute them all.** In an open network that is
-//! everybody, and in a closed one its operators. The sequencer can also try many seeds before it
-//! chooses one, and a program that calls yours can roll back a result that it dislikes. So these
-//! numbers suit games, but not lotteries.
+//! everybody, and in a closed network only the node operators. The sequencer can also try many
+//! seeds before it chooses one, and a program that calls yours can roll back a result that it
+//! dislikes. So these numbers suit games, but not lotteries.
 
 use core::hash::Hasher;
 use core::ops::{Range, RangeInclusive};
@@ -17,8 +17,8 @@ use crate::host::{self, Generator};
 
 const EMPTY: &str = "`random` needs a range that is finite and not empty";
 
-/// A uniformly distributed number: `random(1..=6)`, `random(0..cards.len())`, `random(-1.0..1.0)`.
-/// See [who can predict it](self).
+/// Returns a uniformly distributed number: `random(1..=6)`, `random(0..cards.len())`,
+/// `random(-1.0..1.0)`. See [who can predict it](self).
 ///
 /// # Panics
 /// If the range is empty or infinite, or in a getter that a client calls.
@@ -35,7 +35,7 @@ pub fn shuffle<T>(items: &mut [T]) {
     }
 }
 
-/// `a..b` or `a..=b`, of floats or of integers up to 64 bits.
+/// A range that `random` accepts: `a..b` or `a..=b`, of floats or of integers up to 64 bits.
 #[diagnostic::on_unimplemented(
     message = "`random` takes `a..b` or `a..=b`, of floats or of integers up to 64 bits"
 )]
@@ -82,7 +82,7 @@ macro_rules! floats {
             fn between(low: Self, high: Self, is_inclusive: bool) -> Option<Self> {
                 let fits = |number: &Self| low <= *number && (*number < high || is_inclusive && *number == high);
                 let draw = || {
-                    let share = (next() >> (64 - Self::MANTISSA_DIGITS)) as Self / (1u64 << Self::MANTISSA_DIGITS) as Self;
+                    let share = (next_u64() >> (64 - Self::MANTISSA_DIGITS)) as Self / (1u64 << Self::MANTISSA_DIGITS) as Self;
                     // Interpolate between the ends, because `high - low` could overflow.
                     (low * (1.0 - share) + high * share).clamp(low, high)
                 };
@@ -95,29 +95,36 @@ macro_rules! floats {
 
 floats!(f32 f64);
 
+/// Draws a uniformly distributed number from `0..=last`, by rejection sampling.
 fn up_to(last: u64) -> u64 {
-    let Some(count) = last.checked_add(1) else { return next() };
+    let Some(count) = last.checked_add(1) else { return next_u64() };
     // Reject the lowest 2^64 mod `count` values, which would make some remainders more likely than
     // others.
     let surplus = count.wrapping_neg() % count;
     loop {
-        let bits = next();
+        let bits = next_u64();
         if bits >= surplus {
             return bits % count;
         }
     }
 }
 
-fn next() -> u64 {
+/// Draws 64 random bits, by appending 8 zero bytes to the hashed message and hashing it again. The
+/// hasher is kept until the call ends. A native unit test cannot count instructions, so it is
+/// charged an estimate of the fuel.
+fn next_u64() -> u64 {
     #[cfg(not(target_arch = "wasm32"))]
     host::charge(host::limits::RANDOM_FUEL);
-    let mut generator = host::scratch(|scratch| scratch.generator.take()).unwrap_or_else(seeded);
+    let mut generator =
+        host::scratch(|scratch| scratch.generator.take()).unwrap_or_else(new_generator);
     generator.write(&[0; 8]);
     host::scratch(|scratch| scratch.generator.insert(generator).finish())
 }
 
+/// Creates the hasher for this call. The first half of the seed is its key. The second half and the
+/// object's address begin the hashed message.
 #[cold]
-fn seeded() -> Generator {
+fn new_generator() -> Generator {
     let seed = seed();
     let key = |half: usize| u64::from_le_bytes(seed.as_chunks().0[half]);
     #[expect(deprecated, reason = "see `Generator`")]

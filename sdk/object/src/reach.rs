@@ -1,10 +1,14 @@
-//! What a mutator can do beyond its object: pay, call other objects, send messages, schedule calls,
-//! create objects.
+//! The functions with which a mutator acts outside its object's state: it can pay, call other
+//! objects, send messages, schedule calls and create objects.
 //!
-//! If the mutator returns an error or panics, none of it happens.
+//! If the mutator returns an error or panics, none of these actions takes effect.
 //!
-//! A *family* is a group of objects that can call each other directly. Other objects are reached by
-//! messages, which run later.
+//! A *family* is a group of objects that always share a shard, and so can call each other directly.
+//! Any other object is reached by a *message*, which is a call that runs later. The message's
+//! outcome returns to the sender as a *reply*: either the method's answer or its error, a
+//! *refusal*.
+//!
+//! Amounts are in *base units*, the smallest unit of the network's money.
 
 use crate::call::{Refusal, Result};
 use crate::data::{Address, Data};
@@ -14,8 +18,8 @@ use crate::host;
 /// The first byte of a memo that encodes a method call. The method's id and the arguments follow.
 pub(crate) const CALL_MARK: u8 = 0xff;
 
-/// A payment to this object, as its `#[receiver]` gets it. The payer is
-/// [`caller()`](crate::caller).
+/// A payment to this object, as it is passed to the program's `#[receiver]` method, which handles
+/// incoming payments. The payer is [`caller()`](crate::caller).
 #[derive(crate::Data, Debug, Clone, PartialEq, Eq)]
 pub struct Payment {
     /// The amount, in base units. [`balance`] already includes it.
@@ -38,7 +42,8 @@ pub struct Reply {
 impl Reply {
     /// Decodes the reply. The inner result is the other object's answer or refusal. The outer
     /// result is an error if the answer is not a `T`. Such an answer must not look like a refusal,
-    /// because the other object has accepted the message and acted on it.
+    /// because the other object has accepted the message and acted on it. If `T` is `()`, any
+    /// answer is accepted and ignored.
     pub fn open<T: Data>(self) -> Result<Result<T>> {
         if let Some((kind, text)) = self.refusal {
             return Ok(Err(Refusal { kind, text }));
@@ -57,6 +62,8 @@ impl Reply {
 pub struct Sent(u32);
 
 impl Sent {
+    /// Counts one more payment or message of this call, and returns a handle with that count. `gas`
+    /// and `then` check the count, because the node applies them to whatever was sent last.
     fn next() -> Sent {
         host::scratch(|scratch| {
             scratch.sent += 1;
@@ -68,8 +75,8 @@ impl Sent {
     /// 1,000,000. The message runs with that much fuel, up to the limit for any call. On a network
     /// with prices, the sending call pays for all of the gas, whether or not the message uses it.
     ///
-    /// Ends the call with `bad_gas` if the amount is out of range, if gas was already declared, or
-    /// if this is a payment, whose fee buys it 2,000,000 gas.
+    /// Aborts the call with `bad_gas` if the amount is out of range, if gas was already declared,
+    /// or if this is a payment, whose fee buys it 2,000,000 gas.
     ///
     /// # Panics
     /// If the call has sent another payment or message since this one.
@@ -105,7 +112,7 @@ impl Sent {
     /// ```
     ///
     /// # Panics
-    /// If the call has sent something else since.
+    /// If the call has sent another payment or message since this one.
     pub fn then(self, method: u32, arguments: impl Arguments) {
         assert!(
             host::scratch(|scratch| scratch.sent) == self.0,
@@ -138,29 +145,30 @@ arguments!((A)(A B)(A B C)(A B C D)(A B C D E)(A B C D E F));
 arguments!((A B C D E F G)(A B C D E F G H)(A B C D E F G H I)(A B C D E F G H I J));
 arguments!((A B C D E F G H I J K)(A B C D E F G H I J K L));
 
-/// What the object has received and not spent, in base units.
+/// Returns what the object has received and not spent, in base units.
 pub fn balance() -> u64 {
     host::balance()
 }
 
-/// The money that arrived with this call, in base units. It comes with a message to a payable
-/// mutator, or is returned with a reply. [`balance`] includes it.
+/// Returns the money that arrived with this call, in base units. It comes with a message to a
+/// payable mutator, or is returned with a reply. [`balance`] includes it.
 pub fn amount() -> u64 {
     host::amount()
 }
 
-/// What each [`pay`] costs the object beside its amount, in base units. It never changes, and is 0
-/// on a network without prices.
+/// Returns the fee that each [`pay`] costs the object in addition to the amount, in base units. It
+/// never changes, and is 0 on a network without prices.
 pub fn fee() -> u64 {
     host::fee()
 }
 
-/// Pays an account or object of any shard, and the network's [`fee`]. An amount of 0 does nothing.
-/// The money arrives within one or two epochs, and up to six more in a network of over 27 shards.
+/// Pays `amount` to an account or object of any shard. This object also pays the network's [`fee`].
+/// An amount of 0 does nothing. The money arrives within one or two epochs. It can take up to six
+/// more epochs in a network of over 27 shards.
 ///
-/// Ends the call with `insufficient_funds` unless the balance covers both, and with `bad_payment`
-/// if the memo has more than 64 bytes or the payee is this object. A payment to an object is a
-/// message like that of [`send`], which calls its `#[receiver]`.
+/// Aborts the call with `insufficient_funds` unless the balance covers the amount and the fee, and
+/// with `bad_payment` if the memo has more than 64 bytes or the payee is this object. A payment to
+/// an object is a message like that of [`send`], and calls the payee's `#[receiver]`.
 pub fn pay(payee: Address, amount: u64, memo: &str) -> Sent {
     host::pay(&payee, amount, memo.as_bytes());
     Sent::next()
@@ -185,27 +193,30 @@ pub fn call<T: Data>(object: Address, method: u32, arguments: impl Arguments) ->
 /// one. For the program's hash, see [`program()`](crate::program) and `smt-node object publish`.
 ///
 /// # Errors
-/// The refusal of `init`, or `call_failed`, `unknown_program`, `too_few_units`; `not_allowed`
-/// within an `init`.
+/// The refusal of `init`, or `call_failed`, `unknown_program` or `too_few_units`. The error is
+/// `not_allowed` if `create` is itself called from an `init`.
 pub fn create(program: [u8; 32], arguments: impl Arguments) -> Result<Address> {
     const CREATE: u32 = 3;
     invoke(registry(), CREATE, &(program, arguments.array()).array())
 }
 
-/// The registry of this shard. An object that owns others manages them with messages to it.
+/// Returns the address of this shard's registry. An object that owns other objects manages them by
+/// sending messages to the registry.
 pub fn registry() -> Address {
     Address(host::registry())
 }
 
 /// Removes this object once the call has succeeded. Its state and scheduled calls are deleted, and
-/// its money and deposit go to its owner.
+/// its money and the deposit for its storage go to its owner.
 ///
-/// Ends the call with `pending` if a message of this object still waits for its reply. Destroy it
-/// in the method that takes the last reply.
+/// Aborts the call with `pending` if a message of this object still waits for its reply. In that
+/// case, destroy the object in the method that handles the last reply.
 pub fn destroy() {
     host::destroy();
 }
 
+/// Calls another object with encoded arguments, and decodes the result. The node returns the byte 0
+/// followed by the answer, or the byte 1 followed by the refusal's kind and text.
 fn invoke<T: Data>(object: Address, method: u32, arguments: &[u8]) -> Result<T> {
     let result = host::invoke(&object, method, arguments);
     if result[0] == 0 {
@@ -223,7 +234,7 @@ fn invoke<T: Data>(object: Address, method: u32, arguments: &[u8]) -> Result<T> 
 /// method has 1,000,000 fuel, unless [`Sent::gas`] declares another amount.
 ///
 /// Until its reply has run, the message takes about 3.5 KiB of this object's storage. The call
-/// fails with `state_full` if that is not free.
+/// fails with `state_full` if the object has less free storage than that.
 pub fn send(object: Address, method: u32, arguments: impl Arguments) -> Sent {
     host::send(&object, method, &arguments.array());
     Sent::next()
@@ -267,7 +278,7 @@ pub fn schedule_every(milliseconds: u64, method: u32, arguments: impl Arguments)
     )
 }
 
-/// Cancels a scheduled call. Does nothing if it no longer waits.
+/// Cancels a scheduled call. Does nothing if the call is no longer scheduled.
 pub fn cancel(number: u64) {
     host::cancel(number);
 }

@@ -1,4 +1,5 @@
-//! The types that the fields of an object can have.
+//! The types that the fields of a shared object can have, and how they are loaded from and stored
+//! at the *host*, the node that runs the program.
 //!
 //! - A *plain* field is an ordinary value such as a `u32`. It is read before each call and written
 //!   back if it has changed, so it suits small values.
@@ -27,10 +28,11 @@ pub trait State: Sized {
     const NAME: &'static str;
     /// The struct's doc comment.
     const TEXT: &'static str;
-    /// The fields in the program's description.
+    /// The fields, for the program's description (the JSON that lists its state and methods).
     const FIELDS: &'static [Field];
 
-    /// Reads the plain fields.
+    /// Builds the object at the start of a call. Only the plain fields are read, and their bytes
+    /// are recorded in `loaded`.
     fn load(loaded: &mut Loaded) -> Self;
     /// Writes the plain fields that have changed.
     fn store(&self, loaded: &mut Loaded);
@@ -38,14 +40,15 @@ pub trait State: Sized {
     fn fill_index(prefix: &[u8], cursor: &[u8]) -> Option<Filled>;
 }
 
-/// The result of one step of filling an index: the cursor for the next step, or `None` after the
-/// last.
+/// The result of one step of adding a table's existing rows to a new index: the cursor for the next
+/// step, or `None` after the last.
 pub type Filled = Result<Option<Vec<u8>>, Refusal>;
 
 /// The bytes that the plain fields had when the call began, in the order of the fields.
 #[derive(Debug, Default)]
 pub struct Loaded {
     fields: Vec<Option<Vec<u8>>>,
+    /// The number of fields that `store` has processed, and so the index of the next field.
     stored: usize,
 }
 
@@ -60,7 +63,7 @@ pub struct Loaded {
     note = "instead of `HashMap` use `Map`, instead of `usize` use `u32` or `u64`"
 )]
 pub trait Stored: Sized {
-    /// The field in the program's description.
+    /// How the field appears in the program's description.
     const KIND: Kind;
     /// Loads the field called `name`.
     fn load(name: &'static str) -> Self;
@@ -71,8 +74,9 @@ pub trait Stored: Sized {
     }
     /// Writes a plain field, if it has changed.
     fn store(&self, _name: &'static str, _: &mut Loaded) {}
-    /// Fills a new index during an upgrade. If this field has the index whose entries start with
-    /// `prefix`, this adds rows after `cursor` to it. Otherwise it returns `None`.
+    /// Runs one step of filling an index that an upgrade of the program has added to a table.
+    /// `prefix` is the start of the index's keys, and identifies the index. Adds a batch of the
+    /// rows after `cursor`, or returns `None` if the index does not belong to this field.
     fn fill_index(_name: &'static str, _prefix: &[u8], _cursor: &[u8]) -> Option<Filled> {
         None
     }
@@ -83,12 +87,15 @@ impl<T: Data + Default> Stored for T {
     fn load(name: &'static str) -> Self {
         read(&key(name, &[])).unwrap_or_default()
     }
+    /// Reads the field and records its bytes. A field that was never written has its default value.
     fn load_noting(name: &'static str, loaded: &mut Loaded) -> Self {
         let bytes = host::read(&key(name, &[]));
-        let value = bytes.as_ref().map(|bytes| known(T::from_bytes(bytes)));
+        let value = bytes.as_ref().map(|bytes| expect_decoded(T::from_bytes(bytes)));
         loaded.fields.push(bytes);
         value.unwrap_or_default()
     }
+    /// Writes the field unless its bytes are unchanged. Fields must be stored in the order in which
+    /// they were loaded.
     fn store(&self, name: &'static str, loaded: &mut Loaded) {
         let bytes = self.to_bytes();
         if !loaded.fields[loaded.stored].as_ref().is_some_and(|old| are_equal(old, &bytes)) {
@@ -98,7 +105,7 @@ impl<T: Data + Default> Stored for T {
     }
 }
 
-/// Compares two byte strings, 16 bytes at a time. In a module, `==` compares byte by byte, which
+/// Compares two byte strings, 16 bytes at a time. In WebAssembly, `==` compares byte by byte, which
 /// costs more fuel than writing the bytes would.
 fn are_equal(one: &[u8], other: &[u8]) -> bool {
     let ((words, rest), (other_words, other_rest)) = (one.as_chunks(), other.as_chunks());
@@ -114,8 +121,8 @@ pub fn old<T: Stored>(name: &'static str) -> T {
     T::load(name)
 }
 
-/// An event that clients can follow, with values of one type. It has the name and the doc comment
-/// of its field, and generated clients have a typed stream for it.
+/// An event that clients can subscribe to, with values of one type. It has the name and the doc
+/// comment of its field, and generated clients have a typed stream for it.
 ///
 /// ```
 /// # use smt_object::*;
@@ -134,7 +141,8 @@ pub fn old<T: Stored>(name: &'static str) -> T {
 /// }
 /// ```
 ///
-/// [`emit`](crate::emit) takes any type, so a method cannot pass it the name of a declared event:
+/// [`emit`](crate::emit) accepts any type, and so could send clients a value that they cannot
+/// decode. Passing it the name of a declared event is therefore a compile error:
 ///
 /// ```compile_fail,E0080
 /// # use smt_object::*;
@@ -155,8 +163,8 @@ pub struct Event<T> {
 }
 
 impl<T: Data> Event<T> {
-    /// Sends the value to the clients that follow the object, unless the call fails. Costs as much
-    /// fuel as writing an entry.
+    /// Sends the value to the clients that subscribe to the object, unless the call fails. Costs as
+    /// much fuel as writing an entry.
     pub fn emit(&mut self, value: &T) {
         host::emit(self.name, &value.to_bytes());
     }
@@ -196,12 +204,12 @@ pub struct List<T> {
 }
 
 impl<T: Data> List<T> {
-    /// How many values there are.
+    /// Returns how many values there are.
     pub fn len(&self) -> u32 {
         read(&key(self.name, &[])).unwrap_or(0)
     }
 
-    /// Whether there are no values.
+    /// Returns whether there are no values.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -226,7 +234,7 @@ impl<T: Data> List<T> {
         index
     }
 
-    /// Removes the last value.
+    /// Removes and returns the last value, or returns `None` if the list is empty.
     pub fn pop(&mut self) -> Option<T> {
         let last = self.len().checked_sub(1)?;
         let value = self.get(last);
@@ -235,7 +243,7 @@ impl<T: Data> List<T> {
         value
     }
 
-    /// The last `count` values, in the order of the list.
+    /// Returns the last `count` values, in the order of the list.
     pub fn last(&self, count: u32) -> Vec<T> {
         let len = self.len();
         (len.saturating_sub(count)..len).filter_map(|index| self.get(index)).collect()
@@ -246,6 +254,8 @@ impl<T: Data> List<T> {
     }
 }
 
+/// Implements `Stored` for types that read on demand, so that loading only records the field's
+/// name.
 macro_rules! stored {
     ($($type:ident<$($part:ident),+>)+) => { $(
         impl<$($part: Data),+> Stored for $type<$($part),+> {
@@ -259,6 +269,8 @@ macro_rules! stored {
 
 stored! { Value<T> List<T> }
 
+/// Builds the key of an entry of the field `name`: the name, a zero byte, and `rest`. Panics if the
+/// key is too long.
 pub(crate) fn key(name: &str, rest: &[u8]) -> Vec<u8> {
     let key = [name.as_bytes(), &[0], rest].concat();
     assert!(
@@ -270,13 +282,14 @@ pub(crate) fn key(name: &str, rest: &[u8]) -> Vec<u8> {
 }
 
 pub(crate) fn read<T: Data>(key: &[u8]) -> Option<T> {
-    host::read(key).map(|bytes| known(T::from_bytes(&bytes)))
+    host::read(key).map(|bytes| expect_decoded(T::from_bytes(&bytes)))
 }
 
 pub(crate) fn write<T: Data>(key: &[u8], value: &T) {
     write_bytes(key, &value.to_bytes());
 }
 
+/// Writes an entry. If the value is too large, panics with a message that names the field.
 fn write_bytes(key: &[u8], bytes: &[u8]) {
     assert!(
         bytes.len() <= VALUE_BYTES_MAX,
@@ -289,6 +302,6 @@ fn write_bytes(key: &[u8], bytes: &[u8]) {
 
 /// Unwraps a value that was decoded from the object's state. Decoding cannot fail, because the host
 /// refuses an upgrade whose types do not fit what is stored.
-pub(crate) fn known<T>(value: Result<T, Malformed>) -> T {
+pub(crate) fn expect_decoded<T>(value: Result<T, Malformed>) -> T {
     value.expect("a stored value has another type")
 }

@@ -1,5 +1,5 @@
-//! Collections with ordered keys: [`Table`], and [`Map`] for simple cases. A [`Query`] reads ranges
-//! of both, and cuts them into a [`Page`].
+//! Collections with ordered keys for an object's state: [`Table`], and [`Map`] for simple cases. A
+//! [`Query`] reads a range of either, and can return it one [`Page`] at a time.
 //!
 //! A key is any [`Data`](crate::Data) without floats. Keys have the order that `#[derive(Ord)]`
 //! gives, and a handwritten `Ord` is ignored. An enum in a key must declare its variants in the

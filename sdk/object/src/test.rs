@@ -1,4 +1,5 @@
-//! Objects in unit tests: no network, no WebAssembly, and a clock that the test sets.
+//! Runs shared objects in unit tests, without a network or WebAssembly, and with a clock that the
+//! test controls.
 //!
 //! ```
 //! # use smt_object::{*, test::{Local, user}};
@@ -17,9 +18,11 @@
 //! assert_eq!(counter.get(|counter| counter.total()), 5);
 //! ```
 //!
-//! Calls run under the network's [`limits`]. They pay its prices for host functions, and an
-//! estimate for the SDK's encoding and decoding. The program's own instructions, its memory, its
-//! storage quota and its gas are not counted. [`Local::dry_run`] runs the real module.
+//! Calls run under the network's [`limits`]. They are charged the network's fuel for each function
+//! of the node that they use, such as reading state, and an estimate for the SDK's encoding and
+//! decoding. The program's own instructions, its memory, its storage quota and its gas are not
+//! counted. [`Local::dry_run`] runs the compiled WebAssembly module, and so measures the exact
+//! fuel.
 
 mod dry_run;
 mod local;
@@ -30,12 +33,12 @@ pub use local::{Local, Outcome};
 
 use crate::data::Address;
 
-/// The address of a user, by number.
+/// Returns a made-up address for the test user with this number.
 pub const fn user(number: u8) -> Address {
     Address([number; 32])
 }
 
-/// An address for an object, by number. Give it to [`Local::put`].
+/// Returns a made-up address for the test object with this number, for use with [`Local::put`].
 pub fn address(number: u8) -> Address {
     Address::of_object([number; 32])
 }

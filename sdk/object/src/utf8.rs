@@ -1,6 +1,8 @@
-//! Validates UTF-8 with little fuel. The standard library's check takes over 100 fuel a byte for
-//! most languages, because the engine charges for all branches of a loop. The automaton here has no
-//! branches.
+//! Validates the UTF-8 of the strings that a program decodes, with little fuel.
+//!
+//! The standard library's check takes over 100 fuel a byte for text in most human languages,
+//! because the WebAssembly engine charges for all branches of a loop, taken or not. This file uses
+//! a finite automaton without branches instead.
 
 /// The states of the automaton. A state's value is the bit offset of its 6-bit field in a row of
 /// [`NEXT`]. State 0 is the error state, which is never left.
@@ -53,6 +55,8 @@ pub(crate) fn text(bytes: &[u8]) -> Option<&str> {
     (is_ascii(bytes) || is_utf8(bytes)).then(|| unsafe { str::from_utf8_unchecked(bytes) })
 }
 
+/// Runs the automaton over `bytes`, four bytes in each iteration, and returns whether it ends in
+/// `START`. Shifting a byte's row by the current state leaves the next state in the low six bits.
 #[inline(never)]
 fn is_utf8(bytes: &[u8]) -> bool {
     let step = |state: u64, byte: &u8| NEXT[usize::from(*byte)] >> (state & 63);
@@ -62,6 +66,8 @@ fn is_utf8(bytes: &[u8]) -> bool {
     rest.iter().fold(state, step) & 63 == START
 }
 
+/// Returns whether no byte has its top bit set, by ORing the input together in 64-bit words. The
+/// last eight bytes are read as an extra word, which covers any remainder.
 fn is_ascii(bytes: &[u8]) -> bool {
     let word = |bytes: &[u8; 8]| u64::from_le_bytes(*bytes);
     let Some(last) = bytes.last_chunk() else { return bytes.iter().all(u8::is_ascii) };

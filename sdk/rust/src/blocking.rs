@@ -1,4 +1,4 @@
-//! The client for code without `async`.
+//! The blocking form of this client library, for applications that do not use `async`.
 //!
 //! Each type here wraps the asynchronous type of the same name, and waits for its futures with
 //! [`block_on`]. One background thread serves the sockets of all blocking connections. Every type

@@ -1,21 +1,24 @@
-//! Calls that change an object.
+//! Signs and sends operations, the calls that change a shared object, and retries them safely.
 //!
 //! A call is signed once and resent as the same bytes, so it runs at most once, whatever an
-//! endpoint answers. An error before the signature means that nothing has happened. After the
-//! signature, every failure to get an outcome is reported as `outcome_unknown`.
+//! endpoint answers. An error before signing means that nothing has happened. After signing, a
+//! timeout or a lost connection is reported as `outcome_unknown`, because the call might have run.
 //!
 //! Each call has a seq in a *lane*, which is a sequence of one caller's calls that the shard runs
-//! in order. A signed call is *open* until its caller has received the outcome.
+//! in order. A signed call is *open* until its caller has received the outcome. If the connection
+//! has a journal, open calls are stored there and can be finished after a restart.
 //!
 //! An endpoint can *turn a call away* without accepting it. It does so if nobody pays for the
 //! call's gas. It also runs each call by a guest as a trial first, and turns the call away if the
-//! trial fails. But an earlier attempt to send the same call may have been accepted, and the call
-//! could then still run. So being turned away is final only if there was no such attempt, or once
-//! the call has expired.
+//! trial fails.
+//!
+//! However, an earlier attempt to send the same call may have been accepted, and the call could
+//! then still run. So being turned away is final only if there was no such attempt, or once the
+//! call has expired.
 
 mod journal;
 
-use crate::connection::{PATIENCE, TIMEOUT_MAX};
+use crate::connection::{DEFAULT_TIMEOUT, TIMEOUT_MAX};
 use crate::error::{digest_field, field, hex_field, unreadable};
 use crate::key::random;
 use crate::lane::{Lane, now_us};
@@ -31,17 +34,17 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The fuel limit with which every call is signed. It is the registry's limit, and a node lowers it
-/// to the limit of the called object.
+/// The fuel limit with which every call is signed. It is the limit for calls of the registry, which
+/// is the highest, and a node lowers it to the limit of the called object.
 const FUEL: u64 = 60_000_000;
-/// How far a shard's time may be ahead of this machine's, in microseconds. One day covers a clock
-/// that was set to the wrong time zone. A node that lies about the time could delay a call by up to
-/// this long.
+/// How far a shard's time is allowed to be ahead of this machine's, in microseconds. One day covers
+/// a clock that was set to the wrong time zone. A node that lies about the time could extend a
+/// call's expiry, and so delay the call, by up to this long.
 const AHEAD_US_MAX: i64 = 86_400_000_000;
 /// How long to wait for the outcome of a signed call. The call is resent until it expires, and then
 /// for another half minute. That is still useful, because a node answers an expired call with its
-/// outcome.
-const OUTCOME_PATIENCE: Duration = Duration::from_micros(CALL_US).saturating_add(PATIENCE);
+/// outcome if the call has run.
+const OUTCOME_TIMEOUT: Duration = Duration::from_micros(CALL_US).saturating_add(DEFAULT_TIMEOUT);
 /// The error kinds that tell a user that nothing was sent. They are never reported for a signed
 /// call, even if the endpoint returns them.
 const UNSENT: &[&str] = &[
@@ -107,8 +110,8 @@ impl Sent {
 }
 
 impl Connection {
-    /// The calls in the [journal](crate::Builder::journal) whose outcome no caller has received and
-    /// that no process is sending, oldest first. Without a journal there are none.
+    /// Returns the calls in the [journal](crate::Builder::journal) whose outcome no caller has
+    /// received and that no process is sending, oldest first. Without a journal there are none.
     pub async fn open_calls(&self) -> Result<Vec<OpenCall>> {
         let Some(folder) = self.journal() else { return Ok(Vec::new()) };
         let network = self.network().await?;
@@ -123,8 +126,8 @@ impl Connection {
         Ok(Journal::new(folder, network.hash()).list().await?.into_iter().map(open).collect())
     }
 
-    /// Resends an open call as the same bytes, and returns its outcome. It stays open if no node
-    /// answers in time.
+    /// Resends an open call as the same bytes, and returns its outcome. The call stays open if no
+    /// node answers in time.
     pub async fn finish_call(&self, call: &OpenCall) -> Result<Outcome> {
         let (sent, record) = self.resend(call).await;
         sent.report(record)
@@ -141,7 +144,7 @@ impl Connection {
     }
 
     /// Signs a call, records it in the journal if there is one, and sends it. The next call reuses
-    /// the lane only if this one is known to have run, and otherwise opens a new lane.
+    /// the lane only if this call is known to have run, and otherwise opens a new lane.
     pub(crate) async fn operate(
         &self,
         signer: &Checked,
@@ -201,7 +204,7 @@ impl Connection {
             arguments: Bounded::truncated(check_length(arguments)?.to_vec()),
         };
         let signature = self
-            .within(self.since(start).deadline(OUTCOME_PATIENCE), signer.sign(operation.id().0))
+            .within(self.since(start).deadline(OUTCOME_TIMEOUT), signer.sign(operation.id().0))
             .await?;
         Ok((SignedOperation { operation, signature }, Lane { next: lane.next + 1, ..lane }))
     }
@@ -210,6 +213,9 @@ impl Connection {
         self.journal().map(|folder| Journal::new(folder, network.hash()))
     }
 
+    /// Opens a lane with a random number. Also measures how far the time of the object's shard is
+    /// ahead of the local clock, because a call's expiry is in the shard's time. Fails with
+    /// `wrong_clock` if that exceeds `AHEAD_US_MAX`.
     async fn new_lane(&self, object: Address) -> Result<Lane> {
         let params = json!({ "object": object.to_string() });
         let time_us: u64 =
@@ -227,6 +233,8 @@ impl Connection {
         Ok(Lane { number: u64::from_le_bytes(random()), next: 0, ahead_us, opened_at_us })
     }
 
+    /// Resends an open call. Returns the result together with the call's record in the journal, if
+    /// any, which `Sent::report` removes if the call is settled.
     async fn resend(&self, call: &OpenCall) -> (Sent, Option<Record>) {
         let start = Instant::now();
         let record = match self.network().await {
@@ -238,8 +246,9 @@ impl Connection {
         (self.since(start).send(&call.signed, call.object, true).await, record)
     }
 
-    /// Resends the signed call until the answer is definite or the time is up. `is_resent` means
-    /// that the call was sent before, so an endpoint may already have accepted it.
+    /// Submits the signed call repeatedly, until it gets an outcome or a permanent error, or times
+    /// out. `is_resent` means that the call was sent before, so an endpoint may already have
+    /// accepted it.
     async fn send(&self, signed: &SignedOperation, object: Address, is_resent: bool) -> Sent {
         let (params, id) =
             (json!({ "operation": hex::encode(signed.to_bytes()) }), signed.operation.id().0);
@@ -254,39 +263,40 @@ impl Connection {
             })
         };
         let others = AtomicUsize::new(self.endpoint_count() - 1);
-        let has_other =
+        let take_other_endpoint =
             || others.fetch_update(SeqCst, SeqCst, |others| others.checked_sub(1)).is_ok();
         let (deadline, may_be_accepted) =
-            (self.deadline(OUTCOME_PATIENCE), AtomicBool::new(is_resent));
+            (self.deadline(OUTCOME_TIMEOUT), AtomicBool::new(is_resent));
         let turned_away = Mutex::new(None);
         let attempt = || async {
-            let is_in_doubt = may_be_accepted.swap(true, SeqCst);
+            let maybe_accepted_earlier = may_be_accepted.swap(true, SeqCst);
             self.call("smt_submitOperation", &params).await.and_then(read).map_err(|mut error| {
                 // Decide whether to retry. `seq_conflict` means that this replica has another call
                 // at our seq, but other replicas may still choose ours. And if one endpoint has
                 // forgotten the outcome, another may still know it.
                 let may_still_win = error.is(&["seq_conflict"]);
                 let is_forgotten = error.is(&["outcome_unknown", "pruned"]);
-                error.retryable |= may_still_win || (is_forgotten && has_other());
+                error.retryable |= may_still_win || (is_forgotten && take_other_endpoint());
                 if is_turned_away(&error) {
                     *lock(&turned_away) = Some(Error { retryable: false, ..error.clone() });
                     let wait = Duration::from_millis(error.number("retry_after_ms").unwrap_or(0));
                     let is_worth_waiting =
                         wait < deadline.saturating_duration_since(Instant::now());
                     error.retryable =
-                        is_in_doubt || error.is(&["rate_used_up"]) && is_worth_waiting;
+                        maybe_accepted_earlier || error.is(&["rate_used_up"]) && is_worth_waiting;
                 }
                 // If this attempt was certainly not accepted, restore `may_be_accepted` to the
                 // value that it had before the attempt.
                 let is_unaccepted =
                     is_turned_away(&error) || error.is(&["rate_limited", "unreachable"]);
                 if is_unaccepted {
-                    may_be_accepted.store(is_in_doubt, SeqCst);
+                    may_be_accepted.store(maybe_accepted_earlier, SeqCst);
                 }
                 error
             })
         };
         let outcome = self.repeat(deadline, attempt).await;
+        // Remember the ordinal, so that later reads of the object reflect this call.
         self.objects().shared(object).saw(ordinal(&outcome).unwrap_or(0));
         let Err(error) = outcome else { return Sent::Settled(outcome) };
         let cannot_run = !may_be_accepted.into_inner() || error.is(&["operation_expired"]);
@@ -315,14 +325,14 @@ pub(crate) fn check_length(arguments: &[u8]) -> Result<&[u8]> {
     Ok(arguments)
 }
 
-/// Whether the endpoint refused to accept a call, because nobody pays for it or because it failed
-/// the trial run for guests.
+/// Returns whether the endpoint refused to accept a call, because nobody pays for it or because it
+/// failed the trial run for guests.
 fn is_turned_away(error: &Error) -> bool {
     (error.is(&["no_gas", "rate_used_up"]) || error.details.contains_key("tried"))
         && error.number("ordinal").is_none()
 }
 
-/// The ordinal of a call that has run, whether it has succeeded or failed.
+/// Returns the ordinal of a call that has run, whether it has succeeded or failed.
 fn ordinal(outcome: &Result<Outcome>) -> Option<u64> {
     outcome.as_ref().map_or_else(|error| error.number("ordinal"), |outcome| Some(outcome.ordinal))
 }

@@ -1,12 +1,14 @@
-//! A connection to a network, with retries and failover between its endpoints.
+//! A client's connection to a network, with retries and failover between *endpoints*, the nodes
+//! whose JSON-RPC URLs the user has listed.
 //!
-//! A connection has one socket at a time. [`Connection::call`] makes one attempt on it.
-//! [`Connection::repeat`] retries until a deadline, and fails over to the next endpoint after an
-//! error that another endpoint might not return. Once the genesis is known, only endpoints that
+//! A connection uses one WebSocket at a time, its *link*. [`Connection::call`] makes one attempt on
+//! it. [`Connection::repeat`] retries until a deadline, and fails over to the next endpoint after
+//! an error that another endpoint might not return. Once the genesis is known, only endpoints that
 //! report that genesis are used.
 //!
-//! The *turn* counts failovers. A caller notes it before an attempt and passes it back after a
-//! failure, so that many callers who hit the same failure cause only one failover.
+//! Many concurrent requests can hit the same failure, but should cause only one failover. So the
+//! connection counts its failovers, and this count is called the *turn*. A request reads the turn
+//! before an attempt. After a failure, the request fails over only if the turn is still the same.
 
 mod builder;
 mod download;
@@ -34,10 +36,12 @@ use tokio::time::{self, Instant};
 use tokio_tungstenite::tungstenite::http::Uri;
 
 /// The default timeout.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
+pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest timeout. A longer one could overflow the clock.
 pub(crate) const TIMEOUT_MAX: Duration = Duration::from_secs(30 * 365 * 24 * 3_600);
+/// The initial backoff between attempts, in milliseconds.
 const PAUSE_MS_MIN: u64 = 50;
+/// The maximum pause between attempts, in milliseconds.
 const PAUSE_MS_MAX: u64 = 2_000;
 /// The error kinds that cause a failover, because another endpoint may do better. Socket errors
 /// need not be listed, because a failed socket is replaced anyway.
@@ -53,7 +57,7 @@ const FAILOVER_KINDS: &[&str] = &[
 ];
 
 /// A connection to one of several endpoints of a network, which fails over to the next when
-/// necessary. All calls and watches share one WebSocket.
+/// necessary. All calls and watches (subscriptions) share one WebSocket.
 ///
 /// Clones share the connection, which closes when the last of them is dropped. Its futures need a
 /// tokio runtime. Drop a future to cancel it.
@@ -71,20 +75,25 @@ pub struct Connection {
     pub(crate) payer: Payer,
 }
 
+/// The state that all clones of a connection share.
 struct Inner {
     endpoints: Vec<Uri>,
-    /// The genesis hash that the user has named.
+    /// The genesis hash that the user has configured.
     genesis: Option<Digest>,
+    /// The genesis file, if the user has supplied it.
     genesis_file: Option<Vec<u8>>,
+    /// Unfinished downloads of the genesis file.
     downloads: download::Downloads,
     network: OnceCell<Network>,
     route: Mutex<Route>,
     /// A lock that is held while a socket is being opened, so that only one is opened at a time.
     opening: tokio::sync::Mutex<()>,
     is_closed: watch::Sender<bool>,
+    /// For each shared object in use, the highest ordinal seen and the callers' lanes.
     objects: Objects,
 }
 
+/// The current link and the state of failover.
 #[derive(Default)]
 struct Route {
     link: Option<Arc<Link>>,
@@ -122,7 +131,7 @@ impl Connection {
         Connection::builder(endpoints).build()
     }
 
-    /// Prepares a connection with a genesis or a journal.
+    /// Returns a builder, with which you can set options such as the genesis hash and a journal.
     pub fn builder(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Builder {
         Builder::new(endpoints)
     }
@@ -136,7 +145,7 @@ impl Connection {
     }
 
     /// Returns a handle to this connection whose requests log in with `signer` if the endpoint asks
-    /// for a login. The client of an object does that by itself.
+    /// for a login. A `SharedObject` with a signer logs in without this.
     #[must_use]
     pub fn with_login(&self, signer: &dyn Signer) -> Connection {
         Connection { reader: Some(Checked::new(signer)), ..self.clone() }
@@ -177,12 +186,12 @@ impl Connection {
             ));
         }
         // This fails only if a network is already set, and the check above shows that it is the
-        // same one.
+        // same network.
         drop(self.inner.network.set(network));
         Ok(())
     }
 
-    /// The time that [`with_timeout`](Self::with_timeout) has set.
+    /// Returns the time that [`with_timeout`](Self::with_timeout) has set.
     pub fn timeout(&self) -> Option<Duration> {
         self.timeout
     }
@@ -196,11 +205,12 @@ impl Connection {
         }
     }
 
-    /// The network, from a genesis file that is verified against its hash. It is fetched once.
+    /// Returns the network, from a genesis file that is verified against its hash. It is fetched
+    /// once.
     ///
     /// # Errors
     /// `wrong_network` if no endpoint has the connection's genesis; `no_genesis` if the connection
-    /// names none, unless this is a development network.
+    /// has no genesis hash, unless this is a development network.
     pub async fn network(&self) -> Result<Network> {
         if let Some(network) = self.inner.network.get() {
             return Ok(network.clone());
@@ -216,16 +226,17 @@ impl Connection {
                 })
             }
         };
-        self.repeat(self.deadline(PATIENCE), attempt).await
+        self.repeat(self.deadline(DEFAULT_TIMEOUT), attempt).await
     }
 
-    /// The prefix of the network's addresses. If the connection knows no genesis, this is what the
-    /// endpoint reports, unverified.
+    /// Returns the prefix of the network's addresses. If the connection knows no genesis, this is
+    /// what the endpoint reports, unverified.
     pub async fn prefix(&self) -> Result<Prefix> {
-        if self.expected().is_some() {
+        if self.expected_genesis().is_some() {
             return Ok(self.network().await?.prefix());
         }
-        self.repeat(self.deadline(PATIENCE), || async { Ok(self.link().await?.prefix) }).await
+        self.repeat(self.deadline(DEFAULT_TIMEOUT), || async { Ok(self.link().await?.prefix) })
+            .await
     }
 
     /// Makes one attempt at one JSON-RPC call, and returns its result.
@@ -236,8 +247,8 @@ impl Connection {
         self.within(self.deadline(TIMEOUT_MAX), self.logged_in(false, send)).await
     }
 
-    /// Retries a JSON-RPC call until its answer is definite or the timeout expires. All methods but
-    /// the faucet are safe to retry.
+    /// Retries a JSON-RPC call until it succeeds, fails with an error that is not retryable, or
+    /// times out. All methods but the faucet are safe to retry.
     pub async fn insist(&self, method: &str, params: &Value) -> Result<Value> {
         self.fetch(method, params, Ok).await
     }
@@ -250,8 +261,10 @@ impl Connection {
         params: &Value,
         read: impl Fn(Value) -> Result<T>,
     ) -> Result<T> {
-        self.repeat(self.deadline(PATIENCE), || async { read(self.call(method, params).await?) })
-            .await
+        self.repeat(self.deadline(DEFAULT_TIMEOUT), || async {
+            read(self.call(method, params).await?)
+        })
+        .await
     }
 
     /// Runs `attempt` until it succeeds or returns an error that is not retryable. The deadline and
@@ -361,20 +374,21 @@ impl Connection {
     }
 
     /// Returns the open link, or opens one to the next endpoint that answers and has the right
-    /// genesis. Each endpoint is tried once.
+    /// genesis. Each endpoint is tried once. If all fail, the error lists their failures, and is
+    /// retryable unless they all belong to another network.
     pub(crate) async fn link(&self) -> Result<Arc<Link>> {
-        if let Some(link) = self.current() {
+        if let Some(link) = self.current_link() {
             return Ok(link);
         }
         let _opening = self.inner.opening.lock().await;
-        if let Some(link) = self.current() {
+        if let Some(link) = self.current_link() {
             return Ok(link);
         }
         let mut failures = Vec::new();
         for _ in 0..self.endpoint_count() {
             let (index, url) = self.next_endpoint();
             match Box::pin(self.open(index, url)).await {
-                Ok(link) => return self.adopt(link),
+                Ok(link) => return self.install_link(link),
                 Err(error) => failures.push((url, error)),
             }
         }
@@ -396,7 +410,9 @@ impl Connection {
         })
     }
 
-    fn current(&self) -> Option<Arc<Link>> {
+    /// Returns the current link, unless its socket has closed or it has the wrong genesis. The
+    /// expected genesis can become known after the link was opened.
+    fn current_link(&self) -> Option<Arc<Link>> {
         lock(&self.inner.route)
             .link
             .clone()
@@ -413,6 +429,8 @@ impl Connection {
         (index, &self.inner.endpoints[index])
     }
 
+    /// Connects to the endpoint at `url`, and asks for its genesis hash and address prefix. Fails
+    /// with `wrong_network` if the connection expects another genesis.
     async fn open(&self, index: usize, url: &Uri) -> Result<Link> {
         let socket = Socket::open(url).await?;
         let no_params = json!({});
@@ -432,7 +450,11 @@ impl Connection {
         Ok(Link { socket, host, logins, index, info, url: url.to_string(), genesis, prefix })
     }
 
-    fn adopt(&self, link: Link) -> Result<Arc<Link>> {
+    /// Makes `link` the current link, unless the connection has been closed meanwhile.
+    ///
+    /// A connection without an expected genesis can fail over to a different network. The ordinals
+    /// seen so far mean nothing there, so they are forgotten.
+    fn install_link(&self, link: Link) -> Result<Arc<Link>> {
         let mut route = lock(&self.inner.route);
         if self.is_closed() {
             return Err(closed());
@@ -445,8 +467,8 @@ impl Connection {
 
     /// Drops the current link, so that the next call connects to the next endpoint. Does nothing if
     /// another caller has already failed over since `turn`. The old socket closes once its calls
-    /// have their replies, and its watches then move to the new one.
-    fn leave(&self, turn: u64) {
+    /// have their replies, and its watches then move to the new socket.
+    fn drop_link(&self, turn: u64) {
         let mut route = lock(&self.inner.route);
         if route.turn == turn {
             (route.link, route.turn) = (None, turn + 1);
@@ -456,7 +478,7 @@ impl Connection {
     /// Fails over from the endpoint that was in use at `turn`, unless it is the only one.
     pub(crate) fn fail_over(&self, turn: u64) {
         if self.endpoint_count() > 1 {
-            self.leave(turn);
+            self.drop_link(turn);
         }
     }
 
@@ -464,14 +486,18 @@ impl Connection {
         *self.inner.is_closed.borrow()
     }
 
-    fn expected(&self) -> Option<Digest> {
+    /// Returns the genesis hash that endpoints must report: the configured hash, or else that of
+    /// the network that was fetched or set.
+    fn expected_genesis(&self) -> Option<Digest> {
         self.inner.genesis.or(self.inner.network.get().map(Network::hash))
     }
 
     fn accepts_genesis(&self, genesis: Digest) -> bool {
-        self.expected().is_none_or(|expected| expected == genesis)
+        self.expected_genesis().is_none_or(|expected| expected == genesis)
     }
 
+    /// Downloads the network's genesis. Accepts it only if the user has configured its hash, or if
+    /// it belongs to a development network.
     async fn fetch_network(&self) -> Result<Network> {
         let network = self.download_network().await?;
         // Do not trust an endpoint's genesis outside development. A signature names only the
@@ -485,11 +511,14 @@ impl Connection {
         Ok(network)
     }
 
+    /// Gets the genesis from the current endpoint, and verifies it against the hash that this
+    /// endpoint has reported. Uses the user's copy of the file if there is one. Otherwise a short
+    /// file comes with the first reply, and a long file is downloaded in parts.
     async fn download_network(&self) -> Result<Network> {
         let link = self.link().await?;
         // Report any error as `bad_reply`, so that the endpoint cannot choose the error's kind.
-        // `pay` passes this error on to the user. A dishonest endpoint could otherwise return the
-        // kind `paid`, and the user would believe that the payment was made.
+        // `Wallet::pay` passes this error on to the user. A dishonest endpoint could otherwise
+        // return the kind `paid`, and the user would believe that the payment was made.
         let socket = &link.socket;
         let ask = |params: Value| async move {
             let reply = socket.call("smt_getGenesis", &params, None).await;
@@ -512,13 +541,13 @@ impl Connection {
     }
 }
 
-/// Omits the paths of URLs, because they may hold a token.
+/// Omits the paths of URLs, because they may contain a secret access token.
 impl fmt::Debug for Connection {
     fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
         let endpoints: Vec<_> = self.inner.endpoints.iter().map(host).collect();
         to.debug_struct("Connection")
             .field("endpoints", &endpoints)
-            .field("genesis", &self.expected())
+            .field("genesis", &self.expected_genesis())
             .finish_non_exhaustive()
     }
 }
@@ -530,16 +559,17 @@ pub(crate) struct Retry {
 }
 
 impl Retry {
-    /// Handles a failed attempt. If another endpoint may not return this error, it fails over from
-    /// the endpoint that was in use at `turn`. It then sleeps for the time that the endpoint asked
-    /// for, or else for an exponential backoff with jitter.
+    /// Handles a failed attempt. If another endpoint might not return this error, it fails over
+    /// from the endpoint that was in use at `turn`. It then sleeps for the time that the endpoint
+    /// asked for, or else for an exponential backoff with jitter, but never for longer than
+    /// `PAUSE_MS_MAX`.
     pub(crate) async fn after(&mut self, connection: &Connection, turn: u64, error: &Error) {
         if error.is(FAILOVER_KINDS) {
-            connection.leave(turn);
+            connection.drop_link(turn);
         }
         self.pause_ms = (2 * self.pause_ms).clamp(PAUSE_MS_MIN, PAUSE_MS_MAX);
-        let spread = self.pause_ms * (128 + u64::from(random::<1>()[0])) / 256;
-        let pause_ms = error.number("retry_after_ms").unwrap_or(spread).clamp(1, PAUSE_MS_MAX);
+        let jittered_ms = self.pause_ms * (128 + u64::from(random::<1>()[0])) / 256;
+        let pause_ms = error.number("retry_after_ms").unwrap_or(jittered_ms).clamp(1, PAUSE_MS_MAX);
         time::sleep(Duration::from_millis(pause_ms)).await;
     }
 }

@@ -1,11 +1,13 @@
-//! The types of programs' arguments and answers, and their conversion to and from CBOR.
+//! Converts between a client's Rust values and the CBOR in which the methods of shared objects
+//! receive their arguments and return their answers.
 
 use crate::{Address, Cbor, Error, Prefix, Result};
 use ciborium::value::Integer;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A value that can be an argument or an answer. In both methods, `prefix` is the network's address
-/// prefix.
+/// prefix, such as `smt`. An `Address` includes that prefix but its CBOR does not, so writing
+/// checks the prefix and reading adds it.
 pub trait Data: Send + Sync + 'static {
     /// Converts the value to CBOR.
     fn write(&self, prefix: Prefix) -> Result<Cbor>;
@@ -25,10 +27,13 @@ pub struct Bytes(pub Vec<u8>);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ByteArray<const LEN: usize>(pub [u8; LEN]);
 
-fn need<T>(found: Option<T>, what: &str) -> Result<T> {
+/// Unwraps `found`, or fails with `invalid_value`. `what` names the expected type.
+fn or_invalid<T>(found: Option<T>, what: &str) -> Result<T> {
     found.ok_or_else(|| Error::new("invalid_value", format!("the value is no {what}")))
 }
 
+/// Implements `Data` for scalar types. `$write` converts `$value` for CBOR, and `$read` converts
+/// the CBOR `$value` to an `Option` of the type.
 macro_rules! plain {
     ($($type:ty),+ => |$value:ident| $write:expr, $read:expr) => { $(
         impl Data for $type {
@@ -37,7 +42,7 @@ macro_rules! plain {
                 Ok($write.into())
             }
             fn read($value: Cbor, _: Prefix) -> Result<Self> {
-                need($read, stringify!($type))
+                or_invalid($read, stringify!($type))
             }
         }
     )+ };
@@ -66,7 +71,7 @@ impl<const LEN: usize> Data for ByteArray<LEN> {
         Ok(self.0.as_slice().into())
     }
     fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
-        need(
+        or_invalid(
             Bytes::read(value, prefix)?.0.try_into().ok().map(ByteArray),
             "byte string of this length",
         )
@@ -79,7 +84,7 @@ impl Data for Address {
     }
     fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
         let bytes =
-            need(value.into_bytes().ok().and_then(|bytes| bytes.try_into().ok()), "address")?;
+            or_invalid(value.into_bytes().ok().and_then(|bytes| bytes.try_into().ok()), "address")?;
         Ok(Address::new(prefix, smt_types::Address(bytes)))
     }
 }
@@ -98,7 +103,7 @@ impl<T: Data> Data for Vec<T> {
         array(self, prefix)
     }
     fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
-        need(value.into_array().ok(), "list")?
+        or_invalid(value.into_array().ok(), "list")?
             .into_iter()
             .map(|item| T::read(item, prefix))
             .collect()
@@ -110,7 +115,7 @@ impl<T: Data, const LEN: usize> Data for [T; LEN] {
         array(self, prefix)
     }
     fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
-        need(Vec::read(value, prefix)?.try_into().ok(), "list of this length")
+        or_invalid(Vec::read(value, prefix)?.try_into().ok(), "list of this length")
     }
 }
 
@@ -135,6 +140,7 @@ impl<K: Data + Ord, V: Data> Data for BTreeMap<K, V> {
     }
 }
 
+/// Converts `items` to a CBOR array.
 fn array<'a, T: Data + ?Sized>(
     items: impl IntoIterator<Item = &'a T>,
     prefix: Prefix,
@@ -149,7 +155,7 @@ macro_rules! tuple {
                 Ok(Cbor::Array(vec![$(self.$place.write(prefix)?),+]))
             }
             fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
-                need(value.as_array().filter(|parts| parts.len() == $count), concat!("list of ", $count))?;
+                or_invalid(value.as_array().filter(|parts| parts.len() == $count), concat!("list of ", $count))?;
                 let mut next = fields(value)?;
                 Ok(($($part::read(next(), prefix)?,)+))
             }
@@ -170,10 +176,11 @@ tuple!(10: A 0, B 1, C 2, D 3, E 4, F 5, G 6, H 7, I 8, J 9);
 tuple!(11: A 0, B 1, C 2, D 3, E 4, F 5, G 6, H 7, I 8, J 9, K 10);
 tuple!(12: A 0, B 1, C 2, D 3, E 4, F 5, G 6, H 7, I 8, J 9, K 10, L 11);
 
-/// Returns a function that yields the fields of a record one by one, and null after the last.
+/// Returns a function that yields the items of a CBOR array, such as a struct's fields, one by one.
+/// After the last item it yields null, so that a missing optional field is read as `None`.
 #[doc(hidden)]
 pub fn fields(record: Cbor) -> Result<impl FnMut() -> Cbor> {
-    let mut fields = need(record.into_array().ok(), "record")?.into_iter();
+    let mut fields = or_invalid(record.into_array().ok(), "record")?.into_iter();
     Ok(move || fields.next().unwrap_or(Cbor::Null))
 }
 
@@ -247,7 +254,8 @@ macro_rules! data {
     };
 }
 
-/// Reads an answer or the value of an event.
+/// Decodes a method's answer or an event's value from CBOR bytes. Fails with `unexpected_answer` if
+/// it is not a `T`.
 pub(crate) fn decode<T: Data>(bytes: &[u8], prefix: Prefix) -> Result<T> {
     let other = |why: String| {
         let text =
@@ -258,7 +266,7 @@ pub(crate) fn decode<T: Data>(bytes: &[u8], prefix: Prefix) -> Result<T> {
     T::read(value, prefix).map_err(|error| other(error.message))
 }
 
-/// The arguments of a call: one CBOR array.
+/// Encodes the arguments of a call as one CBOR array.
 pub(crate) fn arguments(values: &[&dyn Data], prefix: Prefix) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
     encode(&array(values.iter().copied(), prefix)?, &mut bytes);
@@ -274,6 +282,8 @@ fn encode(value: &Cbor, to: &mut Vec<u8>) {
             to.extend(if number.is_nan() { f64::NAN } else { *number }.to_be_bytes());
         }
         Cbor::Array(items) => {
+            // Arrays can contain floats, so they are written by hand too. Write the length as an
+            // integer, and then change its CBOR major type to that of an array.
             let head = to.len();
             encode(&(items.len() as u64).into(), to);
             to[head] |= 0x80;

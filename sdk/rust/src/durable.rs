@@ -1,10 +1,11 @@
-//! Files and folders that survive a power cut.
+//! Creates and syncs folders so that they survive a power cut. The client's journals rely on this.
 
 use std::fs::{DirBuilder, File};
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-/// Creates a folder and its missing parents, accessible only to the owner.
+/// Creates a folder and its missing parents, accessible only to the owner, and syncs the parent of
+/// each new folder. It is not an error if another process creates the folder first.
 pub(crate) fn make_dir(path: &Path) -> io::Result<()> {
     if path.is_dir() {
         return Ok(());

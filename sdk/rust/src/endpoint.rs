@@ -1,4 +1,5 @@
-//! The requests that the payment logic makes to a node, independent of the transport.
+//! Defines the JSON-RPC requests that the client's payment logic (`send.rs`) makes, and the trait
+//! `Endpoint` through which it sends them. The trait keeps that logic independent of the transport.
 
 use crate::error::unreadable;
 use crate::{Address, Result};
@@ -18,7 +19,7 @@ pub trait Endpoint: Sync {
     fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, Result<Value>>;
 
     /// Fails over to another node, if there is one, because the last answer was unusable. Returns
-    /// whether it is worth asking again after a wrong answer or an error that claims to be
+    /// whether the caller should retry even if that answer was invalid or was an error marked as
     /// permanent.
     fn fail_over(&self) -> bool;
 }
@@ -26,29 +27,30 @@ pub trait Endpoint: Sync {
 /// A request to a node.
 #[derive(Clone, Copy, Debug)]
 pub enum Query<'a> {
-    /// `smt_getAccount`.
+    /// `smt_getAccount`: an account's balance and next seq.
     Account(Address),
     /// `smt_submitTransaction`, with the stage to wait for and the longest wait.
     Submit(&'a SignedPayment, Progress, Duration),
     /// `smt_submitTransactions`, with the stage to wait for and the longest wait.
     SubmitAll(&'a [SignedPayment], Progress, Duration),
-    /// `smt_getReceipt`.
+    /// `smt_getReceipt`: the receipt of a final payment.
     Receipt(PaymentId),
-    /// `smt_getOutcome`, with the object that was paid and the longest wait.
+    /// `smt_getOutcome`: an object's response to a payment, with the object that was paid and the
+    /// longest wait.
     Outcome(PaymentId, Address, Duration),
     /// `smt_getPayerReceipts`, with an exclusive upper bound on the seq and the maximum number of
     /// receipts.
     PayerReceipts(Address, Seq, u64),
-    /// `smt_getProof`.
+    /// `smt_getProof`: a proof of an account's state.
     Proof(Address),
-    /// `smt_getSeqProof`.
+    /// `smt_getSeqProof`: a proof of what has happened at a payment's seq.
     SeqProof(PaymentId),
-    /// `smt_getHandOvers`.
+    /// `smt_getHandOvers`: the hand-overs between a shard's committees.
     HandOvers(ShardAddress),
 }
 
 impl Query<'_> {
-    /// The method and its parameters.
+    /// Returns the name of the JSON-RPC method and its parameters.
     pub(crate) fn request(self) -> (&'static str, Value) {
         let wait_ms = |timeout: Duration| timeout.min(WAIT_MAX).as_millis().max(1) as u64;
         match self {
@@ -108,7 +110,7 @@ pub enum Progress {
 }
 
 impl Progress {
-    /// The name of this stage in the node's API.
+    /// Returns the name of this stage in the node's API.
     pub fn word(self) -> &'static str {
         match self {
             Progress::Received => "received",
@@ -129,8 +131,8 @@ impl Progress {
     }
 }
 
-/// Decodes a value from the hex of its canonical bytes, of which there may be at most `max`. `name`
-/// is the field's name, for the error message.
+/// Decodes a value from the hex of its canonical bytes. Fails if there are more than `max` bytes.
+/// `name` is the field's name, for the error message.
 pub(crate) fn decode<T: Canonical>(text: &Value, name: &str, max: usize) -> Result<T> {
     let bytes = text.as_str().and_then(|text| hex::decode(text).ok());
     bytes.and_then(|bytes| T::from_bytes(&bytes, max).ok()).ok_or_else(|| unreadable(name))

@@ -1,4 +1,5 @@
-//! Errors, and the reading of a node's replies.
+//! The client library's error type, and helpers that extract errors and fields from a node's JSON
+//! replies. Replies are untrusted, so a malformed field yields the error `bad_reply`.
 
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -28,33 +29,38 @@ pub struct Error {
     pub refused: bool,
     /// Machine-readable details. If the operation has run, they include its `ordinal`.
     pub details: BTreeMap<String, String>,
-    /// The stage that a payment has reached.
+    /// If the error concerns a payment, the stage that it has reached, such as `certified`.
     pub stage: Option<String>,
 }
 
 impl Error {
-    /// An error that is not retryable.
+    /// Creates an error that is not retryable.
     pub fn new(kind: &str, message: impl Into<String>) -> Error {
         Error { kind: kind.into(), message: message.into(), ..Error::default() }
     }
 
-    /// Whether it is an error of the node or of this client with one of these kinds. A program's
-    /// refusal with the same word does not count.
+    /// Returns whether this is an error of the node or of this client with one of these kinds. An
+    /// error from an object's program never matches, because a program can choose any kind.
     pub fn is(&self, kinds: &[&str]) -> bool {
         !self.refused && kinds.contains(&self.kind.as_str())
     }
 
-    /// An error that is retryable.
+    /// Creates an error that is retryable.
     pub(crate) fn transient(kind: &str, message: impl Into<String>) -> Error {
         Error { retryable: true, ..Error::new(kind, message) }
     }
 
+    /// Returns the detail called `name`, if it is present and is a number.
     pub(crate) fn number(&self, name: &str) -> Option<u64> {
         self.details.get(name)?.parse().ok()
     }
 }
 
-/// Fails if a reply or an event carries an error.
+/// Fails with the error that a JSON-RPC reply or a subscription's event carries, if any. Truncates
+/// the error's texts and details to their limits.
+///
+/// The detail `refusal` means that an object's program has returned the error. That detail then
+/// becomes the kind, and the error is not retryable.
 pub(crate) fn check(reply: &Value) -> Result<()> {
     let Some(error) = reply.get("error") else { return Ok(()) };
     let shorten = |text: &str| text.chars().take(TEXT_CHARACTERS_MAX).collect::<String>();
@@ -92,7 +98,8 @@ pub(crate) fn optional_field<T: FromStr>(reply: &Value, name: &str) -> Result<Op
     reply.get(name).map(|_| field(reply, name)).transpose()
 }
 
-/// Reads a list, which may be absent.
+/// Parses each item of the list in the field `name` with `read`. A missing field counts as an empty
+/// list.
 pub(crate) fn list_field<T>(
     reply: &Value,
     name: &str,
@@ -116,6 +123,7 @@ pub(crate) fn bad_reply(why: impl Into<String>) -> Error {
     Error::transient("bad_reply", why)
 }
 
+/// Returns the error for a reply whose field `name` is missing or malformed.
 pub(crate) fn unreadable(name: &str) -> Error {
     bad_reply(format!("the endpoint's reply has no valid `{name}`"))
 }

@@ -1,7 +1,8 @@
-//! Reads gas balances, and simulates calls to find their cost (`docs/build/gas.md`).
+//! Lets a client read gas balances, and simulate calls to find their cost. `docs/build/gas.md`
+//! explains gas to users.
 
 use crate::call::check_length;
-use crate::connection::{Link, PATIENCE};
+use crate::connection::{DEFAULT_TIMEOUT, Link};
 use crate::data::{arguments, decode};
 use crate::error::{field, optional_field};
 use crate::operation::read_answer;
@@ -35,12 +36,13 @@ pub struct Simulation<T> {
     pub fuel: u64,
     /// The gas that the call would cost on a network with prices.
     pub gas: u64,
-    /// The price of that gas in base units; 0 without prices.
+    /// The price of that gas in the smallest unit of money, or 0 on a network without prices.
     pub price: u64,
 }
 
 impl Connection {
-    /// The gas of an object, or that of a key in the endpoint's shard.
+    /// Returns the gas of an object or a key. A key has separate gas in each shard, and this
+    /// returns its gas in the endpoint's shard.
     pub async fn gas(&self, address: Address) -> Result<Gas> {
         let read = |reply: Value| {
             let [balance, kept, member, guests] =
@@ -59,8 +61,9 @@ impl Connection {
 }
 
 impl SharedObject {
-    /// Simulates a call of [`change`](Self::change) by the client's signer, which logs in for this
-    /// purpose. A simulation changes nothing and costs nothing.
+    /// Simulates the call of a mutator that [`change`](Self::change) would make. The client logs in
+    /// with its signer, so that the node knows the caller. A simulation changes nothing and costs
+    /// nothing.
     pub async fn simulate<T: Data>(
         &self,
         method: u32,
@@ -99,6 +102,6 @@ impl SharedObject {
                 price,
             })
         };
-        self.connection.repeat(self.connection.deadline(PATIENCE), attempt).await
+        self.connection.repeat(self.connection.deadline(DEFAULT_TIMEOUT), attempt).await
     }
 }

@@ -1,6 +1,14 @@
-//! An account's history, and the stream of payments that it receives.
+//! Lets a client list an account's past payments, and follow the payments that the account
+//! receives.
+//!
+//! An *account's history* is an endpoint's list of the payments from and to that account, with an
+//! *entry* for each. The endpoint serves it in pages. A *cursor* is a hex string that marks a
+//! position in the list, and later entries have greater cursors.
+//!
+//! `Connection::history` returns the entries unverified. `Connection::incoming` polls for new
+//! entries, and verifies a receipt for each payment.
 
-use crate::connection::{PATIENCE, Retry};
+use crate::connection::{DEFAULT_TIMEOUT, Retry};
 use crate::endpoint::{Query, list};
 use crate::error::{bad_reply, digest_field, field, hex_field, optional_field, unreadable};
 use crate::{Address, Connection, Digest, Error, Network, Payment, Refusal, Result, Watch};
@@ -21,6 +29,7 @@ const CURSOR_BYTES_MAX: usize = 256;
 const POLL: Duration = Duration::from_millis(500);
 
 /// A stream ends once it has received the error `pruned` this many times per endpoint in a row.
+/// That error means that the node has deleted the requested data.
 const PRUNED_TRIES: usize = 3;
 
 /// An account's side of a payment.
@@ -42,19 +51,19 @@ pub struct HistoryEntry {
     pub direction: Direction,
     /// The other account.
     pub counterparty: Address,
-    /// The amount, in base units.
+    /// The amount, in the smallest unit of the network's money.
     pub amount: u64,
-    /// The fee that the account has paid beside the amount.
+    /// The fee that the account has paid in addition to the amount.
     pub fee: u64,
     /// The payer's seq.
     pub seq: u64,
-    /// The payer's note, or its call of an object's method.
+    /// The payer's memo, or its encoded call of an object's method.
     pub memo: Vec<u8>,
     /// The stage that the payment has reached, as seen from this account's shard.
     pub stage: String,
     /// The epoch in which the account's shard included the entry.
     pub epoch: Option<u64>,
-    /// Whether it is an object's reply that returns money.
+    /// Whether the entry is a refund from an object.
     pub returned: bool,
     /// Why the object returns the money, if it has refused the payment.
     pub refusal: Option<Refusal>,
@@ -117,6 +126,8 @@ impl Connection {
         }))
     }
 
+    /// Fetches the page of entries before the cursor `before`, newest first, or the latest page if
+    /// `before` is `None`. Retries if the reply is malformed or out of order.
     async fn fetch_older_page(&self, address: Address, before: Option<String>) -> Result<Page> {
         let mut params = json!({ "address": address.to_string() });
         if let Some(before) = &before {
@@ -138,13 +149,16 @@ impl Connection {
     }
 }
 
+/// One reply of `smt_getAccountHistory`.
 #[derive(Default)]
 struct Page {
     entries: VecDeque<HistoryEntry>,
+    /// The cursor from which to request the next page.
     next: Option<String>,
 }
 
 impl Page {
+    /// Parses a page from the endpoint's JSON.
     fn read(reply: &Value) -> Result<Page> {
         let entries = list(reply, "entries", PAGE_ENTRIES_MAX)?
             .iter()
@@ -159,6 +173,7 @@ impl Page {
 }
 
 impl HistoryEntry {
+    /// Parses an entry from the endpoint's JSON.
     fn read(entry: &Value) -> Result<HistoryEntry> {
         Ok(HistoryEntry {
             id: digest_field(entry, "id")?.to_hex(),
@@ -175,7 +190,7 @@ impl HistoryEntry {
             stage: field(entry, "stage")?,
             epoch: optional_field(entry, "epoch")?,
             returned: entry["returned"] == true,
-            refusal: entry.get("refusal").map(refusal).transpose()?,
+            refusal: entry.get("refusal").map(read_refusal).transpose()?,
             collected: entry["collected"] == true,
             cursor: cursor(entry, "cursor")?,
         })
@@ -186,10 +201,12 @@ impl HistoryEntry {
     }
 }
 
-fn refusal(said: &Value) -> Result<Refusal> {
-    Ok(Refusal { kind: field(said, "kind")?, text: field(said, "text")? })
+/// Parses the error with which an object has refused a payment.
+fn read_refusal(value: &Value) -> Result<Refusal> {
+    Ok(Refusal { kind: field(value, "kind")?, text: field(value, "text")? })
 }
 
+/// Returns the cursor in the field `name`. Fails unless it is hex of an acceptable length.
 fn cursor(reply: &Value, name: &str) -> Result<String> {
     let is_cursor = |text: &&str| {
         text.len() <= CURSOR_BYTES_MAX && text.bytes().all(|byte| byte.is_ascii_hexdigit())
@@ -208,6 +225,9 @@ struct Inbox {
 }
 
 impl Inbox {
+    /// Waits for the next incoming payment, and returns it verified. After an error, fails over to
+    /// another endpoint and retries. Gives up if errors persist for `DEFAULT_TIMEOUT`, or if the
+    /// endpoints keep answering `pruned`.
     async fn next(&mut self) -> Result<Payment> {
         if cursor(&json!({ "after": self.after }), "after").is_err() {
             return Err(Error::new("invalid_value", "`after` must be the cursor of a payment"));
@@ -233,7 +253,7 @@ impl Inbox {
             if pruned >= PRUNED_TRIES * self.connection.endpoint_count() {
                 return Err(pruned_error(unproven));
             }
-            if failing_since.get_or_insert_with(Instant::now).elapsed() > PATIENCE {
+            if failing_since.get_or_insert_with(Instant::now).elapsed() > DEFAULT_TIMEOUT {
                 // The error `invalid_params` means that no node has issued our cursor. Retrying
                 // cannot help, so this error ends the stream.
                 return Err(Error { retryable: !error.is(&["invalid_params"]), ..error });
@@ -244,7 +264,7 @@ impl Inbox {
     }
 
     /// Processes the next entry, or fetches a page if there is none. Returns the verified payment
-    /// if the entry is an incoming one.
+    /// if the entry is an incoming payment.
     async fn step(&mut self, network: &Network) -> Result<Option<Payment>> {
         let Some(entry) = self.page.entries.front() else {
             self.after = self.page.next.take().unwrap_or_default().max(self.after.clone());
@@ -255,7 +275,7 @@ impl Inbox {
             return Ok(None);
         };
         let payment = if entry.is_incoming_payment() {
-            Some(self.verified(network, entry).await?)
+            Some(self.verify_entry(network, entry).await?)
         } else {
             None
         };
@@ -264,6 +284,8 @@ impl Inbox {
         Ok(payment)
     }
 
+    /// Makes one attempt to fetch the entries after `self.after`. The page must be in ascending
+    /// order and have a `next` cursor, from which polling continues.
     async fn fetch_newer_page(&self) -> Result<Page> {
         let params = json!({ "address": self.address.to_string(), "after": self.after });
         let page = Page::read(&self.connection.call("smt_getAccountHistory", &params).await?)?;
@@ -275,10 +297,13 @@ impl Inbox {
         }
     }
 
-    async fn verified(&self, network: &Network, entry: &HistoryEntry) -> Result<Payment> {
+    /// Fetches and verifies the receipt for `entry`, and checks that the payment is to this
+    /// account. The result has the entry's cursor, but all its other contents come from the
+    /// receipt.
+    async fn verify_entry(&self, network: &Network, entry: &HistoryEntry) -> Result<Payment> {
         let id = PaymentId(Digest::from_hex(&entry.id).ok_or_else(|| unreadable("id"))?);
         let payment = if entry.counterparty.raw().is_object() {
-            self.credited(network, &entry.id).await?
+            self.verify_object_payment(network, &entry.id).await?
         } else {
             let (method, params) = Query::Receipt(id).request();
             network.receipt_of(
@@ -294,7 +319,7 @@ impl Inbox {
 
     /// Fetches and verifies a payment that an object has made. Such a payment arrives as a credit,
     /// so it is proven by a receipt for that credit in the history of the payee's shard.
-    async fn credited(&self, network: &Network, id: &str) -> Result<Payment> {
+    async fn verify_object_payment(&self, network: &Network, id: &str) -> Result<Payment> {
         let params = json!({ "id": id, "address": self.address.to_string() });
         let receipt =
             hex_field(&self.connection.call("smt_getHistoryReceipt", &params).await?, "receipt")?;

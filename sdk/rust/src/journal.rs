@@ -1,29 +1,40 @@
-//! The journal, which stores every payment that a wallet signs before it is sent. Each account has
-//! one directory per network (see [`folder`]).
+//! The journal, which stores every payment that a wallet signs before the payment is sent. After a
+//! crash, the wallet can then resend the same payment instead of paying twice.
 //!
-//! A payment's *seq* is its sequence number in the payer's account. Its *outcome* is proven: it is
-//! either *paid*, or *dead* because its seq was settled without it. A payment is *open* until a
-//! caller has received that outcome. A running call *claims* an open payment, so that other calls
-//! leave it alone.
+//! A *call* is one invocation of a wallet's function, such as `pay`. Several calls, even in
+//! different processes, can use a journal at once. A call can pass an *idempotency key* (here also
+//! just *key*), and all calls with the same key result in one payment.
+//!
+//! A stored payment has an *outcome* once one of two things is proven. It is *paid* if it has a
+//! verified receipt. It is *dead* if a *seq proof* from its shard shows that its seq went to
+//! another payment or became void.
+//!
+//! A payment is *open* until a call has returned the outcome to its caller, which *closes* the
+//! payment. A running call *claims* an open payment, so that other calls leave that payment alone.
+//!
+//! Each account has one directory per network (see [`folder`]), with these files:
 //!
 //! | file | content |
 //! | --- | --- |
 //! | `lock` | empty; locked while a seq is chosen and signed |
 //! | `<seq>.payment` | the signed payment in hex, and on a second line its idempotency key in hex, if it has one |
-//! | `<seq>.receipt`, `<seq>.dead` | the outcome: the verified receipt, or what a seq proof shows to have taken the seq |
+//! | `<seq>.receipt`, `<seq>.dead` | the outcome: the verified receipt, or the reason why the payment is dead |
 //! | `<seq>.reply` | for a payment to an object, the verified receipt of the object's reply |
 //! | `<seq>.certified`, `<seq>.accepted` | empty; see [`Note`] |
 //! | `<seq>.imported` | empty; the payment may have been signed elsewhere, with an idempotency key that this journal does not know |
 //! | `open/<seq>` | empty; this *mark* exists while the payment is open. A call claims the payment by locking it |
 //! | `keys/<hash of an idempotency key>` | the seq of the key's payment. If that payment is dead, the next one is in `<hash>-1`, and so on |
-//! | `searched` | what searches for idempotency keys have proven about the account's seqs |
+//! | `searched` | a cache for `send/search.rs`, which asks the network whether another device has used a key |
 //! | `last` | the seq of a recent payment with an outcome, where the search for the next seq starts |
 //! | `packs/<random name>` | the contents of payments, receipts or keys that were written together; their own files only point here |
 //!
-//! The invariant: **a seq is used once, and an idempotency key has one payment that is not dead.**
+//! The invariant: **a seq is used once, and an idempotency key has at most one payment that is not
+//! dead.**
+//!
 //! Only `last` and `searched` are ever replaced. Creating any other file fails if the name exists,
-//! so two processes cannot both succeed even without the lock. With the lock, the second one waits
-//! and takes the next seq. A payment is sent only after its file and its key's file are durable.
+//! so two processes cannot both succeed even without the lock. With the lock, the second process
+//! waits and takes the next seq. A payment is sent only after its file and its key's file are
+//! durable.
 //!
 //! Paying reads only the open payments and those from `last` on, so its cost does not grow with the
 //! journal.
@@ -71,12 +82,12 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// The payment's seq.
+    /// Returns the payment's seq.
     pub fn seq(&self) -> Seq {
         self.signed.payment.seq
     }
 
-    /// The payment's id.
+    /// Returns the payment's id.
     pub fn id(&self) -> PaymentId {
         self.signed.payment.id()
     }
@@ -87,7 +98,7 @@ impl Entry {
 pub enum State {
     /// Nothing is proven. The payment may already be paid, or may be paid later.
     Signed,
-    /// The seq was settled without this payment, so it will never be applied.
+    /// The seq went to another payment or became void, so this payment will never be applied.
     Dead,
     /// The journal has the payment's verified receipt.
     Paid,
@@ -109,7 +120,7 @@ pub struct Note {
     pub is_accepted: bool,
 }
 
-/// Why the journal fails.
+/// An error of the journal.
 #[derive(Debug, thiserror::Error)]
 pub enum JournalError {
     /// Another payment was signed at this seq.
@@ -190,6 +201,8 @@ impl Journal {
         Journal::within(&Store::on_disk(network_dir), network, payer)
     }
 
+    /// Opens the journal of `payer` in a network's `store`, which is a directory on disk or in
+    /// memory.
     pub(crate) fn within(store: &Store, network: NetworkId, payer: Address) -> Journal {
         Journal {
             store: store.within(&hex::encode(payer.0)),
@@ -199,15 +212,15 @@ impl Journal {
         }
     }
 
-    /// Locks the account. Fails with [`JournalError::Busy`] if another call holds the lock until
-    /// the deadline.
+    /// Locks the account, and removes temporary files that crashes have left behind. Fails with
+    /// [`JournalError::Busy`] if another call holds the lock until the deadline.
     pub async fn lock(&self, deadline: Instant) -> Result<LockedJournal> {
         if !self.has("lock")? {
             self.create("lock", b"")?;
         }
         loop {
-            if let Some(held) = self.on("lock", Store::try_lock)? {
-                self.on("tmp", |store, _| store.sweep())?;
+            if let Some(held) = self.with_file("lock", Store::try_lock)? {
+                self.with_file("tmp", |store, _| store.sweep())?;
                 return Ok(LockedJournal { journal: self.clone(), _lock: held });
             }
             if Instant::now() >= deadline {
@@ -217,15 +230,18 @@ impl Journal {
         }
     }
 
-    /// All used seqs, ascending. Lists the whole directory.
+    /// Returns all used seqs, ascending. Lists the whole directory.
     pub fn seqs(&self) -> Result<Vec<Seq>> {
-        self.listed("", ".payment")
+        self.list_seqs("", ".payment")
     }
 
-    /// The payments whose outcome no caller has received, in seq order.
+    /// Returns the payments whose outcome no caller has received, in seq order.
     pub fn open_entries(&self) -> Result<Vec<Entry>> {
         // Skip a mark in `open/` that has no payment file, which a crash can leave behind.
-        self.listed("open", "")?.into_iter().filter_map(|seq| self.entry(seq).transpose()).collect()
+        self.list_seqs("open", "")?
+            .into_iter()
+            .filter_map(|seq| self.entry(seq).transpose())
+            .collect()
     }
 
     /// Returns the states of the payments that determine the next seq: the open ones, and those
@@ -235,7 +251,7 @@ impl Journal {
         // List `open/` first, and read the file `last` afterwards. A concurrent call that closes a
         // payment writes `last` first, and then removes the payment's mark from `open/`. So in this
         // order we see every payment in at least one of the two places.
-        for seq in self.listed("open", "")? {
+        for seq in self.list_seqs("open", "")? {
             if self.has(&file(seq, "payment"))? {
                 recent.insert(seq, self.state(seq)?);
             }
@@ -249,7 +265,7 @@ impl Journal {
         Ok(recent)
     }
 
-    /// What is proven about the payment at `seq`.
+    /// Returns what is proven about the payment at `seq`.
     pub fn state(&self, seq: Seq) -> Result<State> {
         if self.has(&file(seq, "receipt"))? {
             return Ok(State::Paid);
@@ -257,7 +273,7 @@ impl Journal {
         Ok(if self.has(&file(seq, "dead"))? { State::Dead } else { State::Signed })
     }
 
-    /// All that is known about the payment at `seq`.
+    /// Returns all that is known about the payment at `seq`.
     pub fn note(&self, seq: Seq) -> Result<Note> {
         Ok(Note {
             state: self.state(seq)?,
@@ -267,7 +283,7 @@ impl Journal {
         })
     }
 
-    /// The payment at `seq`, checked for its network, account, seq and signature.
+    /// Returns the payment at `seq`, checked for its network, account, seq and signature.
     pub fn entry(&self, seq: Seq) -> Result<Option<Entry>> {
         let name = file(seq, "payment");
         let Some(text) = self.read(&name, PAYMENT_FILE_BYTES_MAX)? else { return Ok(None) };
@@ -288,12 +304,12 @@ impl Journal {
         Ok(Some(Entry { signed, key }))
     }
 
-    /// The payment with this idempotency key, unless it is dead.
+    /// Returns the payment with this idempotency key, unless it is dead.
     pub fn by_key(&self, key: &str) -> Result<Option<Entry>> {
         Ok(self.by_keys(&[key])?.pop())
     }
 
-    /// The payments with these idempotency keys, except for dead ones.
+    /// Returns the payments with these idempotency keys, except for dead ones.
     pub(crate) fn by_keys(&self, keys: &[&str]) -> Result<Vec<Entry>> {
         // Read the open payments first, and the files in `keys/` afterwards. A payment stays open
         // until its idempotency key has a file. So in this order we see every payment in at least
@@ -316,12 +332,12 @@ impl Journal {
         Ok(found)
     }
 
-    /// The receipt at `seq`. It was verified before it was written.
+    /// Returns the receipt at `seq`. It was verified before it was written.
     pub fn receipt(&self, seq: Seq) -> Result<Option<Vec<u8>>> {
         self.read(&file(seq, "receipt"), MAX_RECEIPT_BYTES)
     }
 
-    /// The receipt of the object's reply to the payment at `seq`.
+    /// Returns the receipt of the object's reply to the payment at `seq`.
     pub(crate) fn reply(&self, seq: Seq) -> Result<Option<Vec<u8>>> {
         self.read(&file(seq, "reply"), MAX_HISTORY_RECEIPT_BYTES)
     }
@@ -342,14 +358,14 @@ impl Journal {
         fate.transpose().map_err(|error| self.damaged(&name, error))
     }
 
-    /// The path of a payment's file; `part` is the name's extension.
+    /// Returns the path of a payment's file; `part` is the name's extension.
     pub fn path(&self, seq: Seq, part: &str) -> PathBuf {
         self.store.path(&file(seq, part))
     }
 
-    /// Records that a caller has received the outcome of the payment at `seq`, so that an equal
-    /// request now makes a second payment. If there is no outcome yet, this records that the caller
-    /// knows that the payment is on its way.
+    /// Records that a caller has received the outcome of the payment at `seq`, so that a request
+    /// with the same payee, amount and memo now makes a second payment. If there is no outcome yet,
+    /// this records that the caller knows that the payment is on its way.
     pub fn reported(&self, seq: Seq) -> Result<()> {
         if self.state(seq)? == State::Signed {
             return self.create(&file(seq, "accepted"), b"").map(drop);
@@ -364,29 +380,29 @@ impl Journal {
         for &seq in seqs {
             ended.extend((self.state(seq)? != State::Signed).then(|| (seq, mark(seq))));
         }
-        ended.last_key_value().map_or(Ok(()), |(seq, _)| self.advance(*seq))?;
-        self.on("open", |store, _| store.remove(&ended.into_values().collect::<Vec<_>>()))
+        ended.last_key_value().map_or(Ok(()), |(seq, _)| self.raise_last(*seq))?;
+        self.with_file("open", |store, _| store.remove(&ended.into_values().collect::<Vec<_>>()))
     }
 
     /// Claims the open payment at `seq` for as long as this journal or a clone of it exists.
     /// Returns `false` if the payment is already claimed, or is not open.
     pub fn claim(&self, seq: Seq) -> Result<bool> {
-        let claim = self.on(&mark(seq), Store::try_lock)?;
+        let claim = self.with_file(&mark(seq), Store::try_lock)?;
         let is_free = claim.is_some();
         lock(&self.claims).extend(claim);
         Ok(is_free)
     }
 
-    /// Whether the payment at `seq` is open, and no call has claimed it.
+    /// Returns whether the payment at `seq` is open, and no call has claimed it.
     pub(crate) fn is_left_over(&self, seq: Seq) -> Result<bool> {
-        Ok(self.on(&mark(seq), Store::try_lock)?.is_some())
+        Ok(self.with_file(&mark(seq), Store::try_lock)?.is_some())
     }
 
     /// Syncs the files of recorded payments and writes the files of their idempotency keys, which a
-    /// crash may have left undone. After `Ok`, the payments may be sent.
+    /// crash may have left undone. After `Ok`, it is safe to send the payments.
     pub(crate) fn make_durable(&self, entries: &[Entry]) -> Result<()> {
         let Some(first) = entries.first() else { return Ok(()) };
-        self.on(&file(first.seq(), "payment"), Store::sync)?;
+        self.with_file(&file(first.seq(), "payment"), Store::sync)?;
         let mut files = Vec::new();
         for (key, seq) in
             entries.iter().filter_map(|entry| Some((entry.key.as_ref()?, entry.seq())))
@@ -415,14 +431,14 @@ impl Journal {
         self.create(&file(seq, "imported"), b"").map(drop)
     }
 
-    /// Whether the payment at `seq` is paid and was not imported, so that this journal knows for
-    /// certain which idempotency key it has, if any.
+    /// Returns whether the payment at `seq` is paid and was not imported, so that this journal
+    /// knows for certain which idempotency key it has, if any.
     pub(crate) fn is_own_and_paid(&self, seq: Seq) -> Result<bool> {
         Ok(self.state(seq)? == State::Paid && !self.has(&file(seq, "imported"))?)
     }
 
     /// Stores the receipts of the payments at the given seqs. The caller must have verified them.
-    /// All receipts of a payment are equivalent, so an existing one is kept.
+    /// All receipts of a payment are equivalent, so an existing receipt is kept.
     pub(crate) fn finish(&self, receipts: &[(Seq, Vec<u8>)]) -> Result<()> {
         self.create_all(
             &receipts
@@ -430,14 +446,14 @@ impl Journal {
                 .map(|(seq, receipt)| (file(*seq, "receipt"), receipt))
                 .collect::<Vec<_>>(),
         )?;
-        receipts.iter().map(|(seq, _)| *seq).max().map_or(Ok(()), |seq| self.advance(seq))
+        receipts.iter().map(|(seq, _)| *seq).max().map_or(Ok(()), |seq| self.raise_last(seq))
     }
 
     /// Marks the payment at `seq` as dead. `fate` is stored with it, and is the proven reason: the
     /// seq went to another payment, or it became void.
     pub(crate) fn mark_dead(&self, seq: Seq, fate: Fate) -> Result<()> {
         self.create(&file(seq, "dead"), &fate.to_bytes())?;
-        self.advance(seq)
+        self.raise_last(seq)
     }
 
     /// Returns the stored results of searches for idempotency keys, if the file is readable and has
@@ -447,11 +463,13 @@ impl Journal {
     }
 
     pub(crate) fn store_searched(&self, bytes: &[u8]) -> Result<()> {
-        self.on("searched", |store, name| store.replace(name, bytes))
+        self.with_file("searched", |store, name| store.replace(name, bytes))
     }
 
     /// Returns the account's journals on this network's predecessors, the most recent first. A
-    /// network has a predecessor if it was restarted from the state of an earlier network.
+    /// network has a predecessor if it was restarted from the state of an earlier network. The
+    /// predecessors' directories are next to this network's, and are named
+    /// `<number>-<genesis hash>` or just `<number>`.
     pub(crate) fn ancestors(&self, genesis: &smt_types::Genesis) -> Vec<Journal> {
         let own = self.store.path("");
         let Some(networks) = own.ancestors().nth(2).filter(|dir| dir.is_dir()) else {
@@ -465,7 +483,7 @@ impl Journal {
         genesis.ancestors().iter().map(open).collect()
     }
 
-    /// An empty journal of the same account, in memory.
+    /// Returns an empty journal of the same account, in memory.
     pub(crate) fn scratch(&self) -> Journal {
         Journal::within(&Store::in_memory(), self.network, self.payer)
     }
@@ -473,9 +491,9 @@ impl Journal {
     /// Finds the current file of an idempotency key. Returns the file's name, and the seq that the
     /// file contains if it exists.
     ///
-    /// A key gets a new file each time that its payment dies: `<hash>`, `<hash>-1` and so on. The
-    /// current file is the first whose payment is not dead. A file that contains the seq `own` is
-    /// never skipped, even if its payment is dead.
+    /// A key gets a new file each time that its payment turns out to be dead: `<hash>`, `<hash>-1`
+    /// and so on. The current file is the first whose payment is not dead. A file that contains the
+    /// seq `own` is never skipped, even if its payment is dead.
     fn key_file(&self, key: &str, own: Option<Seq>) -> Result<(String, Option<Seq>)> {
         let (mut name, mut dead) = (key_file(key), 0u64);
         loop {
@@ -489,19 +507,20 @@ impl Journal {
 
     /// Raises the file `last` to `seq`. A slower process may lower it again, which is harmless:
     /// [`Journal::recent`] then only has further to search.
-    fn advance(&self, seq: Seq) -> Result<()> {
+    fn raise_last(&self, seq: Seq) -> Result<()> {
         if self.read_seq("last")? >= Some(seq) {
             return Ok(());
         }
-        self.on("last", |store, name| store.replace(name, seq.to_string().as_bytes()))
+        self.with_file("last", |store, name| store.replace(name, seq.to_string().as_bytes()))
     }
 
     fn owns(&self, signed: &SignedPayment) -> bool {
         signed.payment.network == self.network && signed.payment.payer.address() == self.payer
     }
 
-    fn listed(&self, dir: &str, suffix: &str) -> Result<Vec<Seq>> {
-        let names = self.on(dir, Store::list)?;
+    /// Returns the seqs of the files named `<seq><suffix>` in `dir`, in ascending order.
+    fn list_seqs(&self, dir: &str, suffix: &str) -> Result<Vec<Seq>> {
+        let names = self.with_file(dir, Store::list)?;
         let mut seqs: Vec<_> = names
             .iter()
             .filter_map(|name| name.strip_suffix(suffix)?.parse().ok())
@@ -511,6 +530,7 @@ impl Journal {
         Ok(seqs)
     }
 
+    /// Reads a file that holds a seq in decimal. Returns `None` if the file does not exist.
     fn read_seq(&self, name: &str) -> Result<Option<Seq>> {
         let seq = self
             .read(name, SHORT_FILE_BYTES_MAX)?
@@ -519,23 +539,31 @@ impl Journal {
     }
 
     fn has(&self, name: &str) -> Result<bool> {
-        self.on(name, Store::has)
+        self.with_file(name, Store::has)
     }
 
     fn read(&self, name: &str, max: usize) -> Result<Option<Vec<u8>>> {
-        self.on(name, |store, name| store.read(name, max))
+        self.with_file(name, |store, name| store.read(name, max))
     }
 
+    /// Durably creates a file unless it exists, and returns whether it was created.
     fn create(&self, name: &str, bytes: &[u8]) -> Result<bool> {
-        self.on(name, |store, name| store.create(name, bytes))
+        self.with_file(name, |store, name| store.create(name, bytes))
     }
 
+    /// Durably creates the files that do not exist yet, and returns the names that already existed.
     fn create_all(&self, files: &[(String, impl AsRef<[u8]>)]) -> Result<BTreeSet<String>> {
-        self.on(files.first().map_or("", |(name, _)| name), |store, _| store.create_all(files))
+        self.with_file(files.first().map_or("", |(name, _)| name), |store, _| {
+            store.create_all(files)
+        })
     }
 
     /// Runs `act` on the file `name`, and adds the file's path to any error.
-    fn on<T>(&self, name: &str, act: impl FnOnce(&Store, &str) -> io::Result<T>) -> Result<T> {
+    fn with_file<T>(
+        &self,
+        name: &str,
+        act: impl FnOnce(&Store, &str) -> io::Result<T>,
+    ) -> Result<T> {
         act(&self.store, name)
             .map_err(|source| JournalError::File { path: self.store.path(name), source })
     }
@@ -550,8 +578,8 @@ impl LockedJournal {
         self.journal.clone()
     }
 
-    /// Assigns a seq to a payment, stores it, and claims it if it is new. After `Ok` it survives a
-    /// power cut. Returns the entry on disk, which may be older.
+    /// Stores a signed payment under its seq, and claims it if it is new. After `Ok`, the payment
+    /// survives a power cut. If the same payment was recorded before, returns that earlier entry.
     ///
     /// Fails with [`JournalError::OtherPayment`] if the seq was ever assigned to another payment.
     pub fn record(&self, entry: Entry) -> Result<Entry> {
@@ -604,14 +632,17 @@ impl LockedJournal {
     }
 }
 
+/// Returns the name of the file with the extension `part` for the payment at `seq`.
 fn file(seq: Seq, part: &str) -> String {
     format!("{:020}.{part}", seq.0)
 }
 
+/// Returns the name of the file that marks the payment at `seq` as open.
 fn mark(seq: Seq) -> String {
     format!("open/{:020}", seq.0)
 }
 
+/// Returns the name of an idempotency key's first file.
 fn key_file(key: &str) -> String {
     format!("keys/{}", blake3::hash(key.as_bytes()).to_hex())
 }

@@ -1,4 +1,5 @@
-//! Keys and addresses.
+//! The keys with which an application signs payments and calls, and the addresses by which it
+//! identifies accounts and objects.
 
 use crate::{Error, Result};
 use smt_types::crypto::SecretKey;
@@ -6,7 +7,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-/// What the addresses of a network begin with.
+/// The text with which all addresses of a network begin: `smt`, `smttest` or `smtdev`.
 pub type Prefix = smt_types::address::Hrp;
 
 /// An ed25519 key in memory. Anyone who has its secret can pay and call in its name. `Debug` prints
@@ -15,12 +16,12 @@ pub type Prefix = smt_types::address::Hrp;
 pub struct Key(pub(crate) Arc<SecretKey>);
 
 impl Key {
-    /// Makes a new key.
+    /// Generates a random key.
     pub fn make() -> Key {
         SecretKey::from_seed(random()).into()
     }
 
-    /// Reads a secret of 64 hex digits, with or without `0x`.
+    /// Creates a key from a secret of 64 hex digits, with or without `0x`.
     pub fn import(secret: &str) -> Result<Key> {
         let secret = secret.strip_prefix("0x").or(secret.strip_prefix("0X")).unwrap_or(secret);
         let secret: [u8; 32] = hex::FromHex::from_hex(secret)
@@ -28,7 +29,7 @@ impl Key {
         Ok(SecretKey::from_seed(secret).into())
     }
 
-    /// The secret, in hex.
+    /// Returns the secret in hex, which is the form that `import` accepts.
     pub fn export(&self) -> String {
         hex::encode(self.0.seed())
     }
@@ -66,7 +67,7 @@ pub struct Address {
 }
 
 impl Address {
-    /// The address with these 32 bytes in the networks with this prefix.
+    /// Creates an address from its network's prefix and its 32 bytes.
     pub fn new(prefix: Prefix, raw: smt_types::Address) -> Address {
         Address { prefix, raw }
     }
@@ -81,7 +82,8 @@ impl Address {
         self.raw
     }
 
-    /// Returns the address's bytes. Fails with `wrong_prefix` unless the address has this prefix.
+    /// Returns the address's bytes, after checking that the address is meant for a network with
+    /// this prefix. Fails with `wrong_prefix` otherwise.
     pub fn within(&self, prefix: Prefix) -> Result<smt_types::Address> {
         if self.prefix != prefix {
             let text = format!(
@@ -120,6 +122,7 @@ impl fmt::Debug for Address {
     }
 }
 
+/// Returns `N` bytes from the operating system's secure random number generator.
 pub(crate) fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).expect("the system has random numbers");

@@ -1,10 +1,15 @@
-//! What a connection remembers about each object: the newest ordinal that it has seen, and each
-//! caller's lane.
+//! The state that a connection keeps for each object, so that reads and calls stay in order.
 //!
-//! An *ordinal* is an operation's position in its shard's log. Reads must reflect the newest one
-//! seen, so that they never go back in time. A *lane* is a sequence of one caller's calls, which
-//! the shard runs in order. A *confirmed read* is one that reflects every operation that had run
-//! before it began.
+//! Reads must never go back in time, even after a failover to a slower replica. So the connection
+//! remembers the highest *ordinal* (position in the shard's log) that an endpoint has reported, and
+//! requires later reads to be at least as new.
+//!
+//! A dishonest endpoint could report an ordinal that does not exist, which would block all later
+//! reads. The client recovers with a *confirmed read*. Such a read is ordered like an operation, so
+//! it reflects every operation that ran before it began.
+//!
+//! The connection also remembers each caller's *lane*: a sequence of calls, which the shard runs in
+//! order.
 
 use crate::{Address, lock};
 use smt_types::Payer;
@@ -18,18 +23,19 @@ use std::time::SystemTime;
 pub(crate) struct Objects(Mutex<BTreeMap<Address, Arc<Shared>>>);
 
 impl Objects {
+    /// Returns the state that all clients of `object` share, creating it on first use.
     pub(crate) fn shared(&self, object: Address) -> Arc<Shared> {
         lock(&self.0).entry(object).or_default().clone()
     }
 
-    /// Forgets all ordinals, because they mean nothing in another network. A connection without a
-    /// genesis can fail over to another network.
+    /// Forgets all ordinals, because they mean nothing in another network. A failover can lead to
+    /// another network if the connection was not given a genesis hash.
     pub(crate) fn forget_ordinals(&self) {
         lock(&self.0).values().for_each(|shared| *lock(&shared.seen) = Seen::default());
     }
 }
 
-/// What all clients of one object have in common on one connection.
+/// The state that all clients of one object share on one connection.
 #[derive(Default)]
 pub(crate) struct Shared {
     seen: Mutex<Seen>,
@@ -61,6 +67,7 @@ impl Shared {
         seen.newest.max(seen.unconfirmed)
     }
 
+    /// Records an ordinal that an endpoint has reported.
     pub(crate) fn saw(&self, ordinal: u64) {
         let mut seen = lock(&self.seen);
         seen.newest = seen.newest.max(ordinal);
@@ -79,6 +86,9 @@ impl Shared {
         seen.unconfirmed
     }
 
+    /// Records the `ordinal` that a confirmed read has returned. It replaces `unconfirmed`, the
+    /// value that `begin_confirmed_read` set aside for this read. If a concurrent read has since
+    /// set aside a different value, that value is kept.
     pub(crate) fn confirmed(&self, unconfirmed: u64, ordinal: u64) {
         let mut seen = lock(&self.seen);
         seen.newest = seen.newest.max(ordinal);
@@ -87,6 +97,7 @@ impl Shared {
         }
     }
 
+    /// Returns the lock that holds the lane for calls that `key` signs and whose gas `payer` pays.
     pub(crate) fn lane(&self, key: [u8; 32], payer: Payer) -> Arc<LastLane> {
         lock(&self.callers).entry((std::process::id(), key, payer)).or_default().clone()
     }
@@ -97,6 +108,7 @@ impl Shared {
 #[derive(Clone, Copy)]
 pub(crate) struct Lane {
     pub(crate) number: u64,
+    /// The seq of the lane's next call.
     pub(crate) next: u64,
     /// How far the shard's time is ahead of this machine's, in microseconds.
     pub(crate) ahead_us: i64,
@@ -105,8 +117,8 @@ pub(crate) struct Lane {
 }
 
 impl Lane {
-    /// Returns whether the lane is young enough for another call. Old lanes are retired for two
-    /// reasons:
+    /// Returns whether the lane is young enough for another call: at most half the lifetime of
+    /// a signed call (`CALL_US`). Old lanes are retired for two reasons:
     ///
     /// - A shard forgets a lane once all of the lane's calls have expired.
     /// - If a shard's time is ahead of the real time, the shard lets its time run at half speed. So
@@ -116,7 +128,7 @@ impl Lane {
     }
 }
 
-/// This machine's time, microseconds since 1970.
+/// Returns this machine's time, in microseconds since 1970.
 pub(crate) fn now_us() -> u64 {
     SystemTime::UNIX_EPOCH.elapsed().map_or(0, |time| time.as_micros() as u64)
 }

@@ -1,12 +1,12 @@
-//! Payments and shared objects of smt-node, for tokio. [`blocking`] has the same client for code
-//! without `async`.
+//! The Rust client library of smt-node, with which applications make payments and use shared
+//! objects. It runs on tokio. [`blocking`] has the same client for code without `async`.
 //!
-//! - A [`Connection`] reaches a network through any of several endpoints, and names that network by
-//!   its genesis hash.
+//! - A [`Connection`] reaches a network through any of several endpoints, and identifies that
+//!   network by its genesis hash.
 //! - A [`Wallet`] makes payments that happen at most once.
 //! - A [`SharedObject`] calls, reads and watches an object.
 //!   `smt-node object client --language rust` writes a typed client on top of it.
-//! - A [`Key`] or your own [`Signer`] signs for both.
+//! - A [`Key`] or your own [`Signer`] signs the payments and the calls.
 //!
 //! ```no_run
 //! use smt_client::{Connection, Key, SharedObject};
@@ -19,8 +19,8 @@
 //! # }
 //! ```
 //!
-//! Every function that waits gives up after a [timeout](Connection::with_timeout). To cancel one,
-//! drop its future.
+//! Every function that waits gives up after a [timeout](Connection::with_timeout). To cancel it
+//! earlier, drop its future.
 
 pub mod blocking;
 mod call;

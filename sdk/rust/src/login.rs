@@ -1,8 +1,9 @@
-//! Logins, which prove to an endpoint which key is reading.
+//! Logs in to an endpoint, which proves who the client is. Some getters and networks answer only
+//! clients that have logged in.
 //!
-//! A login is a signature by the key on a challenge from the endpoint. The client makes one when
-//! the endpoint first asks for it, and then sends it with all of that key's requests on the same
-//! socket.
+//! A login is the client's signature on a challenge from the endpoint. The client signs a login
+//! when the endpoint first requires it. It then attaches the login to all of that key's requests on
+//! the same `Link`, which is an open socket to one endpoint.
 //!
 //! A login has its own signature domain, so an endpoint cannot pass it off as another kind of
 //! signature. It also names the host that was dialled, so an endpoint cannot replay it at another
@@ -22,12 +23,14 @@ use smt_types::login::{CHALLENGE_BYTES, Challenge, Login, SignedLogin};
 use std::sync::Arc;
 
 impl Connection {
-    /// Sends a request with `send`. If this connection has a key and the endpoint asks for a login,
-    /// it logs in and sends the request again. With `is_needed`, it logs in without waiting to be
-    /// asked.
+    /// Sends a request, logging in if necessary. `send` makes one attempt over the given link, with
+    /// the given login if there is one.
+    ///
+    /// If this connection has a signer and the endpoint asks for a login, this logs in and sends
+    /// the request again. With `must_log_in`, it logs in without waiting to be asked.
     pub(crate) async fn logged_in<T, F>(
         &self,
-        is_needed: bool,
+        must_log_in: bool,
         send: impl Fn(Arc<Link>, Option<String>) -> F,
     ) -> Result<T>
     where
@@ -38,7 +41,7 @@ impl Connection {
         let key = *signer.public()?.as_bytes();
         let known = lock(&link.logins).get(&key).cloned();
         let login = known.as_ref().and_then(|login| login.get().cloned());
-        if login.is_some() || !is_needed {
+        if login.is_some() || !must_log_in {
             match send(link.clone(), login.clone()).await {
                 Err(error) if error.is(&["login_required", "login_expired", "bad_login"]) => {}
                 result => return result,
@@ -62,6 +65,8 @@ impl Connection {
         result
     }
 
+    /// Fetches a challenge from the endpoint, checks that it is for our network, and signs it.
+    /// Returns the signed login in hex, ready to be attached to requests.
     async fn log_in(&self, link: &Link, signer: &Checked) -> Result<String> {
         let network = self.network().await?;
         let reply = link.socket.call("smt_getChallenge", &json!({}), None).await?;

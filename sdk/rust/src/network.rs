@@ -1,11 +1,15 @@
-//! A network whose genesis is verified, and the verification of receipts and proofs against that
-//! genesis.
+//! Verifies receipts and proofs, so that a wallet need not trust the endpoint that sends them.
+//!
+//! All trust comes from the network's genesis, which lists the keys of each shard's first
+//! committee. A `Network` holds a genesis that has been checked against its hash.
 //!
 //! When a shard's committee changes, the old committee *closes* and signs a *hand-over* to the new
-//! one. The keys of a closed committee may have leaked. So once the client has verified a
-//! hand-over, it accepts only one header from the old committee: the one with which that committee
-//! closed. Verified hand-overs are stored as `hand-overs/SHARD-N` in the wallet's directory for
-//! this network.
+//! one. The client verifies these hand-overs, and stores them as `hand-overs/SHARD-N` in the
+//! wallet's directory for this network.
+//!
+//! The keys of a closed committee may have leaked. So once the client knows a hand-over, it refuses
+//! state proofs and objects' replies that the old committee has signed, unless they use the header
+//! with which that committee closed. The old committee's payment receipts remain valid.
 //!
 //! A *history receipt* proves one record, such as a payment or a credit, in the history of a shard.
 
@@ -73,7 +77,7 @@ pub enum ProofError {
     /// The committee has not signed the snapshot header.
     #[error("the committee has not signed the state: {0}")]
     Header(#[from] HeaderError),
-    /// The committee that signed has closed since.
+    /// The committee that signed has since been replaced. The value is its last epoch.
     #[error("the state is signed by a committee that has closed with epoch {0}")]
     Closed(Epoch),
     /// The signed state does not prove the account or the value.
@@ -95,7 +99,7 @@ impl From<Error> for ProofError {
 /// higher, but never lower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NextSeq {
-    /// The seq.
+    /// The account's lowest unused seq.
     pub seq: Seq,
     /// The state's epoch.
     pub epoch: Epoch,
@@ -122,8 +126,8 @@ impl Network {
     /// Verifies a genesis file that was obtained separately against the hash `wanted`. If `wanted`
     /// is `None`, the file is verified against the hash that `reply` claims.
     ///
-    /// The genesis hash covers more than the file. `reply`, which is from `smt_getGenesis`,
-    /// supplies the other inputs.
+    /// The genesis hash also covers the root of the initial state and the hash of the circuits'
+    /// verifying key. Both are taken from `reply`, which is from `smt_getGenesis`.
     pub fn from_file(file: &[u8], reply: &Value, wanted: Option<Digest>) -> Result<Network> {
         let genesis =
             Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(|_| unreadable("file"))?;
@@ -149,7 +153,7 @@ impl Network {
         }
     }
 
-    /// The same network, with its hand-overs stored in this directory instead of in memory.
+    /// Returns a copy of this network that stores its hand-overs in `dir` instead of in memory.
     pub fn stored_in(&self, dir: &Path) -> Network {
         self.with_store(Store::on_disk(dir))
     }
@@ -173,7 +177,7 @@ impl Network {
         self.genesis.hrp()
     }
 
-    /// What each payment costs beside its amount.
+    /// Returns the fee that each payment costs in addition to its amount.
     pub fn fee(&self) -> u64 {
         self.genesis.limits.fee().0
     }
@@ -187,9 +191,10 @@ impl Network {
     /// Returns whether this is a development network, for which it is safe to sign without knowing
     /// the genesis hash.
     ///
-    /// Both the genesis's purpose and the network's number must indicate development. A signature
-    /// covers only the number. So an attacker could otherwise serve a development genesis with the
-    /// number of a real network, and users would sign payments that are valid on the real network.
+    /// The genesis must declare a development network, and the network's number must also be one
+    /// that is reserved for development. The second check matters because a signature covers only
+    /// the number. Without it, an attacker could serve a development genesis with the number of a
+    /// real network, and users would sign payments that are valid on the real network.
     pub fn is_development(&self) -> bool {
         self.genesis.is_development()
             && NetworkKind::of_number(self.genesis.network) == NetworkKind::Development
@@ -212,22 +217,23 @@ impl Network {
                 .map(|(_, credit)| credit)
                 .map_err(|error| bad(error.message));
         }
-        let (_, shown) = self.verify(receipt).map_err(|error| bad(error.to_string()))?;
-        Ok(Payment::new(self.prefix(), shown.payment(), shown.epoch(), receipt.to_vec()))
+        let (_, proven) = self.verify(receipt).map_err(|error| bad(error.to_string()))?;
+        Ok(Payment::new(self.prefix(), proven.payment(), proven.epoch(), receipt.to_vec()))
     }
 
-    /// Verifies a history receipt, and returns it with the record that it proves.
+    /// Verifies a history receipt, and returns it with the record that it proves. Also stores any
+    /// new hand-overs that the receipt carries.
     pub fn verify_record(&self, receipt: &[u8]) -> Result<(HistoryReceipt, Record), ProofError> {
         let receipt = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)?;
         let record = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?.clone();
         if !receipt.hand_overs.is_empty() {
-            self.learn(&mut self.succession(receipt.header.shard)?, &receipt.hand_overs);
+            self.add_hand_overs(&mut self.succession(receipt.header.shard)?, &receipt.hand_overs);
         }
         Ok((receipt, record))
     }
 
-    /// Verifies what an endpoint has sent as the history receipt of a credit. Returns the credit
-    /// with the signed header.
+    /// Verifies a credit's history receipt from an endpoint. Returns the signed header, and the
+    /// credit in the form of a `Payment`.
     pub(crate) fn credit(&self, bytes: &[u8]) -> Result<(SnapshotHeader, Payment)> {
         let (receipt, record) =
             self.verify_record(bytes).map_err(|error| bad_reply(error.to_string()))?;
@@ -239,7 +245,8 @@ impl Network {
         Ok((receipt.header, credit))
     }
 
-    /// Verifies what an endpoint has sent as the receipt of an object's reply to payment `id`.
+    /// Verifies that `receipt` proves the reply of `object` to the payment `id`, and returns that
+    /// reply. The reply is a credit from the object, which either accepts or refuses the payment.
     pub(crate) fn reply_to(
         &self,
         id: PaymentId,
@@ -256,15 +263,18 @@ impl Network {
         }
         // Refuse a header from a committee that has closed. Its keys may have leaked, and a forged
         // refusal would make the user pay again.
-        let open =
-            self.succession(header.shard).and_then(|succession| check_open(&succession, &header));
+        let open = self
+            .succession(header.shard)
+            .and_then(|succession| check_committee_open(&succession, &header));
         open.map(|()| reply).map_err(|error| bad_reply(error.to_string()))
     }
 
-    /// Verifies what an endpoint has sent as the receipt of payment `id`.
+    /// Verifies that `receipt`, which an endpoint has sent, proves the payment `id`. Returns that
+    /// payment.
     pub(crate) fn receipt_of(&self, id: PaymentId, receipt: &[u8]) -> Result<Payment> {
-        let (_, shown) = self.verify(receipt).map_err(|error| bad_reply(error.to_string()))?;
-        let payment = Payment::new(self.prefix(), shown.payment(), shown.epoch(), receipt.to_vec());
+        let (_, proven) = self.verify(receipt).map_err(|error| bad_reply(error.to_string()))?;
+        let payment =
+            Payment::new(self.prefix(), proven.payment(), proven.epoch(), receipt.to_vec());
         let is_expected = payment.id == id.0.to_hex();
         if is_expected {
             Ok(payment)
@@ -277,7 +287,8 @@ impl Network {
     /// proves. This takes q + 1 signature checks, where q is the quorum, plus a header's signatures
     /// for each hand-over.
     ///
-    /// An archived payment has a history receipt instead, so the returned receipt is then `None`.
+    /// For an old payment, a node serves a history receipt from its archive instead. This function
+    /// accepts that too, and then returns `None` as the decoded receipt.
     pub fn verify(&self, receipt: &[u8]) -> Result<(Option<Receipt>, FinalPayment), ProofError> {
         if HistoryReceipt::is_one(receipt) {
             let receipt = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)?;
@@ -287,21 +298,22 @@ impl Network {
             ));
         }
         let receipt = Receipt::from_bytes(receipt, MAX_RECEIPT_BYTES)?;
-        let shown = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?;
+        let proven = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?;
         if !receipt.hand_overs.is_empty() {
-            self.learn(&mut self.succession(receipt.header.shard)?, &receipt.hand_overs);
+            self.add_hand_overs(&mut self.succession(receipt.header.shard)?, &receipt.hand_overs);
         }
-        Ok((Some(receipt), shown))
+        Ok((Some(receipt), proven))
     }
 
-    /// Verifies a reply of `smt_getProof`, and returns the account's next seq.
+    /// Verifies a reply of `smt_getProof`, and returns the account's next seq, which is 0 if the
+    /// account does not exist. `endpoint` is used only to fetch missing hand-overs.
     pub async fn next_seq(
         &self,
         endpoint: &dyn Endpoint,
         address: &Address,
         reply: &Value,
     ) -> Result<NextSeq, ProofError> {
-        let header = self.certified(endpoint, address, reply).await?;
+        let header = self.verified_header(endpoint, address, reply).await?;
         let proof: AccountProof = decode(&reply["proof"], "proof", MAX_ACCOUNT_PROOF_BYTES)?;
         let account = proof.verify(&header, address).map_err(Box::new)?.account();
         Ok(NextSeq {
@@ -319,7 +331,7 @@ impl Network {
         slot: &Slot,
         reply: &Value,
     ) -> Result<Fate, ProofError> {
-        let header = self.certified(endpoint, &slot.payer, reply).await?;
+        let header = self.verified_header(endpoint, &slot.payer, reply).await?;
         Ok(decode::<SeqProof>(&reply["proof"], "proof", MAX_SEQ_PROOF_BYTES)?
             .verify(&header, slot)?)
     }
@@ -333,7 +345,7 @@ impl Network {
         key: &[u8],
         reply: &Value,
     ) -> Result<(Option<Vec<u8>>, SnapshotHeader), ProofError> {
-        let header = self.certified(endpoint, object, reply).await?;
+        let header = self.verified_header(endpoint, object, reply).await?;
         let proof: ObjectProof = decode(&reply["proof"], "proof", MAX_OBJECT_PROOF_BYTES)?;
         Ok((proof.verify(&header, object, key).map_err(Box::new)?.map(<[u8]>::to_vec), header))
     }
@@ -341,7 +353,7 @@ impl Network {
     /// Returns the header in `reply`, after verifying that a quorum of the committee of `address`'s
     /// shard has signed it. If the header names an unknown committee, hand-overs are first fetched
     /// from `endpoint`.
-    async fn certified(
+    async fn verified_header(
         &self,
         endpoint: &dyn Endpoint,
         address: &Address,
@@ -353,20 +365,20 @@ impl Network {
         if !header.is_of(succession.at(header.epoch))
             && let Ok(reply) = endpoint.ask(Query::HandOvers(shard)).await
         {
-            let shown = list(&reply, "hand_overs", MAX_HAND_OVERS)?.iter();
-            let shown = shown.map(|bytes| decode(bytes, "hand_overs", MAX_HAND_OVER_BYTES));
-            self.learn(&mut succession, &shown.collect::<Result<Vec<_>>>()?);
+            let received = list(&reply, "hand_overs", MAX_HAND_OVERS)?.iter();
+            let received = received.map(|bytes| decode(bytes, "hand_overs", MAX_HAND_OVER_BYTES));
+            self.add_hand_overs(&mut succession, &received.collect::<Result<Vec<_>>>()?);
         }
-        check_open(&succession, &header)?;
+        check_committee_open(&succession, &header)?;
         let signatures = list(reply, "signatures", MAX_REPLICAS)?
             .iter()
-            .map(signature)
+            .map(read_signature)
             .collect::<Result<Vec<_>>>()?;
         header.check_quorum(&signatures, succession.at(header.epoch), &RealChecker)?;
         Ok(header)
     }
 
-    /// The committee of a shard at genesis.
+    /// Returns the committee that `shard` had at genesis, and caches it.
     fn committee(&self, shard: ShardAddress) -> Result<Arc<Committee>, ProofError> {
         if let Some(known) = lock(&self.committees).get(&shard) {
             return Ok(known.clone());
@@ -391,10 +403,12 @@ impl Network {
         Ok(Succession::restore(self.committee(shard)?, (0..MAX_HAND_OVERS).map_while(read)))
     }
 
-    /// Extends `succession` with the new hand-overs in `shown`, and stores them. `shown` lists the
-    /// shard's hand-overs from genesis on. This stops at the first invalid one.
-    fn learn(&self, succession: &mut Succession, shown: &[HandOver]) {
-        for (number, hand_over) in shown.iter().enumerate().skip(succession.hand_overs().count()) {
+    /// Verifies the hand-overs in `received` that `succession` does not have yet, appends them, and
+    /// stores them. `received` lists the shard's hand-overs from genesis on. This stops at the
+    /// first invalid hand-over.
+    fn add_hand_overs(&self, succession: &mut Succession, received: &[HandOver]) {
+        for (number, hand_over) in received.iter().enumerate().skip(succession.hand_overs().count())
+        {
             if succession.push(hand_over, &RealChecker).is_err() {
                 return;
             }
@@ -419,13 +433,18 @@ impl fmt::Debug for Network {
     }
 }
 
-/// Refuses a header of a committee that has closed, unless it is the closing one.
-fn check_open(succession: &Succession, header: &SnapshotHeader) -> Result<(), ProofError> {
+/// Refuses a header from a committee that has closed, because its keys may have leaked. The only
+/// exception is the committee's last header, which is part of the verified hand-over.
+fn check_committee_open(
+    succession: &Succession,
+    header: &SnapshotHeader,
+) -> Result<(), ProofError> {
     let closing =
         succession.hand_over_after(header.epoch).filter(|closing| closing.header != *header);
     closing.map_or(Ok(()), |closing| Err(ProofError::Closed(closing.header.epoch)))
 }
 
+/// Fails with `wrong_network` if a genesis hash is `wanted` and `found` differs from it.
 fn check_hash(found: Digest, wanted: Option<Digest>) -> Result<()> {
     match wanted.filter(|wanted| *wanted != found) {
         Some(wanted) => Err(Error::new(
@@ -436,7 +455,9 @@ fn check_hash(found: Digest, wanted: Option<Digest>) -> Result<()> {
     }
 }
 
-fn signature(signed: &Value) -> Result<HeaderSignature> {
+/// Parses one replica's signatures on a snapshot header. A replica signs each header twice: with
+/// ed25519, and with the scheme that the circuits verify (`jub`).
+fn read_signature(signed: &Value) -> Result<HeaderSignature> {
     Ok(HeaderSignature {
         replica: ReplicaIndex(field(signed, "replica")?),
         ed25519: decode(&signed["ed25519"], "ed25519", 64)?,

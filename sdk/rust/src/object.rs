@@ -1,11 +1,15 @@
-//! The client of a shared object: calls, reads, and watches of its answers, operations and events.
+//! The client through which an application uses a shared object. It calls mutators, reads and
+//! watches getters, and streams the object's operations and events.
 //!
-//! An *ordinal* is an operation's position in its shard's log. The connection remembers the highest
-//! one that it has seen, and accepts no read from an older state. A *confirmed* read is ordered
-//! like an operation, so it reflects everything that had run before it began.
+//! Reads never go back in time. The connection remembers the highest *ordinal* (position in the
+//! shard's log) that it has seen, and requires each read to come from a state at least that new. An
+//! endpoint that has no such state is *behind*.
+//!
+//! An ordinary read can still miss other clients' latest operations. A *confirmed* read is ordered
+//! like an operation, so it reflects everything that ran before it began.
 
 use crate::call::check_length;
-use crate::connection::PATIENCE;
+use crate::connection::DEFAULT_TIMEOUT;
 use crate::data::{self, decode};
 use crate::error::{bad_reply, field, hex_field};
 use crate::lane::Shared;
@@ -53,7 +57,8 @@ impl Pay {
         Pay { idempotency_key: Some(idempotency_key.to_owned()), ..Pay::new(amount) }
     }
 
-    /// See [`Wallet::with_idempotency_period`].
+    /// Sets how far back to search for a payment that another device has made with the same
+    /// idempotency key. See [`Wallet::with_idempotency_period`].
     #[must_use]
     pub fn with_idempotency_period(self, idempotency_period: Duration) -> Pay {
         Pay { idempotency_period, ..self }
@@ -66,12 +71,13 @@ pub struct SharedObject {
     pub(crate) connection: Connection,
     pub(crate) address: Address,
     signer: Option<Checked>,
+    /// The connection's state for this object, which includes the highest ordinal seen.
     shared: Arc<Shared>,
 }
 
 impl SharedObject {
     /// Creates a client of the object at `address`. Without a signer, the client can only read.
-    /// With a signer, it also logs in when a getter or a closed network requires that.
+    /// With a signer, it also logs in if a getter or the network restricts who may read.
     pub fn new(
         connection: &Connection,
         address: Address,
@@ -104,25 +110,27 @@ impl SharedObject {
         SharedObject { connection: self.connection.with_timeout(timeout), ..self.clone() }
     }
 
-    /// Prepares a call of a method that only reads.
+    /// Prepares a call of a getter. Nothing is sent until you get or watch the returned `Answer`,
+    /// which also reports any invalid arguments.
     pub fn ask<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Answer<T> {
         let getters = data::arguments(arguments, self.address.prefix())
             .and_then(|arguments| check_length(&arguments).map(<[u8]>::to_vec))
             .map(|arguments| vec![Getter { method, arguments, pairs: 0 }]);
-        Answer { of: self.clone(), getters, returns: PhantomData }
+        Answer { client: self.clone(), getters, returns: PhantomData }
     }
 
-    /// Calls a method that may change the object. It is signed once, so it takes effect at most
-    /// once, even if you drop the future.
+    /// Calls a method that may change the object. The call is signed only once, so it takes effect
+    /// at most once, even if you drop the future.
     ///
     /// Calls of one key to one object run one after the other, in the order in which they are first
     /// polled.
     ///
     /// # Errors
-    /// The program's refusal; `no_gas` or `rate_used_up` if nobody pays for it; `operation_expired`
-    /// if it could not run within two minutes; `outcome_unknown` if it is signed and no node has
-    /// told its outcome. `timeout`, `unreachable`, `closed`, `wrong_network` and `no_genesis` mean
-    /// that nothing was sent.
+    /// - The program's own error, if it refuses the call.
+    /// - `no_gas` or `rate_used_up`: nobody pays for the call's gas.
+    /// - `operation_expired`: the call could not run within two minutes.
+    /// - `outcome_unknown`: the call is signed, but no node has reported its outcome.
+    /// - `timeout`, `unreachable`, `closed`, `wrong_network` or `no_genesis`: nothing was sent.
     pub fn change<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Call<T> {
         let (object, prefix) = (self.clone(), self.address.prefix());
         let arguments = data::arguments(arguments, prefix);
@@ -130,12 +138,12 @@ impl SharedObject {
     }
 
     /// Calls a payable method with the signer's money, and returns the verified answer. The payment
-    /// is stored in the connection's [journal](crate::Builder::journal), or else in that of
-    /// `smt-node wallet`.
+    /// is stored in the connection's [journal](crate::Builder::journal). If the connection has
+    /// none, the journal of `smt-node wallet` is used.
     ///
     /// # Errors
-    /// Those of [`Wallet::pay`]. After a refusal the amount is on its way back. After
-    /// `outcome_unknown`, repeat the call.
+    /// The same as for [`Wallet::pay`]. If the object refuses the call, the amount is refunded.
+    /// After `outcome_unknown`, repeat the call.
     pub fn change_paying<T: Data>(
         &self,
         method: u32,
@@ -166,12 +174,13 @@ impl SharedObject {
         })
     }
 
-    /// Like [`change`](Self::change), with arguments and answer in CBOR.
+    /// Calls a method like [`change`](Self::change), but with the arguments and the answer in CBOR.
     pub async fn operate(&self, method: u32, arguments: &[u8]) -> Result<Outcome> {
         self.connection.operate(self.signer()?, self.address, method, arguments).await
     }
 
-    /// Like [`Answer::get`] or [`Answer::confirmed`], with arguments and answer in CBOR.
+    /// Reads a getter like [`Answer::get`] or [`Answer::confirmed`], but with the arguments and the
+    /// answer in CBOR. It retries transient errors until the timeout.
     pub async fn read(&self, method: u32, arguments: &[u8], confirmed: bool) -> Result<Vec<u8>> {
         let (arguments, behind) = (hex::encode(check_length(arguments)?), AtomicU32::new(0));
         let attempt = || async {
@@ -182,10 +191,11 @@ impl SharedObject {
             }
             answer
         };
-        self.connection.repeat(self.connection.deadline(PATIENCE), attempt).await
+        self.connection.repeat(self.connection.deadline(DEFAULT_TIMEOUT), attempt).await
     }
 
-    /// One attempt at a read. `arguments` are in hex.
+    /// Makes one attempt at reading a getter, and records the ordinal of the state that the
+    /// endpoint has read. An error can carry that ordinal too. `arguments` are in hex.
     async fn read_once(&self, method: u32, arguments: &str, confirmed: bool) -> Result<Vec<u8>> {
         let mut params =
             json!({ "object": self.address.to_string(), "method": method, "arguments": arguments });
@@ -228,6 +238,7 @@ impl SharedObject {
         let next = match from {
             Some(from) => from,
             None => {
+                // Ask for operations beyond the end of the log, only to learn the next ordinal.
                 let end =
                     json!({ "object": self.address.to_string(), "from": u64::MAX.to_string() });
                 self.connection
@@ -235,15 +246,15 @@ impl SharedObject {
                     .await?
             }
         };
-        Ok(follow(self.connection.clone(), Operations { of: self.clone(), next }))
+        Ok(follow(self.connection.clone(), OperationsTopic { client: self.clone(), next }))
     }
 
     /// Streams the events called `name` that the object emits in its
-    /// [operations](Self::operations). To resume, pass the ordinal after that of the last operation
-    /// whose events you have all handled.
+    /// [operations](Self::operations). To resume after you have handled all events with ordinal n,
+    /// pass n + 1 as `from`.
     ///
-    /// An event of another type yields the error `unexpected_answer` with its `ordinal` in the
-    /// details, and the stream continues.
+    /// An event that cannot be decoded as a `T` yields the error `unexpected_answer`, with its
+    /// `ordinal` in the details. The stream then continues.
     pub async fn events<T: Data>(&self, name: &str, from: Option<u64>) -> Result<Watch<Event<T>>> {
         let (object, name) = (self.address, name.to_owned());
         let of_operation = move |operation: Result<Operation>| match operation {
@@ -254,6 +265,7 @@ impl SharedObject {
     }
 }
 
+/// Returns the events called `name` that `object` emitted in `operation`, each decoded as a `T`.
 fn typed_events<T: Data>(
     operation: &Operation,
     object: Address,
@@ -272,25 +284,27 @@ fn typed_events<T: Data>(
     .collect()
 }
 
-/// The answer of a method that only reads: get it once, or watch it.
+/// A prepared call of a getter. Use it to read the answer once, or to watch the answer.
 #[must_use = "only `get`, `confirmed` and `watch` ask the object"]
 pub struct Answer<T> {
-    of: SharedObject,
+    client: SharedObject,
     /// The getters to read, of which there is at least one, or the error from preparing them.
     getters: Result<Vec<Getter>>,
     returns: PhantomData<T>,
 }
 
+/// One getter call within an `Answer`.
 struct Getter {
     method: u32,
     arguments: Vec<u8>,
     /// The number of pairs that begin with this getter. [`Answer::and`] makes the pairs, and they
-    /// can be nested. In the combined CBOR, one `PAIR` byte for each of them precedes this getter's
-    /// answer.
+    /// can be nested. For example, `a.and(b).and(c)` gives `((a, b), c)`, in which two pairs begin
+    /// with `a`. The combined CBOR is `PAIR PAIR a b c`, so this is the number of `PAIR` bytes to
+    /// write before the getter's answer.
     pairs: usize,
 }
 
-/// The CBOR head of an array of two items.
+/// The byte with which a CBOR array of two items begins.
 const PAIR: u8 = 0x82;
 
 impl<T: Data> Answer<T> {
@@ -311,9 +325,11 @@ impl<T: Data> Answer<T> {
     /// Both must have the same object and the same signer, or reading the pair gives
     /// `invalid_value`.
     pub fn and<U: Data>(self, other: Answer<U>) -> Answer<(T, U)> {
-        let reader = |of: &SharedObject| (of.address, of.connection.reader().map(Checked::public));
+        let reader = |client: &SharedObject| {
+            (client.address, client.connection.reader().map(Checked::public))
+        };
         let getters = self.getters.and_then(|mut getters| {
-            if reader(&self.of) != reader(&other.of) {
+            if reader(&self.client) != reader(&other.client) {
                 return Err(Error::new(
                     "invalid_value",
                     "answers are joined only if they have the same object and signer",
@@ -323,19 +339,20 @@ impl<T: Data> Answer<T> {
             getters.extend(other.getters?);
             Ok(getters)
         });
-        Answer { of: self.of, getters, returns: PhantomData }
+        Answer { client: self.client, getters, returns: PhantomData }
     }
 
-    /// Streams the answer now and whenever it changes. The stream continues after an error of the
-    /// program or a retryable error, and ends after any other.
+    /// Streams the answer now and whenever it changes. The stream continues after an error from the
+    /// program or a retryable error. Any other error ends it.
     pub fn watch(self) -> Watch<T> {
-        let (of, getters) = match self.getters {
-            Ok(getters) => (self.of, getters),
+        let (client, getters) = match self.getters {
+            Ok(getters) => (self.client, getters),
             Err(error) => return Watch::new(stream::iter([Err(error)])),
         };
-        let (prefix, mut last) = (of.address.prefix(), None);
-        let answers = follow(of.connection.clone(), Answers { of, getters, needs_login: false })
-            .map(Result::flatten);
+        let (prefix, mut last) = (client.address.prefix(), None);
+        let answers =
+            follow(client.connection.clone(), AnswersTopic { client, getters, needs_login: false })
+                .map(Result::flatten);
         // Drop repeated answers, because each resubscription begins with the current answer, which
         // may already have been delivered.
         let changes = answers.filter(move |answer| {
@@ -345,14 +362,18 @@ impl<T: Data> Answer<T> {
         Watch::new(changes.map(move |answer| decode(&answer?, prefix)))
     }
 
+    /// Reads and decodes the answer once, for `get` and `confirmed`. With several getters, a
+    /// confirmed read of the first serves only to bring the connection's highest ordinal up to
+    /// date.
     async fn read(self, confirmed: bool) -> Result<T> {
         let (getters, connection) =
-            (self.getters.as_ref().map_err(Error::clone)?, self.of.connection.clone());
-        let deadline = connection.deadline(PATIENCE);
+            (self.getters.as_ref().map_err(Error::clone)?, self.client.connection.clone());
+        let deadline = connection.deadline(DEFAULT_TIMEOUT);
         if getters.len() == 1 || confirmed {
-            let answer = self.of.read(getters[0].method, &getters[0].arguments, confirmed).await?;
+            let answer =
+                self.client.read(getters[0].method, &getters[0].arguments, confirmed).await?;
             if getters.len() == 1 {
-                return decode(&answer, self.of.address.prefix());
+                return decode(&answer, self.client.address.prefix());
             }
         }
         // Read several getters through a watch, which yields their answers from one state. That
@@ -367,56 +388,71 @@ impl<T: Data> Answer<T> {
     }
 }
 
-struct Operations {
-    of: SharedObject,
+/// A subscription to an object's operations. `follow` turns it into a stream, and resubscribes
+/// after failures.
+struct OperationsTopic {
+    client: SharedObject,
+    /// The lowest ordinal that the next operation may have.
     next: u64,
 }
 
-impl Topic for Operations {
+impl Topic for OperationsTopic {
     type Item = Operation;
 
+    /// Returns the parameters for subscribing from where the stream left off, and the lowest
+    /// acceptable ordinal.
     fn start(&self) -> (Vec<Value>, u64) {
-        let params = json!({ "topic": "object", "address": self.of.address.to_string(), "from": self.next.to_string() });
+        let params = json!({ "topic": "object", "address": self.client.address.to_string(), "from": self.next.to_string() });
         (vec![params], self.next)
     }
 
+    /// Parses the next operation and advances past it. Refuses a repeated or earlier ordinal.
     fn read(&mut self, ordinal: u64, event: &Value) -> Result<Operation> {
         if ordinal < self.next {
             return Err(bad_reply("the endpoint has sent an operation twice"));
         }
         let operation = Operation::read(event)?;
         self.next = ordinal.saturating_add(1);
-        self.of.shared.saw(ordinal);
+        self.client.shared.saw(ordinal);
         Ok(operation)
     }
 }
 
-struct Answers {
-    of: SharedObject,
+/// A subscription to the answers of one or more getters. `follow` turns it into a stream, and
+/// resubscribes after failures.
+struct AnswersTopic {
+    client: SharedObject,
     getters: Vec<Getter>,
+    /// Whether a getter has failed with `login_required`, so that later subscriptions must log in.
     needs_login: bool,
 }
 
-impl Topic for Answers {
+impl Topic for AnswersTopic {
     type Item = Result<Vec<u8>>;
 
+    /// Returns the subscription parameters for each getter, and the lowest acceptable ordinal.
     fn start(&self) -> (Vec<Value>, u64) {
         let params = |Getter { method, arguments, .. }: &Getter| {
-            let (address, arguments) = (self.of.address.to_string(), hex::encode(arguments));
+            let (address, arguments) = (self.client.address.to_string(), hex::encode(arguments));
             json!({ "topic": "answer", "address": address, "method": method, "arguments": arguments, "patches": true })
         };
-        (self.getters.iter().map(params).collect(), self.of.shared.newest())
+        (self.getters.iter().map(params).collect(), self.client.shared.newest())
     }
 
+    /// Combines the getters' answers in `event` into one CBOR value.
+    ///
+    /// The inner error is a getter's failure, which is passed on to the user. An outer error ends
+    /// this subscription. If we have a signer, the first `login_required` becomes a retryable outer
+    /// error, so that `follow` resubscribes with a login.
     fn read(&mut self, ordinal: u64, event: &Value) -> Result<Self::Item> {
-        let can_log_in = !self.needs_login && self.of.connection.reader().is_some();
+        let can_log_in = !self.needs_login && self.client.connection.reader().is_some();
         let mut answers = Vec::new();
         for (index, getter) in self.getters.iter().enumerate() {
             let part = if self.getters.len() > 1 { &event["parts"][index] } else { event };
             answers
                 .push(read_answer(part)?.map(|answer| [vec![PAIR; getter.pairs], answer].concat()));
         }
-        self.of.shared.saw(ordinal);
+        self.client.shared.saw(ordinal);
         match answers.into_iter().collect::<Result<Vec<_>>>().map(|answers| answers.concat()) {
             Err(error) if can_log_in && error.is(&["login_required"]) => {
                 self.needs_login = true;
@@ -430,10 +466,12 @@ impl Topic for Answers {
         self.needs_login
     }
 
+    /// Makes a confirmed read after an endpoint has appeared to be behind. The read replaces the
+    /// highest ordinal seen, in case a dishonest endpoint made that ordinal up.
     async fn recheck_ordinal(&mut self) {
         // Ignore a failure: the watch then finds the endpoint behind again, and repeats this read.
         drop(
-            self.of
+            self.client
                 .read_once(self.getters[0].method, &hex::encode(&self.getters[0].arguments), true)
                 .await,
         );

@@ -1,4 +1,5 @@
-//! Operations that have run, and their events.
+//! The types in which an application receives an object's past operations and their events, and the
+//! code that parses them from an endpoint's JSON.
 
 use crate::error::{check, digest_field, field, hex_field, list_field, optional_field, unreadable};
 use crate::{Address, Cbor, Result};
@@ -17,8 +18,8 @@ pub struct Operation {
     /// The account or object that signed the operation, paid, or sent the message. For a scheduled
     /// call, this is the object itself.
     pub caller: Address,
-    /// The operation's sequence number in its caller's lane, or in the object's queue if it is not
-    /// signed.
+    /// The operation's sequence number. Signed calls are numbered within their caller's lane, and
+    /// all other operations within the object's queue.
     pub seq: u64,
     /// The method's id.
     pub method: u32,
@@ -52,14 +53,14 @@ pub enum Origin {
     Message,
     /// The reply to one of the object's own messages.
     Reply,
-    /// An operation of another object has called this one, or has created it. The record has this
-    /// object's events, but neither arguments nor an answer.
+    /// Another object has called or created this object directly, as part of its own operation. The
+    /// `Operation` then has this object's events, but neither arguments nor an answer.
     Call,
     /// A call that the object has scheduled.
     Schedule,
 }
 
-/// An event of an operation, of any type.
+/// An event that an operation has emitted, as untyped CBOR.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Emitted {
@@ -73,7 +74,7 @@ pub struct Emitted {
     pub bytes: Vec<u8>,
 }
 
-/// An event of a known type.
+/// An event whose value has been decoded as a `T`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Event<T> {
@@ -104,6 +105,7 @@ pub struct Sent {
 }
 
 impl Operation {
+    /// Parses an operation from the JSON that an endpoint has sent.
     pub(crate) fn read(record: &Value) -> Result<Operation> {
         Ok(Operation {
             id: digest_field(record, "id")?.to_hex(),
@@ -127,8 +129,9 @@ impl Operation {
     }
 }
 
-/// Reads the answer in an operation's record or in an event. The inner error is the method's
-/// failure. The outer error means that the endpoint's message is malformed.
+/// Parses a method's answer from an operation's JSON or from a subscription's notification. The
+/// inner error is the method's failure. The outer error means that the endpoint's message is
+/// malformed.
 pub(crate) fn read_answer(record: &Value) -> Result<Result<Vec<u8>>> {
     match check(record) {
         Ok(()) => hex_field(record, "answer").map(Ok),
@@ -137,12 +140,14 @@ pub(crate) fn read_answer(record: &Value) -> Result<Result<Vec<u8>>> {
     }
 }
 
+/// Parses one element of an operation's `events`.
 fn read_event(event: &Value) -> Result<Emitted> {
     let bytes = hex_field(event, "value")?;
     let value = ciborium::from_reader(bytes.as_slice()).ok();
     Ok(Emitted { object: field(event, "object")?, name: field(event, "name")?, value, bytes })
 }
 
+/// Parses one element of an operation's `sent`.
 fn read_sent(sent: &Value) -> Result<Sent> {
     Ok(Sent {
         id: digest_field(sent, "id")?.to_hex(),

@@ -1,20 +1,23 @@
-//! Getters that return their rows a page at a time.
+//! Pagination, for applications that read a long list from a getter.
+//!
+//! Such a getter accepts a `PageRange` and returns a `Page`. The list's elements are called *rows*.
+//! A *cursor* is an opaque byte string with which the getter marks a position in the list.
 
 use crate::{Answer, Bytes, Cbor, Data, Error, Prefix, Result, Watch, fields};
 use futures::{TryStreamExt as _, stream};
 
-/// Asks a getter for some of its rows.
+/// The argument that tells a getter which rows to return.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PageRange {
     /// The cursor after which the rows begin, or `None` to begin at the start.
     pub after: Option<Bytes>,
     /// The cursor of the last row to include, or `None` to continue to the end.
     pub until: Option<Bytes>,
-    /// The most rows to return.
+    /// The maximum number of rows to return.
     pub limit: u32,
 }
 
-/// Some rows of a getter.
+/// The consecutive rows that one call of a getter returns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Page<T> {
     /// The rows, in the getter's order.
@@ -25,6 +28,8 @@ pub struct Page<T> {
 
 /// Streams all rows of a getter, reading `size` of them at a time. Each page is read on demand, so
 /// the rows do not form a consistent snapshot. The stream ends after an error.
+///
+/// `query` prepares the getter's call for a given range.
 pub fn rows<T: Data>(
     size: u32,
     mut query: impl FnMut(PageRange) -> Answer<Page<T>> + Send + 'static,
@@ -35,6 +40,8 @@ pub fn rows<T: Data>(
             "the size of a page is at least 1",
         ))]));
     }
+    // The state is `Some(None)` for the first page, `Some(Some(cursor))` for a later page, and
+    // `None` after the last page.
     let pages = stream::try_unfold(Some(None), move |after: Option<Option<Bytes>>| {
         let asked = after.map(|after| {
             (query(PageRange { after: after.clone(), until: None, limit: size }), after)
@@ -53,6 +60,7 @@ pub fn rows<T: Data>(
 }
 
 impl Data for PageRange {
+    /// Encodes the range as the CBOR array `[after, until, limit]`.
     fn write(&self, prefix: Prefix) -> Result<Cbor> {
         (self.after.clone(), self.until.clone(), self.limit).write(prefix)
     }
@@ -63,10 +71,12 @@ impl Data for PageRange {
 }
 
 impl<T: Data> Data for Page<T> {
+    /// Encodes the page as the CBOR array `[items, next]`.
     fn write(&self, prefix: Prefix) -> Result<Cbor> {
         Ok(Cbor::Array(vec![self.items.write(prefix)?, self.next.write(prefix)?]))
     }
 
+    /// Decodes the CBOR array `[items, next]`. `prefix` is for any addresses in the rows.
     fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
         let mut field = fields(value)?;
         Ok(Page { items: Data::read(field(), prefix)?, next: Data::read(field(), prefix)? })

@@ -1,11 +1,14 @@
-//! A payment as its receipt proves it.
+//! The `Payment` that an application receives after paying or being paid. It is built from a
+//! verified receipt.
 
 use crate::{Address, Error, Prefix};
 use smt_types::credit::{Content, Credit};
 use smt_types::{Epoch, SignedPayment};
 
-/// A final payment that a key or an object has made, or an object's reply to a payment. All fields
-/// except for the last three come from receipts that were verified against the genesis.
+/// A final payment that a key or an object has made, or an object's reply to a payment.
+///
+/// All fields come from receipts that were verified against the genesis, except for
+/// `idempotency_key`, `replayed` and `cursor`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Payment {
@@ -21,12 +24,12 @@ pub struct Payment {
     pub memo: Vec<u8>,
     /// The payment's sequence number among the payer's payments.
     pub seq: u64,
-    /// The last epoch whose cut can contain the payment.
+    /// An upper bound on the epoch whose cut contains the payment.
     pub epoch: u64,
     /// The receipt that proves the fields above. `smt-node receipt verify` can check it too.
     pub receipt: Vec<u8>,
-    /// The object's answer in CBOR, if this is a payment that an object is known to have accepted,
-    /// or the reply to one.
+    /// The object's answer in CBOR. It is set on a payment that an object is known to have
+    /// accepted, and on the object's reply to such a payment.
     pub answer: Option<Vec<u8>>,
     /// Why the object returns the amount, if this is a reply that refuses a payment.
     pub refusal: Option<Refusal>,
@@ -37,7 +40,8 @@ pub struct Payment {
     /// Whether an earlier call signed the payment, perhaps on another device, so that this call
     /// paid nothing more.
     pub replayed: bool,
-    /// The cursor at which to resume the stream after this payment, if it is an incoming one.
+    /// The cursor at which to resume the stream of incoming payments after this one. It is set only
+    /// on payments from that stream.
     pub cursor: Option<String>,
 }
 
@@ -46,7 +50,7 @@ pub struct Payment {
 pub struct Refusal {
     /// The kind of refusal. It comes from the program, or from the network, such as `not_payable`.
     pub kind: String,
-    /// A description for people. The program wrote it, so escape it before you print it.
+    /// A human-readable description. The program wrote it, so escape it before you print it.
     pub text: String,
 }
 
@@ -57,6 +61,8 @@ impl From<Refusal> for Error {
 }
 
 impl Payment {
+    /// Builds a `Payment` from a payment that a key has signed. The caller must have verified
+    /// `receipt`.
     pub(crate) fn new(
         prefix: Prefix,
         signed: &SignedPayment,
@@ -82,6 +88,8 @@ impl Payment {
         }
     }
 
+    /// Builds a `Payment` from a credit, such as an object's payment or reply. For a reply, either
+    /// `answer` or `refusal` is set. The caller must have verified `receipt`.
     pub(crate) fn of_credit(
         prefix: Prefix,
         credit: &Credit,
@@ -118,7 +126,7 @@ impl Payment {
         self.answer.is_some() || self.refusal.is_some()
     }
 
-    /// The memo, if it is UTF-8. The payer has written it, so escape it before you print it.
+    /// Returns the memo if it is UTF-8. The payer wrote it, so escape it before you print it.
     pub fn memo_text(&self) -> Option<&str> {
         std::str::from_utf8(&self.memo).ok()
     }

@@ -1,11 +1,15 @@
-//! Keeps a user present in an object.
+//! Tells an object that a user is online, for example so that it can list who is in a room.
 //!
-//! The object holds a *session* for the user, with a lease that has to be renewed. A session
-//! belongs to one socket. Before joining, the client deposits a *will* at the node: a signed
-//! `leave` call, which the node submits when the socket closes. A background task renews the lease
-//! and the will, and starts a new session after a reconnect.
+//! The user joins with a value, such as a name, and the object then holds a *session* for the user.
+//! The session has a lease, and expires unless the client renews it by joining again.
+//!
+//! A user who disconnects should disappear without waiting for the lease. So before joining, the
+//! client deposits a *will* at the node: a signed `leave` call, which the node submits when the
+//! socket closes. A session therefore belongs to one socket.
+//!
+//! A background task renews the lease and the will, and starts a new session after a reconnect.
 
-use crate::connection::{Link, PATIENCE};
+use crate::connection::{DEFAULT_TIMEOUT, Link};
 use crate::data::arguments;
 use crate::key::random;
 use crate::{Data, Error, Result, SharedObject, lock};
@@ -16,7 +20,9 @@ use std::{marker::PhantomData, time::Duration};
 use tokio::sync::oneshot;
 use tokio::time::{self, Instant};
 
+/// The id of the method that starts, updates or renews a session.
 const JOIN: u32 = 0xFFFF_FF01;
+/// The id of the method that ends a session.
 const LEAVE: u32 = 0xFFFF_FF02;
 /// The interval between renewals, which is a third of the lease.
 const RENEWAL: Duration = Duration::from_secs(20);
@@ -25,7 +31,8 @@ const RETRY: Duration = Duration::from_secs(5);
 /// The pause before rejoining after a lost socket.
 const REJOIN: Duration = Duration::from_millis(50);
 
-/// The presence field of an object.
+/// The client for joining an object that tracks who is online. `T` is the type of each user's
+/// value.
 pub struct Presence<T> {
     object: SharedObject,
     value: PhantomData<T>,
@@ -35,12 +42,14 @@ pub struct Presence<T> {
 /// connection.
 #[must_use = "dropping it leaves"]
 pub struct PresenceSession<T> {
-    member: Arc<tokio::sync::Mutex<Member<T>>>,
+    state: Arc<tokio::sync::Mutex<SessionState<T>>>,
     error: Arc<Mutex<Option<Error>>>,
+    /// Dropping this sender tells the background task to leave.
     _alive: oneshot::Sender<()>,
 }
 
-struct Member<T> {
+/// The state of one user's presence, shared by the `PresenceSession` and its background task.
+struct SessionState<T> {
     object: SharedObject,
     /// The last value that the object accepted. It is `None` before joining and after leaving.
     value: Option<Arc<T>>,
@@ -50,8 +59,11 @@ struct Member<T> {
     abandoned: Option<u64>,
 }
 
+/// Our record of a will that we have deposited at a node.
 struct Will {
+    /// The random id of the session that the will ends.
     session: u64,
+    /// The socket whose closing triggers the will.
     link: Weak<Link>,
     signed_at: Instant,
 }
@@ -62,29 +74,30 @@ impl<T: Data> Presence<T> {
         Presence { object: object.without_journal(), value: PhantomData }
     }
 
-    /// Makes the client's key present with this value. It fails as [`SharedObject::change`] does.
+    /// Joins the object with `value` under the client's key, and keeps the session alive in the
+    /// background. It fails with the same errors as [`SharedObject::change`].
     pub async fn join(&self, value: T) -> Result<PresenceSession<T>> {
-        let member =
-            Member { object: self.object.clone(), value: None, will: None, abandoned: None };
-        let (member, error) = (Arc::new(tokio::sync::Mutex::new(member)), Arc::default());
+        let state =
+            SessionState { object: self.object.clone(), value: None, will: None, abandoned: None };
+        let (state, error) = (Arc::new(tokio::sync::Mutex::new(state)), Arc::default());
         let (alive, dropped) = oneshot::channel();
-        let mut joining = member.clone().lock_owned().await;
+        let mut joining = state.clone().lock_owned().await;
         // Spawn the task before joining, so that it cleans up if the join fails or is cancelled.
-        tokio::spawn(maintain(member.clone(), Arc::clone(&error), dropped));
+        tokio::spawn(maintain(state.clone(), Arc::clone(&error), dropped));
         joining.join(Arc::new(value)).await?;
-        Ok(PresenceSession { member, error, _alive: alive })
+        Ok(PresenceSession { state, error, _alive: alive })
     }
 }
 
 impl<T: Data> PresenceSession<T> {
     /// Changes the user's value. After an error, the session keeps its previous value.
     pub async fn update(&self, value: T) -> Result<()> {
-        self.member.lock().await.join(Arc::new(value)).await
+        self.state.lock().await.join(Arc::new(value)).await
     }
 
-    /// Ends the session, and waits until the object knows.
+    /// Ends the session, and waits until the object has run the `leave` call.
     pub async fn leave(self) -> Result<()> {
-        self.member.lock().await.leave().await
+        self.state.lock().await.leave().await
     }
 
     /// Returns the error of the last renewal, if it failed. The session keeps retrying.
@@ -93,25 +106,28 @@ impl<T: Data> PresenceSession<T> {
     }
 }
 
+/// Runs the background task of a `PresenceSession`. It joins again whenever a renewal is due or the
+/// socket has closed, and stores the result of each attempt in `error`. Once the session is
+/// `dropped` or the connection is closed, it leaves the object.
 async fn maintain<T: Data>(
-    member: Arc<tokio::sync::Mutex<Member<T>>>,
+    state: Arc<tokio::sync::Mutex<SessionState<T>>>,
     error: Arc<Mutex<Option<Error>>>,
     dropped: oneshot::Receiver<()>,
 ) {
     let renew = async {
         loop {
-            let link = member.lock().await.will.as_ref().and_then(|will| will.link.upgrade());
+            let link = state.lock().await.will.as_ref().and_then(|will| will.link.upgrade());
             let (ended, has_failed) =
                 (link.map(|link| link.socket.ended()), lock(&error).is_some());
             if let Some(ended) = ended.filter(|_| !has_failed) {
                 drop(time::timeout(RENEWAL, ended).await);
             }
             time::sleep(if has_failed { RETRY } else { REJOIN }).await;
-            let mut member = member.lock().await;
-            let Some(value) = member.value.clone() else { return };
-            let outcome = member.join(value).await;
+            let mut state = state.lock().await;
+            let Some(value) = state.value.clone() else { return };
+            let outcome = state.join(value).await;
             *lock(&error) = outcome.err();
-            if member.object.connection.is_closed() {
+            if state.object.connection.is_closed() {
                 return;
             }
         }
@@ -121,14 +137,16 @@ async fn maintain<T: Data>(
         () = renew => {}
     }
     // If leaving fails, the session ends when its lease runs out.
-    drop(member.lock().await.leave().await);
+    drop(state.lock().await.leave().await);
 }
 
-impl<T: Data> Member<T> {
+impl<T: Data> SessionState<T> {
+    /// Starts or renews the session with `value`. If the object reports that the session has
+    /// already ended, this tries once more with a new session.
     async fn join(&mut self, value: Arc<T>) -> Result<()> {
         let mut joined = self.join_once(&value).await;
         if joined.as_ref().is_err_and(|error| error.kind == "session_ended") {
-            self.withdraw().await;
+            self.withdraw_will().await;
             joined = self.join_once(&value).await;
         }
         joined?;
@@ -137,9 +155,12 @@ impl<T: Data> Member<T> {
         Ok(())
     }
 
+    /// Deposits a will, and then calls the object's `join` method for the will's session. If that
+    /// is a new session, the previous session is remembered in `abandoned`.
     async fn join_once(&mut self, value: &T) -> Result<()> {
         let connection = &self.object.connection;
-        let will = connection.repeat(connection.deadline(PATIENCE), || self.deposit()).await?;
+        let will =
+            connection.repeat(connection.deadline(DEFAULT_TIMEOUT), || self.deposit_will()).await?;
         let session = will.session;
         let earlier = self.will.replace(will).map(|will| will.session);
         self.abandoned = self.abandoned.or(earlier.filter(|earlier| *earlier != session));
@@ -148,7 +169,7 @@ impl<T: Data> Member<T> {
 
     /// Ensures that the node at the current socket holds a recently signed will, and returns that
     /// will. A new socket gets a new session.
-    async fn deposit(&self) -> Result<Will> {
+    async fn deposit_will(&self) -> Result<Will> {
         let (SharedObject { connection, address, .. }, signer) =
             (&self.object, self.object.signer()?);
         let open = connection.link().await?;
@@ -166,26 +187,29 @@ impl<T: Data> Member<T> {
         Ok(Will { session, link, signed_at })
     }
 
+    /// Stops the renewals, ends the current session and any abandoned one, and withdraws the will.
     async fn leave(&mut self) -> Result<()> {
         self.value = None;
         let Some(Will { session, .. }) = self.will else { return Ok(()) };
         self.end_abandoned().await;
         let left = self.object.change(LEAVE, &[&session]).await;
-        self.withdraw().await;
+        self.withdraw_will().await;
         // If the connection was closed, the node has submitted the will, so the session ends
         // anyway.
         if self.object.connection.is_closed() { Ok(()) } else { left }
     }
 
+    /// Ends the session of an earlier socket, if there is one. Errors are ignored, because that
+    /// session's lease runs out anyway.
     async fn end_abandoned(&mut self) {
         if let Some(session) = self.abandoned.take() {
             drop(self.object.change::<()>(LEAVE, &[&session]).await);
         }
     }
 
-    /// Withdraws the will from the node. Errors are ignored, because a leftover will only ends a
-    /// session that is already over.
-    async fn withdraw(&mut self) {
+    /// Withdraws the will from the node, by setting it without an operation. Errors are ignored: if
+    /// the node submits the will after all, the call affects only a session that we no longer use.
+    async fn withdraw_will(&mut self) {
         if let Some((link, session)) =
             self.will.take().and_then(|will| Some((will.link.upgrade()?, will.session)))
         {

@@ -1,4 +1,5 @@
-//! Publishes programs and creates objects, by calls of a shard's registry.
+//! The methods of `Connection` with which an application publishes programs, creates objects and
+//! manages them. They call a shard's registry, the built-in object that stores programs.
 
 use crate::data::{arguments, decode};
 use crate::error::{field, hex_field, unreadable};
@@ -32,20 +33,23 @@ impl Connection {
     }
 
     /// Publishes a WebAssembly module at the [registry](Self::registry), unless it is there
-    /// already, and returns the hash that names the program. Takes one call for each 64,000 bytes,
-    /// and one more. You can repeat it after any error.
+    /// already, and returns the hash that identifies the program. This makes one call to upload
+    /// each 64,000 bytes, and a final call to publish them. It is safe to repeat after any error.
     ///
     /// # Errors
-    /// `bad_module`; `no_gas` or `state_full` if the signer has to buy
-    /// [gas](crate::Wallet::buy_gas) or [storage](crate::Wallet::buy_storage) first; those of
-    /// [`change`](crate::SharedObject::change).
+    /// - `bad_module`: the module is invalid or too large.
+    /// - `no_gas` or `state_full`: the signer has to buy [gas](crate::Wallet::buy_gas) or
+    ///   [storage](crate::Wallet::buy_storage) first.
+    /// - Any error of [`change`](crate::SharedObject::change).
     pub async fn publish(&self, module: &[u8], signer: &dyn Signer) -> Result<Digest> {
         self.publish_at(None, module, signer).await
     }
 
-    /// Like [`publish`](Self::publish), but in the shard of `registry` if one is given. A failover
-    /// can lead to an endpoint of another shard. So if you have bought storage in one shard, pass
-    /// that shard's [`registry`](Self::registry).
+    /// Publishes a module like [`publish`](Self::publish), but at `registry` if one is given.
+    ///
+    /// By default the current endpoint determines the shard, and a failover can lead to an endpoint
+    /// of another shard. So if you have bought storage in one shard, pass that shard's
+    /// [`registry`](Self::registry).
     pub async fn publish_at(
         &self,
         registry: Option<Address>,
@@ -78,14 +82,15 @@ impl Connection {
     /// verified.
     ///
     /// # Errors
-    /// `unknown_program`; `no_gas` or `too_few_units` if the signer has to buy gas or storage
-    /// first; those of [`change`](crate::SharedObject::change).
+    /// - `unknown_program`: the program is not published at this registry.
+    /// - `no_gas` or `too_few_units`: the signer has to buy gas or storage first.
+    /// - Any error of [`change`](crate::SharedObject::change).
     pub async fn create(&self, program: Digest, signer: &dyn Signer) -> Result<Address> {
         self.create_with(program, signer, &[]).await
     }
 
-    /// Like [`create`](Self::create), with the arguments of the program's `init`. If that refuses,
-    /// no object is made.
+    /// Creates an object like [`create`](Self::create), and passes arguments to the program's
+    /// `init` method. If `init` fails, no object is created.
     pub async fn create_with(
         &self,
         program: Digest,
@@ -95,6 +100,8 @@ impl Connection {
         let registry = Registry::of(self, None, signer).await?;
         let (name, encoded) =
             (Bytes(program.0.to_vec()), Bytes(arguments(init, registry.address.prefix())?));
+        // `near` asks for an address in the same shard as the given one, and close enough to it for
+        // direct calls between objects.
         let values: &[&dyn Data] = match &self.near {
             Some(near) => &[&name, &encoded, near],
             None => &[&name, &encoded],
@@ -106,8 +113,10 @@ impl Connection {
     /// Makes `owner` the owner of an object that the signer owns. Only the new owner can undo that.
     ///
     /// # Errors
-    /// `not_owner`; `other_family` if the new owner is an object of another family; those of
-    /// [`change`](crate::SharedObject::change).
+    /// - `not_owner`: the signer does not own the object.
+    /// - `other_family`: the new owner is an object of another family. A family consists of the
+    ///   objects whose addresses share their first nine trits.
+    /// - Any error of [`change`](crate::SharedObject::change).
     pub async fn hand_over(
         &self,
         object: Address,
@@ -133,12 +142,15 @@ impl Connection {
 /// A client for a series of calls to one registry, which share a timeout.
 struct Registry<'a> {
     connection: &'a Connection,
+    /// When the shared timeout began.
     start: Instant,
     address: Address,
     signer: Checked,
 }
 
 impl<'a> Registry<'a> {
+    /// Creates a client for the registry at `address`, or for the connection's default registry,
+    /// and starts the timeout.
     async fn of(
         connection: &'a Connection,
         address: Option<Address>,
@@ -152,6 +164,8 @@ impl<'a> Registry<'a> {
         Ok(Registry { connection, start, address, signer: Checked::new(signer) })
     }
 
+    /// Returns whether `program` is already published, by downloading its module and checking the
+    /// hash.
     async fn has(&self, program: Digest) -> Result<bool> {
         let read = |reply| Ok(program_hash(&hex_field(&reply, "module")?) == program);
         let params = json!({ "program": program.to_hex(), "object": self.address.to_string() });
@@ -161,6 +175,8 @@ impl<'a> Registry<'a> {
         }
     }
 
+    /// Calls `method` with the arguments `values` in the remaining time, and returns the answer in
+    /// CBOR.
     async fn call(&self, method: RegistryMethod, values: &[&dyn Data]) -> Result<Vec<u8>> {
         let (connection, arguments) =
             (self.connection.since(self.start), arguments(values, self.address.prefix())?);

@@ -1,23 +1,30 @@
-//! The rules for payments: choose a seq, sign, store the payment, and resend the same bytes until
-//! it has reached the wanted stage.
+//! Sends payments so that none is paid twice, despite crashes, retries and dishonest endpoints. The
+//! sender chooses a seq, signs the payment, stores it, and resends the same bytes until the payment
+//! has reached the wanted stage.
 //!
 //! Applications use [`Wallet`](crate::Wallet). This module is for tools that need more control,
 //! such as `smt-node wallet`.
 //!
 //! # Terms
 //!
-//! - The *journal* stores each of an account's payments before it is sent.
-//! - A payment's *outcome* is either *paid*, or *dead* if its seq is settled without it.
-//! - A payment is *open* until a caller has received its outcome.
-//! - A *call* is one invocation of this library. Several calls can use the same journal at once.
+//! - The *journal* stores each of an account's payments, as an `Entry`, before it is sent. Each
+//!   device that uses the account has its own journal.
+//! - A seq is *settled* once the network has applied a payment at it, or has made it void.
+//! - A payment's *outcome* is either *paid*, or *dead* if its seq is settled without it. Until
+//!   then, its state in the journal is `Signed`.
+//! - A payment is *open* until a caller has received its outcome. It is then *closed*.
+//! - A *call* is one invocation of this library. Several calls can use the same journal at once. A
+//!   call *claims* the payments that it is sending, so that other calls leave them alone.
 //! - A request's *key* is its idempotency key. Requests are *equal* if they have the same payee,
 //!   amount and memo.
+//! - A *stage* is how far a payment has got, such as certified, final or credited. `Patience` holds
+//!   the stage to wait for, and the deadline.
 //!
 //! # Steps
 //!
-//! 1. If the request has a key, resume the payment that has this key. If it has none, it may be a
-//!    retry after a crash. So resume an equal open payment without a key, unless another call is
-//!    sending that payment.
+//! 1. If the request has a key, resume the payment that has this key. A request without a key may
+//!    be a retry after a crash. So resume an equal open payment without a key, unless another call
+//!    is sending that payment.
 //! 2. If there is nothing to resume, take the account's lock, and resend earlier payments in seq
 //!    order until each is paid or dead.
 //! 3. If the request has a key, search the account's earlier seqs for it, and resume the payment if
@@ -36,25 +43,28 @@
 //! consecutive seqs, and share one search, one write and one submission. A single payment is a run
 //! of one.
 //!
-//! An endpoint can report an outdated next seq. The search in step 3 then misses the account's
-//! latest payments, and we sign at a seq that is already used. For a single payment that is
-//! harmless, because the payment just dies. But the last payments of a longer run would get unused
-//! seqs and be paid, even if another device has already paid their keys. So payments are signed one
-//! at a time until all of the following hold:
+//! A run is risky if the endpoint reports an outdated next seq. Suppose that it reports 5, although
+//! another device has already paid the key B at seq 5. The search in step 3 covers only the seqs
+//! below 5, so it misses that payment. A single new payment at seq 5 is harmless, because that seq
+//! cannot be paid again. But a run of the keys A and B would put B at the unused seq 6, and B would
+//! be paid twice.
+//!
+//! So payments are signed one at a time until all of the following hold:
 //!
 //! - A payment that this call has signed is final.
 //! - The seq just before the run is paid in this journal.
 //! - A recent account proof shows that the run's first seq is still unused.
 //!
-//! The first condition does not imply the third. A key determines its payment's nonce, so we may
-//! have signed the very payment that another device made long ago, and received its old receipt.
+//! The third condition is needed because a final payment need not be recent. A key determines its
+//! payment's nonce, so we may have signed the very payment that another device made long ago, and
+//! received its old receipt.
 //!
 //! # Trust
 //!
-//! A lying endpoint could claim that a payment is void, or that its seq went to another payment, so
-//! that the user pays again. It could also report a next seq that is too high, so that a signed
-//! payment stays unapplied and can be used later. So both claims count only if the committee of the
-//! payer's shard has signed a state that proves them.
+//! A lying endpoint could report that a payment is dead, so that the user pays again. It could also
+//! report a next seq that is too high. A payment at that seq would seem to fail, but could be
+//! applied later, once the account has reached the seq. So the sender believes either report only
+//! if the committee of the payer's shard has signed a state that proves it.
 
 mod ancestors;
 mod delivery;
@@ -81,12 +91,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
 use std::time::Duration;
 
-/// The maximum number of unapplied payments that are subtracted from an endpoint's balance. The
-/// limit bounds the work that an endpoint can cause.
+/// The maximum number of seqs that `Sender::balance` looks up in the journal. It bounds the work
+/// that an endpoint can cause by reporting a very low next seq.
 const UNAPPLIED_MAX: usize = 1_000;
 
-/// The maximum age of an account proof that permits a run of several payments. The actual limit is
-/// this time plus the length of two epochs.
+/// An account proof permits a run of several payments only if it is no older than this time plus
+/// the length of two epochs.
 const PROOF_AGE_MAX: Duration = Duration::from_secs(60);
 
 /// The longest wait for the account proof that permits a run. It equals the time for which a node
@@ -95,7 +105,7 @@ const PROOF_WAIT_MAX: Duration = Duration::from_secs(2);
 
 type Result<T> = std::result::Result<T, SendError>;
 
-/// A payment and what became of it.
+/// A payment, and the result of sending it.
 type Outcome = (Entry, Result<Sent>);
 
 /// The progress and the outcomes of a run of requests.
@@ -111,9 +121,11 @@ pub(crate) struct Run {
     is_current: bool,
 }
 
-/// What is known once new payments can be signed.
+/// The result of `Sender::prepare`.
 struct Prepared {
+    /// The seq for the first new payment.
     sign_at: Seq,
+    /// The payments that earlier calls had abandoned and that were resent, with their outcomes.
     resent: Vec<(Seq, PaymentId, State)>,
     /// The payments that other devices have already made for some of the requests, with their
     /// verified receipts.
@@ -123,7 +135,8 @@ struct Prepared {
 /// Sends an account's payments on behalf of one call.
 ///
 /// Once the caller has received an outcome, which is a [`Sent`] or a [settled](SendError::settled)
-/// error, it must call [`Journal::reported`].
+/// error, it must call [`Journal::reported`]. Otherwise the payment stays open, and the next equal
+/// request is treated as a retry.
 pub struct Sender<'a> {
     /// Where to send payments.
     pub endpoint: &'a dyn Endpoint,
@@ -153,21 +166,25 @@ impl Sender<'_> {
     ) -> Result<Sent> {
         let (signer, mut run) = (Checked::new(signer), Run::default());
         request.check(&signer.public().map_err(SendError::Signer)?.address())?;
-        let first = until_reply(&request.payee, patience);
+        let first = cap_stage_for_object(&request.payee, patience);
         Box::pin(self.send_run(&signer, slice::from_ref(request), first, &mut run)).await?;
         let (_, sent) = run
             .outcomes
             .pop_first()
             .expect("a run that has ended well has an outcome for each request");
-        if first.wait == patience.wait { sent } else { self.answered(sent, patience).await }
+        if first.wait == patience.wait {
+            sent
+        } else {
+            self.await_object_reply(sent, patience).await
+        }
     }
 
     /// Sends the payments for at most [`RUN_MAX`] requests, and puts their outcomes into `run`. The
     /// requests must have passed `Request::check`. If there are several, they must have distinct
     /// idempotency keys and the same idempotency period.
     ///
-    /// An error applies to the requests that have no outcome in `run`. Nothing that can still be
-    /// paid was signed for those.
+    /// If this fails, the error applies to the requests that have no outcome in `run`. For each of
+    /// these requests, this call has either signed nothing, or only payments that are dead.
     pub(crate) async fn send_run(
         &self,
         signer: &Checked,
@@ -177,9 +194,11 @@ impl Sender<'_> {
     ) -> Result<()> {
         let mut left: Vec<_> = requests.iter().collect();
         while let Some(first) = left.first() {
+            // If the payment of a request with a key is dead, the request stays in `left` and is
+            // tried again at another seq, unless the user has chosen the seq.
             let (starts_over, mut dead) =
                 (first.idempotency_key.is_some() && first.seq.is_none(), Vec::new());
-            for (entry, sent) in Box::pin(self.send_some(signer, &left, patience, run)).await? {
+            for (entry, sent) in Box::pin(self.resume_or_pay(signer, &left, patience, run)).await? {
                 run.is_current &= sent.as_ref().is_ok_and(|sent| sent.paid.is_some());
                 match sent {
                     Err(SendError::Dead { seq, .. }) if starts_over => dead.push(seq),
@@ -192,8 +211,9 @@ impl Sender<'_> {
         Ok(())
     }
 
-    /// Performs the checks that a run makes before it signs, but for any number of requests with
-    /// idempotency keys. It signs nothing.
+    /// Checks a whole list of requests before it is split into runs, and signs nothing. Fails if a
+    /// key was already used for a different payment, or if the account cannot afford the unpaid
+    /// requests. All requests must have keys.
     pub(crate) async fn check_all(
         &self,
         signer: &Checked,
@@ -210,7 +230,7 @@ impl Sender<'_> {
 
     /// Makes progress on `requests`. If some of them already have payments in the journal, this
     /// resumes those payments. Otherwise it signs new ones.
-    async fn send_some(
+    async fn resume_or_pay(
         &self,
         signer: &Checked,
         requests: &[&Request],
@@ -228,8 +248,9 @@ impl Sender<'_> {
                 return self.pay(lock, signer, requests, patience, run).await;
             };
             drop(lock);
-            // An earlier caller was told that this payment is on its way, so this equal request
-            // asks for a second payment. Finish the first one, then look again.
+            // `is_accepted` means that an earlier caller did not wait for the outcome, and was told
+            // that this payment is on its way. So this equal request is not a retry, but asks for a
+            // second payment. Finish the first payment, then check the journal again.
             if entry.key.is_none() && self.journal.note(entry.seq())?.is_accepted {
                 let (seq, accepted) = (entry.seq(), std::mem::take(&mut known));
                 let outcomes =
@@ -241,7 +262,9 @@ impl Sender<'_> {
         Ok(self.resume(known, patience).await)
     }
 
-    /// Records and sends a payment that was signed earlier, here or elsewhere.
+    /// Records and sends a payment that is already signed. If the payment is new to the journal, it
+    /// is marked as imported, because it may have been signed elsewhere under an idempotency key
+    /// that this journal does not know.
     pub async fn submit(&self, signed: &SignedPayment, patience: Patience) -> Result<Sent> {
         let (lock, seq) = (self.journal.lock(patience.deadline).await?, signed.payment.seq);
         if self.journal.entry(seq)?.is_none() {
@@ -252,10 +275,14 @@ impl Sender<'_> {
         self.journal.claim(seq)?;
         let (entry, first) = (
             Entry { signed: signed.clone(), key: None },
-            until_reply(&signed.payment.payee, patience),
+            cap_stage_for_object(&signed.payment.payee, patience),
         );
         let (_, sent) = self.record(lock, vec![entry], Vec::new(), first).await?.remove(0);
-        if first.wait == patience.wait { sent } else { self.answered(sent, patience).await }
+        if first.wait == patience.wait {
+            sent
+        } else {
+            self.await_object_reply(sent, patience).await
+        }
     }
 
     /// Resends the open payments, and returns them with their outcomes, in seq order. A payment
@@ -273,13 +300,14 @@ impl Sender<'_> {
                 .push(entry);
             }
         }
-        // Process them concurrently, so that a payment whose outcome or reply no node knows does
-        // not use up the time of the others.
+        // Process both groups concurrently, and wait for all replies concurrently too. Otherwise
+        // one payment about which no node can answer would use up the time of the others.
         let finished = [unsettled, settled].map(|entries| async move {
             let delivered =
                 self.deliver(entries, Patience { wait: Progress::Final, ..patience }).await;
-            let answered =
-                |(entry, sent)| async move { (entry, self.answered(sent, patience).await) };
+            let answered = |(entry, sent)| async move {
+                (entry, self.await_object_reply(sent, patience).await)
+            };
             join_all(delivered.into_iter().map(answered)).await
         });
         let mut outcomes: Vec<Outcome> = join_all(finished).await.into_iter().flatten().collect();
@@ -288,7 +316,8 @@ impl Sender<'_> {
     }
 
     /// Returns the journal's payments that have the idempotency key of one of `requests`, except
-    /// for dead ones. Fails if such a payment has other terms than its request.
+    /// for dead payments. Fails if such a payment does not match its request, for example in the
+    /// amount.
     fn payments_by_key(&self, requests: &[&Request]) -> Result<Vec<Entry>> {
         let by_key = requests
             .iter()
@@ -313,8 +342,8 @@ impl Sender<'_> {
         Ok(known)
     }
 
-    /// Takes over payments that another device has made, by recording them with their verified
-    /// receipts.
+    /// Records payments that another device has made, with their verified receipts, and returns
+    /// their outcomes as if this call had sent them.
     async fn adopt(
         &self,
         lock: LockedJournal,
@@ -322,12 +351,14 @@ impl Sender<'_> {
         patience: Patience,
     ) -> Result<Vec<Outcome>> {
         // The journal cannot store another device's payment at a seq where it already holds a
-        // payment of its own. Such payments are recorded in a temporary journal in memory instead.
-        // A later request finds them by searching again.
-        let (mut free, mut lost) = (Vec::new(), Vec::new());
+        // payment of its own. So record the payments at `free` seqs first, and leave the
+        // `conflicting` ones to the next iteration of `send_run`. Once only conflicting payments
+        // are left, record them in a temporary journal in memory. A later request finds them by
+        // searching again.
+        let (mut free, mut conflicting) = (Vec::new(), Vec::new());
         for (entry, receipt) in found {
             let seq = entry.seq();
-            if self.journal.entry(seq)?.is_none() { &mut free } else { &mut lost }
+            if self.journal.entry(seq)?.is_none() { &mut free } else { &mut conflicting }
                 .push((entry, (seq, receipt)));
         }
         let lock = if free.is_empty() {
@@ -335,11 +366,13 @@ impl Sender<'_> {
         } else {
             lock
         };
-        let (entries, receipts) = if free.is_empty() { lost } else { free }.into_iter().unzip();
+        let (entries, receipts) =
+            if free.is_empty() { conflicting } else { free }.into_iter().unzip();
         Sender { journal: lock.journal(), ..*self }.record(lock, entries, receipts, patience).await
     }
 
-    /// Continues payments that an earlier call has signed.
+    /// Resends payments that an earlier call has signed, and returns their outcomes. Any unsettled
+    /// payments at lower seqs are settled first, because the network applies seqs in order.
     async fn resume(&self, mut entries: Vec<Entry>, patience: Patience) -> Vec<Outcome> {
         entries.sort_by_key(Entry::seq);
         let cleared = async {
@@ -361,6 +394,9 @@ impl Sender<'_> {
 
     /// Returns the seqs of the recorded payments before `entry` that may still be unsettled, and
     /// that would therefore hold it up.
+    ///
+    /// Seqs are settled in order. So this omits all seqs up to the journal's last paid or dead
+    /// payment, and all seqs below the account's proven next seq.
     async fn unsettled_before(&self, entry: &Entry) -> Result<Vec<Seq>> {
         let recent = self.journal.recent()?;
         let settled =
@@ -441,7 +477,7 @@ impl Sender<'_> {
         let payer = public.address();
         let (plan, account) =
             self.choose_seq(&payer, first.seq, &self.journal.recent()?, patience).await?;
-        let (sign_at, has_cleared) = (plan.sign_at, !plan.resend.is_empty());
+        let (sign_at, has_resent) = (plan.sign_at, !plan.resend.is_empty());
         let resent = self.settle_earlier(plan.resend, patience).await?;
         self.check_ancestors(requests, sign_at)?;
         let nonce_of =
@@ -465,7 +501,8 @@ impl Sender<'_> {
             }
         }
         if count > 0 {
-            let account = if has_cleared { self.account(&payer, patience).await? } else { account };
+            let account =
+                if has_resent { self.fetch_account(&payer, patience).await? } else { account };
             let (balance, fees) =
                 (self.balance(&account, sign_at)?, count * u128::from(self.network.fee()));
             if u128::from(balance.0) < amount + fees {
@@ -487,9 +524,9 @@ impl Sender<'_> {
     /// Returns the balance that the endpoint reports, minus this wallet's paid payments below
     /// `sign_at` that the endpoint has not applied yet. The correction matters because a payment
     /// that the account cannot afford would block all later ones.
-    fn balance(&self, said: &ReportedAccount, sign_at: Seq) -> Result<Amount> {
-        let mut balance = said.balance;
-        for seq in (said.next.0..sign_at.0).rev().take(UNAPPLIED_MAX).map(Seq) {
+    fn balance(&self, reported: &ReportedAccount, sign_at: Seq) -> Result<Amount> {
+        let mut balance = reported.balance;
+        for seq in (reported.next.0..sign_at.0).rev().take(UNAPPLIED_MAX).map(Seq) {
             if self.journal.state(seq)? == State::Paid
                 && let Some(entry) = self.journal.entry(seq)?
             {
@@ -533,11 +570,14 @@ impl Sender<'_> {
         }
     }
 
-    /// Chooses the seq to sign. Returns the plan, and the account as the endpoint reports it.
+    /// Chooses the seq for a new payment. `asked` is the seq that the user has requested, if any,
+    /// and `held` has the states of the journal's recent payments. Returns the plan, which has the
+    /// chosen seq and the earlier payments to resend first, and the account as the endpoint reports
+    /// it.
     ///
-    /// The endpoint may report a higher next seq than this wallet's own payments explain. We then
-    /// believe it only if a state signed by the committee confirms it. If the signing key was just
-    /// used elsewhere, such a state takes an epoch to appear.
+    /// The endpoint may report a higher next seq than this wallet's own payments explain. We
+    /// believe that only if a state signed by the committee confirms it. If the account was just
+    /// used elsewhere, such a state takes an epoch to appear, so we retry until the deadline.
     async fn choose_seq(
         &self,
         payer: &Address,
@@ -545,13 +585,13 @@ impl Sender<'_> {
         held: &BTreeMap<Seq, State>,
         patience: Patience,
     ) -> Result<(Plan, ReportedAccount)> {
-        let (mut shown, mut backoff) = (None, Backoff::new(patience));
+        let (mut proven_next, mut backoff) = (None, Backoff::new(patience));
         loop {
-            let said = self.account(payer, patience).await?;
-            let plan = plan(shown.unwrap_or_default(), asked, held);
-            let (sign_at, is_blocked) = match &plan {
+            let reported = self.fetch_account(payer, patience).await?;
+            let plan = plan(proven_next.unwrap_or_default(), asked, held);
+            let (sign_at, may_resend_settled) = match &plan {
                 Ok(Plan { resend, sign_at }) => {
-                    (*sign_at, resend.iter().any(|seq| *seq < said.next))
+                    (*sign_at, resend.iter().any(|seq| *seq < reported.next))
                 }
                 Err(PlanError::Gap { missing, .. }) => (*missing, false),
                 Err(error) => return Err((*error).into()),
@@ -559,17 +599,17 @@ impl Sender<'_> {
             // If the endpoint's next seq is above a payment that we would resend, that payment may
             // already be settled, so ask for a proof of the next seq. One attempt is enough,
             // because resending a settled payment is harmless.
-            let needs_proof = is_blocked && shown.is_none();
-            let is_endpoint_ahead = said.next > sign_at;
+            let needs_proof = may_resend_settled && proven_next.is_none();
+            let is_endpoint_ahead = reported.next > sign_at;
             if !is_endpoint_ahead && !needs_proof {
-                return Ok((plan?, said));
+                return Ok((plan?, reported));
             }
             let known = self.proven_next_seq(payer).await.map_or(Seq(0), |next| next.seq);
-            shown = shown.max(Some(known));
-            if is_endpoint_ahead && known < said.next {
+            proven_next = proven_next.max(Some(known));
+            if is_endpoint_ahead && known < reported.next {
                 self.endpoint.fail_over();
                 if !backoff.pause().await {
-                    return Err(SendError::NextSeq { said: said.next, shown: known });
+                    return Err(SendError::NextSeq { said: reported.next, shown: known });
                 }
             }
         }
@@ -582,8 +622,9 @@ impl Sender<'_> {
         self.network.next_seq(self.endpoint, payer, &reply).await.ok()
     }
 
-    /// Whether the endpoint proves that `seq` was unused a short time ago, by this device's clock.
-    /// It makes one attempt.
+    /// Returns whether the endpoint proves that `seq` was unused a short time ago, by this device's
+    /// clock. It does not retry, because after `false` the caller just signs one payment instead of
+    /// a run.
     async fn is_recently_unused(&self, payer: &Address, seq: Seq) -> bool {
         let Ok(Some(next)) =
             tokio::time::timeout(PROOF_WAIT_MAX, self.proven_next_seq(payer)).await
@@ -596,17 +637,22 @@ impl Sender<'_> {
         next.seq <= seq && age <= PROOF_AGE_MAX.saturating_add(epochs)
     }
 
-    async fn account(&self, payer: &Address, patience: Patience) -> Result<ReportedAccount> {
+    /// Fetches the account's next seq and balance, unverified. After an error it fails over and
+    /// retries until the deadline, unless the account does not exist or the network is the wrong
+    /// one.
+    async fn fetch_account(&self, payer: &Address, patience: Patience) -> Result<ReportedAccount> {
         let mut backoff = Backoff::new(patience);
         loop {
-            let said = self.endpoint.ask(Query::Account(self.with_prefix(payer))).await.and_then(
-                |account| {
+            let reported = self
+                .endpoint
+                .ask(Query::Account(self.with_prefix(payer)))
+                .await
+                .and_then(|account| {
                     let (next, balance) =
                         (Seq(field(&account, "next_seq")?), Amount(field(&account, "balance")?));
                     Ok(ReportedAccount { next, balance })
-                },
-            );
-            let Err(error) = said else { return said.map_err(SendError::Call) };
+                });
+            let Err(error) = reported else { return reported.map_err(SendError::Call) };
             if error.is(&["unknown_account"]) {
                 let message = format!(
                     "{} has never received a payment and has nothing to spend",
@@ -621,19 +667,22 @@ impl Sender<'_> {
         }
     }
 
-    /// Resends the recorded payments at `seqs` until each is paid or dead. Returns the outcomes of
-    /// those that earlier calls had abandoned.
+    /// Resends the recorded payments at `seqs` until each is paid or dead. Fails with `InTheWay` if
+    /// a payment gets no outcome.
+    ///
+    /// Returns the outcomes of the abandoned payments among them, which are open but claimed by no
+    /// call, so that the user can be told about them.
     async fn settle_earlier(
         &self,
         seqs: Vec<Seq>,
         patience: Patience,
     ) -> Result<Vec<(Seq, PaymentId, State)>> {
-        let (mut entries, mut left_over, mut resent) = (Vec::new(), BTreeSet::new(), Vec::new());
+        let (mut entries, mut abandoned, mut resent) = (Vec::new(), BTreeSet::new(), Vec::new());
         for seq in seqs {
             let Some(entry) = self.journal.entry(seq)? else { continue };
             if self.journal.is_left_over(seq)? {
                 (self.on_resend)(seq, entry.id());
-                left_over.insert(seq);
+                abandoned.insert(seq);
             }
             entries.push(entry);
         }
@@ -649,18 +698,20 @@ impl Sender<'_> {
                 Err(SendError::Dead { .. }) => State::Dead,
                 Err(cause) => return Err(SendError::InTheWay { seq, id, cause: Box::new(cause) }),
             };
-            resent.extend(left_over.contains(&seq).then_some((seq, id, state)));
+            resent.extend(abandoned.contains(&seq).then_some((seq, id, state)));
         }
         Ok(resent)
     }
 
+    /// Adds the network's prefix to a raw address, as queries and messages require.
     fn with_prefix(&self, address: &Address) -> crate::Address {
         crate::Address::new(self.network.prefix(), *address)
     }
 }
 
-/// Finds and claims the payment that `request` should resume: the lowest open payment without an
-/// idempotency key that has the same terms and that no other call is sending.
+/// Finds and claims the payment that a request without a key should resume. That is the equal open
+/// payment with the lowest seq that has no key and that no other call is sending. Returns `None` if
+/// there is no such payment, or if the request has a key or explicitly asks to pay `again`.
 ///
 /// Fails with [`SendError::Equal`] if the request names another seq, because that would make a
 /// second payment.
@@ -684,9 +735,10 @@ pub fn earlier(journal: &Journal, request: &Request) -> Result<Option<Entry>> {
     Ok(None)
 }
 
-/// Limits the stage that delivery waits for to `final` if the payee is an object. For an object,
-/// every later stage means the object's reply, which the sender awaits separately.
-fn until_reply(payee: &Address, patience: Patience) -> Patience {
+/// Lowers the wanted stage to at most `final` if the payee is an object. For such a payment,
+/// waiting for a later stage means waiting for the object's reply, which `await_object_reply` does
+/// afterwards.
+fn cap_stage_for_object(payee: &Address, patience: Patience) -> Patience {
     if payee.is_object() {
         Patience { wait: patience.wait.min(Progress::Final), ..patience }
     } else {
@@ -694,8 +746,9 @@ fn until_reply(payee: &Address, patience: Patience) -> Patience {
     }
 }
 
-/// Sets `resumed` on each successful outcome, and attaches the list of `resent` payments to the
-/// first of them.
+/// Marks each successful outcome with whether an earlier call signed its payment (`resumed`). The
+/// list of earlier payments that were `resent` goes into the first successful outcome only, so that
+/// it is reported once.
 fn annotate_outcomes(
     mut outcomes: Vec<Outcome>,
     resumed: bool,

@@ -1,12 +1,12 @@
-//! What signs payments and calls: a [`Key`] in memory, or a device or service that keeps the secret
-//! to itself.
+//! The `Signer` trait, through which the client signs payments and calls. An application can use a
+//! [`Key`] in memory, or implement the trait for a device or service that never reveals the secret.
 
 use crate::{Address, Error, Key, Prefix, Result};
 use smt_types::{Checker as _, Digest, PublicKey, RealChecker, Signature};
 use std::pin::Pin;
 use std::sync::Arc;
 
-/// A signature that is being made.
+/// A future that resolves to an ed25519 signature.
 pub type Signing<'a> = Pin<Box<dyn Future<Output = Result<[u8; 64]>> + Send + 'a>>;
 
 /// Signs with one ed25519 key. The client verifies each signature before it stores or sends it.
@@ -64,7 +64,8 @@ impl Signer for Key {
     }
 }
 
-/// A signer whose public key is read once, and whose signatures are verified.
+/// A wrapper that guards against a faulty `Signer`. It reads the public key once, and verifies
+/// every signature against that key.
 #[derive(Clone)]
 pub(crate) struct Checked {
     signer: Arc<dyn Signer>,
@@ -76,10 +77,12 @@ impl Checked {
         Checked { signer: signer.clone_signer(), public: signer.public_key() }
     }
 
+    /// Returns the wrapped signer.
     pub(crate) fn unchecked(&self) -> &dyn Signer {
         &*self.signer
     }
 
+    /// Returns the signer's public key. Fails with `weak_key` if the key is unsafe to use.
     pub(crate) fn public(&self) -> Result<PublicKey> {
         PublicKey::from_bytes(self.public).map_err(|_| {
             Error::new(

@@ -1,13 +1,16 @@
-//! One WebSocket to one endpoint, which carries any number of calls and subscriptions.
+//! A JSON-RPC client on one WebSocket, which carries any number of calls and subscriptions to one
+//! endpoint. `Connection` builds retries and failover on top of it.
 //!
-//! A task reads and writes the socket. It passes each reply to the call with the same id, and each
-//! event to the *inbox* of its subscription. It never waits for a caller, so a slow reader of one
-//! subscription delays nothing else. If the endpoint sends something malformed or falls silent, the
-//! task ends, and every call and subscription fails with a retryable error.
+//! A background task reads and writes the socket. It passes each reply to the call with the same
+//! id, and each event to its subscription's queue, called an *inbox*. The task never waits for a
+//! caller, so a slow reader of one subscription delays nothing else. If the endpoint sends
+//! something malformed or stops responding, the task exits, and every call and subscription fails
+//! with a retryable error.
 //!
 //! One `Subscription` can combine several getters of an object, which are called its *parts*. When
 //! the object changes, the endpoint sends one event for each affected part. These events together
-//! are a *change*, and the reader gets them only once all have arrived.
+//! are a *change*. The reader gets them only once all have arrived, so that it never sees answers
+//! from different states.
 //!
 //! Instead of a getter's whole new answer, the endpoint may send a *patch*, which is the difference
 //! from the previous answer.
@@ -31,18 +34,18 @@ use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
 use tokio_tungstenite::tungstenite::{self, Message, http::Uri};
 
 /// The time limit for connecting.
-const OPEN: Duration = Duration::from_secs(5);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a node waits for the outcome of a call that has no `timeout_ms`.
 const WAIT_MS_DEFAULT: u32 = 5_000;
 /// The extra time that we allow for a reply, beyond the time that the node may wait.
 const GRACE: Duration = Duration::from_secs(5);
 /// The time without any message after which the socket counts as dead. A node pings every 20
 /// seconds.
-const SILENCE: Duration = Duration::from_secs(30);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The interval at which the task checks for overdue replies and silence.
 const TICK: Duration = Duration::from_millis(500);
-/// The maximum number of calls in flight. A node works on 256 calls of a socket at a time, and
-/// further ones would wait unread and appear to have timed out.
+/// The maximum number of calls in flight. It stays below the 256 calls per socket that a node
+/// processes at a time, because further calls would wait unread and appear to have timed out.
 const CALLS_MAX: usize = 200;
 /// The maximum size of a message, in bytes. A node's replies have at most 8 MiB by default.
 const MESSAGE_BYTES_MAX: usize = 16 << 20;
@@ -53,6 +56,7 @@ const EVENT_BYTES: usize = 256;
 /// The maximum length of a subscription's id, in bytes.
 const SUBSCRIPTION_BYTES_MAX: usize = 256;
 
+/// The byte stream under a WebSocket: TCP, with or without TLS.
 trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
 
@@ -61,6 +65,7 @@ type WebSocket = WebSocketStream<Box<dyn Transport>>;
 /// A handle to the socket and its task. Dropping it closes the socket.
 pub(crate) struct Socket {
     state: Arc<Mutex<State>>,
+    /// The permits that limit the calls in flight to `CALLS_MAX`.
     calls: Arc<Semaphore>,
     task: AbortHandle,
     /// The id of the process that opened the socket. A forked process must not use its parent's
@@ -72,23 +77,28 @@ pub(crate) struct Socket {
 /// unsubscribes.
 pub(crate) struct Subscription {
     state: Arc<Mutex<State>>,
+    /// The subscription id that the endpoint has assigned to each part.
     ids: Vec<String>,
     events: mpsc::UnboundedReceiver<Result<Queued>>,
     /// The newest event of each getter, or null before its first one.
     parts: Vec<Value>,
 }
 
-/// A queued event, the index of the getter that it belongs to, and the permit for the space that it
-/// occupies in its inbox. If the subscription has several parts, a null event marks the end of a
-/// change.
+/// An element of an inbox. It consists of:
+///
+/// - the event, or null to mark the end of a change;
+/// - the index of the event's part, or `None` if the subscription has only one part;
+/// - a permit for the event's bytes, which frees that space in the inbox when it is dropped.
 type Queued = (Value, Option<usize>, OwnedSemaphorePermit);
 
+/// The state that the socket's task shares with its callers and subscriptions.
 struct State {
     /// The queue of messages to write, or the error with which the socket has ended.
     outgoing: Result<mpsc::UnboundedSender<String>>,
     next_id: u64,
     /// The calls that await a reply, by id. A call stays here even if its caller has given up.
     pending: BTreeMap<u64, Pending>,
+    /// The inboxes, by subscription id.
     inboxes: BTreeMap<String, Inbox>,
     /// The ids of the inboxes that still await the end of the current change. Only inboxes that are
     /// one part of a combined subscription are listed.
@@ -96,17 +106,22 @@ struct State {
     last_message_at: Instant,
 }
 
+/// A call that awaits its reply.
 struct Pending {
+    /// The deadline for the reply. If it passes, the whole socket counts as dead.
     due: Instant,
     reply: oneshot::Sender<Result<Value>>,
     /// The inbox to register if the call is `smt_subscribe`. The task registers it rather than the
     /// caller, because the first event may follow the reply immediately.
     inbox: Option<Inbox>,
-    _turn: Option<OwnedSemaphorePermit>,
+    /// Counts this call against `CALLS_MAX` until it is dropped.
+    _permit: Option<OwnedSemaphorePermit>,
 }
 
+/// The sending side of the queue for one subscription, or for one part of a combined subscription.
 struct Inbox {
     events: mpsc::UnboundedSender<Result<Queued>>,
+    /// The free space in the queue, with one permit per byte.
     room: Arc<Semaphore>,
     /// The answer to which the next patch applies.
     answer: Vec<u8>,
@@ -115,11 +130,12 @@ struct Inbox {
 }
 
 impl Socket {
+    /// Connects to the endpoint at `url`, and spawns the task that serves the socket.
     pub(crate) async fn open(url: &Uri) -> Result<Socket> {
-        let socket = time::timeout(OPEN, connect(url))
+        let socket = time::timeout(CONNECT_TIMEOUT, connect(url))
             .await
-            .map_err(|_| lost("connecting takes too long"))?;
-        let socket = socket.map_err(not_opened)?;
+            .map_err(|_| disconnected("connecting takes too long"))?;
+        let socket = socket.map_err(connect_error)?;
         let (outgoing, to_write) = mpsc::unbounded_channel();
         let (pending, inboxes, changed) = Default::default();
         let state = State {
@@ -144,7 +160,8 @@ impl Socket {
         self.process == std::process::id() && lock(&self.state).outgoing.is_ok()
     }
 
-    /// Waits for the end of the socket, without keeping it open.
+    /// Returns a future that completes when the socket closes. The future does not keep the socket
+    /// open.
     pub(crate) fn ended(&self) -> impl Future<Output = ()> + use<> {
         let outgoing = lock(&self.state).outgoing.clone();
         async move {
@@ -164,6 +181,8 @@ impl Socket {
         self.exchange(method, params, login, None).await
     }
 
+    /// Calls `smt_subscribe` with each of `topics` as its parameters, and returns one subscription
+    /// with a part for each topic.
     pub(crate) async fn subscribe(
         &self,
         topics: &[Value],
@@ -185,12 +204,14 @@ impl Socket {
         Ok(subscription)
     }
 
-    /// Ends all calls and subscriptions with this error.
+    /// Closes the socket, and fails all calls and subscriptions with `error`.
     pub(crate) fn close(&self, error: &Error) {
         lock(&self.state).fail(error);
         self.task.abort();
     }
 
+    /// Waits until another call may be in flight, sends the call, and waits for its reply. For
+    /// `smt_subscribe`, `inbox` receives the new subscription's events.
     async fn exchange(
         &self,
         method: &str,
@@ -198,13 +219,14 @@ impl Socket {
         login: Option<String>,
         inbox: Option<Inbox>,
     ) -> Result<Value> {
-        let turn = self.calls.clone().acquire_owned().await.ok();
-        let reply = lock(&self.state).send(method, params, login, inbox, turn)?;
-        reply.await.unwrap_or_else(|_| Err(lost("the socket has closed")))
+        let permit = self.calls.clone().acquire_owned().await.ok();
+        let reply = lock(&self.state).send(method, params, login, inbox, permit)?;
+        reply.await.unwrap_or_else(|_| Err(disconnected("the socket has closed")))
     }
 }
 
 impl Drop for Socket {
+    /// Stops the task, unless this is a forked process, whose parent still owns the socket.
     fn drop(&mut self) {
         if self.process == std::process::id() {
             self.task.abort();
@@ -222,9 +244,10 @@ impl Subscription {
                 .events
                 .recv()
                 .await
-                .unwrap_or_else(|| Err(lost("the subscription has ended")))?
+                .unwrap_or_else(|| Err(disconnected("the subscription has ended")))?
             {
                 (event, None, _) => return Ok(event),
+                // A change has ended, but some getter has not delivered its first answer yet.
                 (Value::Null, ..) if self.parts.contains(&Value::Null) => {}
                 (Value::Null, ..) => {
                     let ordinal = self
@@ -249,31 +272,38 @@ impl Drop for Subscription {
 }
 
 impl State {
+    /// Queues a call for the task to write, and registers it as pending. Returns the channel on
+    /// which the reply will arrive. Fails if the socket has closed.
     fn send(
         &mut self,
         method: &str,
         params: &Value,
         login: Option<String>,
         inbox: Option<Inbox>,
-        turn: Option<OwnedSemaphorePermit>,
+        permit: Option<OwnedSemaphorePermit>,
     ) -> Result<oneshot::Receiver<Result<Value>>> {
         let mut call =
             json!({ "jsonrpc": "2.0", "id": self.next_id, "method": method, "params": params });
         if let Some(login) = login {
             call["login"] = login.into();
         }
-        self.outgoing.as_ref().map_err(Error::clone)?.send(call.to_string()).map_err(lost)?;
+        self.outgoing
+            .as_ref()
+            .map_err(Error::clone)?
+            .send(call.to_string())
+            .map_err(disconnected)?;
         let wait =
             Duration::from_millis(field(params, "timeout_ms").unwrap_or(WAIT_MS_DEFAULT).into());
         let (reply, receiver) = oneshot::channel();
         self.pending.insert(
             self.next_id,
-            Pending { due: Instant::now() + wait + GRACE, reply, inbox, _turn: turn },
+            Pending { due: Instant::now() + wait + GRACE, reply, inbox, _permit: permit },
         );
         self.next_id += 1;
         Ok(receiver)
     }
 
+    /// Removes the inbox `id` if it exists, and asks the endpoint to stop sending its events.
     fn unsubscribe(&mut self, id: &str) {
         if self.inboxes.remove(id).is_some() {
             // Ignore the result. Nobody needs the reply, and sending fails only if the socket has
@@ -335,22 +365,29 @@ impl State {
         Ok(())
     }
 
-    fn deliver(&mut self, mut news: Value, bytes: usize) -> Result<()> {
-        let id: String = field(&news, "subscription")?;
+    /// Puts the event in `notification` into its subscription's inbox, where it counts as `bytes`
+    /// bytes.
+    ///
+    /// If the inbox is full or the endpoint has closed the subscription, this queues an error
+    /// instead, and unsubscribes. The function itself fails only if the notification has no
+    /// subscription id.
+    fn deliver(&mut self, mut notification: Value, bytes: usize) -> Result<()> {
+        let id: String = field(&notification, "subscription")?;
         // Ignore an unknown subscription, because events may still be in flight when one ends.
         let Some(inbox) = self.inboxes.get(&id) else { return Ok(()) };
         self.changed.extend(inbox.part.map(|_| id.clone()));
         let slow = || Error::transient("slow_reader", "events came faster than they were read");
+        // Cap the size, so that even a very large event fits into an empty inbox.
         let room = u32::try_from(bytes).map_or(INBOX_BYTES_MAX, |bytes| bytes.min(INBOX_BYTES_MAX));
-        let queued = match news["closed"].as_str() {
+        let queued = match notification["closed"].as_str() {
             Some("finished") => Err(Error::new("pruned", "the node no longer has what comes next")),
             Some("slow_reader") => Err(slow()),
             Some("behind") => {
                 Err(Error::transient("behind", "the node has no recent state of the shard"))
             }
-            Some(_) => Err(lost("the node has ended the subscription")),
+            Some(_) => Err(disconnected("the node has ended the subscription")),
             None => match inbox.room.clone().try_acquire_many_owned(room) {
-                Ok(room) => Ok((news["event"].take(), inbox.part, room)),
+                Ok(room) => Ok((notification["event"].take(), inbox.part, room)),
                 Err(_) => Err(slow()),
             },
         };
@@ -364,7 +401,7 @@ impl State {
     /// Fails if a reply is overdue or the endpoint has been silent for too long. Also ends the
     /// subscriptions whose caller gave up before the reply came.
     fn tick(&mut self, now: Instant) -> Result<()> {
-        if now > self.last_message_at + SILENCE
+        if now > self.last_message_at + IDLE_TIMEOUT
             || self.pending.values().any(|pending| now > pending.due)
         {
             return Err(Error::transient("no_answer", "the endpoint has not answered in time"));
@@ -376,6 +413,8 @@ impl State {
         Ok(())
     }
 
+    /// Marks the socket as closed, and sends `error` to all pending calls and subscriptions. If the
+    /// socket had already failed, later calls still get the first error.
     fn fail(&mut self, error: &Error) {
         self.outgoing = self.outgoing.clone().and(Err(error.clone()));
         for pending in std::mem::take(&mut self.pending).into_values() {
@@ -392,11 +431,13 @@ impl State {
 struct Task(Arc<Mutex<State>>);
 
 impl Task {
+    /// Reads messages, writes the calls from `to_write`, and checks for timeouts, all concurrently,
+    /// until the socket closes or fails.
     async fn run(self, socket: WebSocket, mut to_write: mpsc::UnboundedReceiver<String>) {
         let (mut writer, mut reader) = socket.split();
         let read = async {
             while let Some(message) = reader.next().await {
-                let (message, mut state) = (message.map_err(lost)?, lock(&self.0));
+                let (message, mut state) = (message.map_err(disconnected)?, lock(&self.0));
                 state.last_message_at = Instant::now();
                 match message {
                     Message::Text(text) => state.receive(text.as_bytes())?,
@@ -408,7 +449,7 @@ impl Task {
         };
         let write = async {
             while let Some(text) = to_write.recv().await {
-                writer.send(Message::text(text)).await.map_err(lost)?;
+                writer.send(Message::text(text)).await.map_err(disconnected)?;
             }
             Ok(())
         };
@@ -431,31 +472,39 @@ impl Task {
 
 impl Drop for Task {
     fn drop(&mut self) {
-        lock(&self.0).fail(&lost("the socket has closed"));
+        lock(&self.0).fail(&disconnected("the socket has closed"));
     }
 }
 
-fn lost(why: impl std::fmt::Display) -> Error {
+/// Builds the retryable error for a connection that has failed.
+fn disconnected(why: impl std::fmt::Display) -> Error {
     Error::transient("disconnected", format!("the connection has failed: {why}"))
 }
 
-/// Classifies a failure to open the socket. A node that refuses the handshake sends a JSON-RPC
-/// error with the reason. A server that sends any other page is not a node, unless its status means
-/// that it is busy or that its proxy cannot reach it.
-fn not_opened(error: Box<dyn std::error::Error + Send + Sync>) -> Error {
-    let Some(tungstenite::Error::Http(page)) = error.downcast_ref() else { return lost(error) };
+/// Converts a failure to open the socket into `disconnected`, or into `bad_reply` if the server
+/// does not appear to be a node.
+///
+/// A node that refuses the WebSocket handshake puts a JSON-RPC error into its HTTP response. The
+/// statuses 429 and 5xx can also come from a busy node, or from a proxy that cannot reach its node.
+/// Any other HTTP response gives `bad_reply`.
+fn connect_error(error: Box<dyn std::error::Error + Send + Sync>) -> Error {
+    let Some(tungstenite::Error::Http(response)) = error.downcast_ref() else {
+        return disconnected(error);
+    };
     let reply =
-        serde_json::from_slice(page.body().as_deref().unwrap_or_default()).unwrap_or_default();
+        serde_json::from_slice(response.body().as_deref().unwrap_or_default()).unwrap_or_default();
     match check(&reply) {
-        Err(refusal) if !refusal.is(&["bad_reply"]) => lost(refusal),
-        _ if page.status().is_server_error() || page.status() == 429 => lost(error),
+        Err(refusal) if !refusal.is(&["bad_reply"]) => disconnected(refusal),
+        _ if response.status().is_server_error() || response.status() == 429 => disconnected(error),
         _ => bad_reply(format!(
             "it answers with status {}, so it is no node, or a proxy blocks WebSockets",
-            page.status()
+            response.status()
         )),
     }
 }
 
+/// Opens a TCP connection and performs the WebSocket handshake. For `wss` it uses TLS, and verifies
+/// the certificate against the operating system's trust store.
 async fn connect(
     url: &Uri,
 ) -> std::result::Result<WebSocket, Box<dyn std::error::Error + Send + Sync>> {

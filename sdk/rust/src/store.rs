@@ -1,17 +1,21 @@
-//! A store of small files that are written atomically and durably, with locks that are released
-//! when their process ends. It can also be kept in memory.
+//! Crash-safe storage of small files, in which the client keeps its journals and the hand-overs
+//! that it has verified. Several processes can share a store, and a file lock is released when its
+//! process exits. A store can also be kept in memory.
 //!
-//! A file is written and synced under a temporary name in `tmp`, then given its name, and then its
-//! directory is synced. [`Store::create`] names it with a hard link, which fails if the name
-//! exists, so two processes never overwrite each other.
+//! Writes are atomic and durable. A file is first written and synced under a temporary name in
+//! `tmp`. It then gets its real name, and its directory is synced. [`Store::create`] assigns the
+//! name with a hard link, which fails if the name exists, so two processes never overwrite each
+//! other.
+//!
+//! # Packs
 //!
 //! Syncing each of many files would be slow. So [`Store::create_all`] writes all their contents
 //! into one file in `packs`, a *pack*. It then writes one small pointer file that contains the
 //! pack's name. Each of the requested names becomes a hard link to that pointer file. A reader
 //! follows the pointer, and looks its file's name up in the pack.
 //!
-//! A pack begins with a row for each name: 16 bytes of the name's hash, and the offset and length
-//! of its content (u32, little endian).
+//! A pack begins with an index, and the contents follow. The index has one *row* for each file: 16
+//! bytes of the hash of its name, and the offset and length of its content (u32, little endian).
 
 use crate::durable::{make_dir, sync_dir};
 use crate::key::random;
@@ -23,9 +27,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// The age at which a temporary file counts as left by a crash, and is removed. If its writer is
-/// still alive, that write fails.
-const ABANDONED: Duration = Duration::from_secs(3_600);
+/// The age at which a temporary file is assumed to be left over from a crash, and is removed. If
+/// its writer is in fact still running, that write fails.
+const ABANDONED_AFTER: Duration = Duration::from_secs(3_600);
 
 /// The maximum number of hard links to one file. NTFS allows 1,024.
 const LINKS_MAX: usize = 1_000;
@@ -33,7 +37,7 @@ const LINKS_MAX: usize = 1_000;
 /// The first bytes of a file that points to a pack. The pack's name follows, as 16 bytes.
 const POINTER: &[u8] = b"this is in pack ";
 
-/// The length of a pack's row.
+/// The length of one row of a pack's index.
 const ROW_BYTES: usize = 24;
 
 /// A directory, on disk or in memory. File names are paths relative to it.
@@ -43,6 +47,7 @@ pub(crate) struct Store {
     memory: Option<Arc<Mutex<Memory>>>,
 }
 
+/// The files and locks of a store that is kept in memory.
 #[derive(Debug, Default)]
 struct Memory {
     files: BTreeMap<PathBuf, Vec<u8>>,
@@ -87,6 +92,7 @@ impl Store {
         self.dir.join(name)
     }
 
+    /// Returns whether the file `name` exists.
     pub(crate) fn has(&self, name: &str) -> io::Result<bool> {
         match &self.memory {
             Some(memory) => Ok(lock(memory).files.contains_key(&self.path(name))),
@@ -100,7 +106,7 @@ impl Store {
         if let Some(memory) = &self.memory {
             return Ok(lock(memory).files.get(&self.path(name)).cloned());
         }
-        let Some(file) = existing(File::open(self.path(name)))? else { return Ok(None) };
+        let Some(file) = none_if_missing(File::open(self.path(name)))? else { return Ok(None) };
         let mut bytes = read_up_to(&file, max + 1)?;
         if let Some(pack) = bytes.strip_prefix(POINTER) {
             bytes = unpack(&File::open(self.path(&pack_file(pack)))?, name, max + 1)?;
@@ -114,7 +120,8 @@ impl Store {
         Ok(Some(bytes))
     }
 
-    /// The names of the files in a directory.
+    /// Returns the names of the files in the subdirectory `dir`. A missing directory counts as
+    /// empty.
     pub(crate) fn list(&self, dir: &str) -> io::Result<Vec<String>> {
         let dir = self.path(dir);
         if let Some(memory) = &self.memory {
@@ -125,7 +132,7 @@ impl Store {
                 .map_while(|(path, _)| path.strip_prefix(&dir).ok());
             return Ok(names.map(|name| name.to_string_lossy().into_owned()).collect());
         }
-        let entries = existing(fs::read_dir(dir))?.into_iter().flatten();
+        let entries = none_if_missing(fs::read_dir(dir))?.into_iter().flatten();
         entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
     }
 
@@ -135,8 +142,8 @@ impl Store {
         Ok(self.create_all(&[(name.to_owned(), bytes)])?.is_empty())
     }
 
-    /// Like [`create`](Self::create), but for many files in one directory, with only a few syncs in
-    /// total. Returns the names that already existed.
+    /// Creates many files in one directory like [`create`](Self::create), but with only a few syncs
+    /// in total. Returns the names that already existed.
     ///
     /// After a crash, the first few of `files` may exist without the rest, but each existing file
     /// is complete. Files that were written together are hard links to one file, so locking one of
@@ -162,9 +169,10 @@ impl Store {
             return Ok(existed);
         };
         for part in absent.chunks(LINKS_MAX) {
+            // Files with identical content need no pack, because they can all link to that content.
             let are_equal = part.iter().all(|(_, bytes)| *bytes == part[0].1);
             let content = if are_equal { part[0].1.to_vec() } else { self.pack(part)? };
-            let temporary = self.prepare(&self.path(first), &content)?;
+            let temporary = self.write_temporary(&self.path(first), &content)?;
             let linked = part.iter().try_for_each(|(name, _)| {
                 match fs::hard_link(&temporary, self.path(name)) {
                     Err(error) if error.kind() == ErrorKind::AlreadyExists => {
@@ -195,22 +203,23 @@ impl Store {
         Ok([POINTER, &id].concat())
     }
 
-    /// Writes a file, or replaces it.
+    /// Writes a file atomically and durably, replacing any existing file of that name.
     pub(crate) fn replace(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
         let path = self.path(name);
         match &self.memory {
             Some(memory) => drop(lock(memory).files.insert(path, bytes.to_vec())),
-            None => fs::rename(self.prepare(&path, bytes)?, &path)?,
+            None => fs::rename(self.write_temporary(&path, bytes)?, &path)?,
         }
         self.sync(name)
     }
 
-    /// Removes files of one directory, if they exist.
+    /// Removes the files durably, ignoring any that do not exist. All must be in the same
+    /// directory, because only one directory is synced.
     pub(crate) fn remove(&self, names: &[String]) -> io::Result<()> {
         for path in names.iter().map(|name| self.path(name)) {
             match &self.memory {
                 Some(memory) => drop(lock(memory).files.remove(&path)),
-                None => drop(existing(fs::remove_file(path))?),
+                None => drop(none_if_missing(fs::remove_file(path))?),
             }
         }
         names.first().map_or(Ok(()), |name| self.sync(name))
@@ -236,7 +245,7 @@ impl Store {
                 is_free.then(|| Lock { file: None, in_memory: Some((memory.clone(), path)) })
             }
             // Some network file systems lock only files that are open for writing.
-            None => match existing(OpenOptions::new().read(true).write(true).open(path))?
+            None => match none_if_missing(OpenOptions::new().read(true).write(true).open(path))?
                 .map(|f| (f.try_lock(), f))
             {
                 Some((Ok(()), file)) => Some(Lock { file: Some(file), in_memory: None }),
@@ -253,8 +262,9 @@ impl Store {
     pub(crate) fn sweep(&self) -> io::Result<()> {
         for path in self.list("tmp")?.iter().map(|name| self.path("tmp").join(name)) {
             let written = fs::metadata(&path).and_then(|metadata| metadata.modified());
-            if written.is_ok_and(|written| written.elapsed().is_ok_and(|age| age > ABANDONED)) {
-                existing(fs::remove_file(path))?;
+            if written.is_ok_and(|written| written.elapsed().is_ok_and(|age| age > ABANDONED_AFTER))
+            {
+                none_if_missing(fs::remove_file(path))?;
             }
         }
         Ok(())
@@ -262,7 +272,7 @@ impl Store {
 
     /// Creates the parent directory of `path`, then writes and syncs `bytes` to a temporary file
     /// that only the owner can read. Returns the temporary file's path.
-    fn prepare(&self, path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
+    fn write_temporary(&self, path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
         make_dir(path.parent().unwrap_or(&self.dir))?;
         make_dir(&self.path("tmp"))?;
         let temporary = self.path("tmp").join(hex::encode(random::<8>()));
@@ -297,7 +307,8 @@ fn read_up_to(file: &File, max: usize) -> io::Result<Vec<u8>> {
     file.take(max as u64).read_to_end(&mut bytes).map(|_| bytes)
 }
 
-fn existing<T>(outcome: io::Result<T>) -> io::Result<Option<T>> {
+/// Converts a `NotFound` error into `Ok(None)`.
+fn none_if_missing<T>(outcome: io::Result<T>) -> io::Result<Option<T>> {
     match outcome {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         outcome => outcome.map(Some),
@@ -312,6 +323,8 @@ pub(crate) mod crash {
         pub(crate) static AFTER: std::cell::Cell<Option<u32>> = const { std::cell::Cell::new(None) };
     }
 
+    /// Marks a point in a write at which a test can simulate a crash. It fails once the countdown
+    /// `AFTER` has reached zero. Outside tests it does nothing.
     pub(super) fn point() -> std::io::Result<()> {
         #[cfg(test)]
         if let Some(left) = AFTER.get() {

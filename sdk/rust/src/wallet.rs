@@ -1,14 +1,17 @@
-//! Payments that happen at most once. The rules are in [`send`](crate::send).
+//! The `Wallet`, with which an application makes payments that happen at most once. It wraps the
+//! `Sender` in [`send`](crate::send), which chooses seqs, signs and retries, and it converts the
+//! sender's results into the library's public types.
 //!
 //! Each payment is stored in a *journal* before it is sent. It stays *open* there until a caller
-//! has received its outcome, so that repeating a call resumes the payment instead of paying again.
+//! has received its outcome, and is then *closed*. Repeating an interrupted call resumes the open
+//! payment instead of paying again.
 
 mod payouts;
 mod relay;
 
 pub use payouts::Payout;
 
-use crate::connection::PATIENCE;
+use crate::connection::DEFAULT_TIMEOUT;
 use crate::endpoint::Query;
 use crate::error::{bad_reply, field, hex_field};
 use crate::journal::folder::{Pin, default_folder};
@@ -21,7 +24,7 @@ use crate::store::Store;
 use crate::{
     Address, Connection, Digest, Error, HistoryEntry, Network, Payment, Result, Signer, Watch,
 };
-use relay::Relay;
+use relay::WalletEndpoint;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use smt_types::{Amount, PaymentId, Seq};
@@ -31,8 +34,8 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A stage that a wallet can wait for. If the payee is an object, waiting for either stage after
-/// `Final` means waiting for the object's verified answer.
+/// How far a payment must get before the wallet returns. If the payee is an object, both
+/// `Snapshotted` and `Credited` wait for the object's verified answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Stage {
@@ -75,12 +78,13 @@ pub struct Wallet {
     folder: Option<PathBuf>,
     /// The network's directory within the folder, which is resolved on first use.
     store: Arc<OnceLock<Store>>,
+    /// How far back to search for a payment that another device has made with an idempotency key.
     idempotency_period: Duration,
 }
 
 impl Wallet {
-    /// A wallet with its journal in `folder`, or else in [that of
-    /// `smt-node wallet`](default_folder).
+    /// Creates a wallet that keeps its journal in `folder`. With `None`, it uses the [default
+    /// folder](default_folder), which it shares with `smt-node wallet`.
     pub fn new(connection: &Connection, signer: &dyn Signer, folder: Option<&Path>) -> Wallet {
         let (connection, signer) = (connection.clone(), signer.clone_signer());
         let (folder, idempotency_period) = (folder.map(Path::to_owned), IDEMPOTENCY_PERIOD);
@@ -110,12 +114,13 @@ impl Wallet {
         Wallet { idempotency_period, ..self.clone() }
     }
 
-    /// The address of the wallet's account.
+    /// Returns the address of the wallet's account.
     pub async fn address(&self) -> Result<Address> {
         Checked::new(&*self.signer).address(self.connection.prefix().await?)
     }
 
-    /// What can be spent now, according to the endpoint.
+    /// Returns the account's balance as the endpoint reports it, or 0 if the account does not exist
+    /// yet.
     pub async fn balance(&self) -> Result<u64> {
         let (start, address) = (Instant::now(), self.address().await?);
         let (method, params) = Query::Account(address).request();
@@ -130,17 +135,17 @@ impl Wallet {
         }
     }
 
-    /// What each payment costs beside its amount.
+    /// Returns the fee that each payment costs in addition to its amount.
     pub async fn fee(&self) -> Result<u64> {
         Ok(self.connection.network().await?.fee())
     }
 
-    /// The most that one payment can carry now: the balance less the fee.
+    /// Returns the largest amount that the account can pay now, which is the balance minus the fee.
     pub async fn payable(&self) -> Result<u64> {
         Ok(self.balance().await?.saturating_sub(self.fee().await?))
     }
 
-    /// Takes money from the faucet of a development or test network.
+    /// Requests `amount` from the faucet of a development or test network.
     pub async fn faucet(&self, amount: u64) -> Result<()> {
         let (start, address) = (Instant::now(), self.address().await?);
         let params = json!({ "address": address.to_string(), "amount": amount.to_string() });
@@ -151,10 +156,13 @@ impl Wallet {
     /// the stage `wait`. With `None`, it waits for [`Stage::Final`] if the payee is a key, and for
     /// the verified [answer](Payment::answer) if it is an object.
     ///
-    /// Each call makes a new payment, unless an equal one without an idempotency key is
-    /// [open](Self::open_payments) and no other call is sending it. In that case the call resumes
-    /// the open payment, and the result is [`replayed`](Payment::replayed). Prefer
-    /// [`pay_once`](Self::pay_once) if you have a name for the payment, such as an order's number.
+    /// Each call normally makes a new payment. The exception is a retry: if an
+    /// [open](Self::open_payments) payment has the same payee, amount and memo and no idempotency
+    /// key, and no other call is sending it, this call resumes that payment. The result is then
+    /// marked as [`replayed`](Payment::replayed).
+    ///
+    /// Prefer [`pay_once`](Self::pay_once) if you have a unique name for the payment, such as an
+    /// order number.
     ///
     /// # Errors
     /// - `outcome_unknown`: the payment is signed, and may be paid now or later. Repeat the call.
@@ -162,7 +170,7 @@ impl Wallet {
     /// - `paid`: the payment is final, but has not reached `wait` in time. Do not repeat the call.
     /// - [`refused`](Error::refused): the object has refused the payment, and the amount is on its
     ///   way back. The details have the payment's `id`.
-    /// - `void`: something else has taken the payment's seq, so nothing was paid.
+    /// - `void`: the payment's seq is void or went to another payment, so nothing was paid.
     /// - After any other error, this call has signed nothing.
     pub async fn pay(
         &self,
@@ -174,8 +182,8 @@ impl Wallet {
         self.send(None, payee, amount, memo.as_ref(), wait.into()).await
     }
 
-    /// Like [`pay`](Self::pay), but all calls with the same idempotency key (1 to 255 bytes) result
-    /// in one payment.
+    /// Pays like [`pay`](Self::pay), but all calls with the same idempotency key (1 to 255 bytes)
+    /// result in one payment.
     ///
     /// The journal remembers its own keys for ever. To find a key that another device has used, the
     /// wallet searches the account's payments within the [idempotency
@@ -183,9 +191,11 @@ impl Wallet {
     /// fails with `outcome_unknown`.
     ///
     /// # Errors
-    /// Those of `pay`, and `idempotency_mismatch` if the key was used with another payee, amount or
-    /// memo. After a refusal, pay with a new key. This function never returns `void`: it searches
-    /// for the key again, and signs at the next seq.
+    /// The same as for `pay`, and `idempotency_mismatch` if the key was used with a different
+    /// payee, amount or memo. An object's refusal uses up the key, so try again with a new key.
+    ///
+    /// This function never returns `void`. If its payment loses its seq, it searches for the key
+    /// again, and signs at the next seq.
     pub async fn pay_once(
         &self,
         idempotency_key: &str,
@@ -197,31 +207,36 @@ impl Wallet {
         self.send(Some(idempotency_key), payee, amount, memo.as_ref(), wait.into()).await
     }
 
-    /// Spends `amount` on gas for `holder`. An object gets the gas in its own shard, and a key in
-    /// the shard of [`Connection::registry`]. The purchase is a payment to that shard's registry,
-    /// and fails as [`pay`](Self::pay) does.
+    /// Spends `amount` on gas for `holder`. If the holder is an object, it gets the gas in its own
+    /// shard. If the holder is an account, it gets the gas in the shard of
+    /// [`Connection::registry`]. The purchase is a payment to that shard's registry, and has the
+    /// same errors as [`pay`](Self::pay).
     pub async fn buy_gas(&self, holder: Address, amount: u64) -> Result<Payment> {
         self.buy(holder, amount, " gas").await
     }
 
-    /// Like [`buy_gas`](Self::buy_gas), but buys as many units of storage as the amount pays for.
-    /// The rest comes back.
+    /// Buys as many units of storage as `amount` pays for, in the same way as
+    /// [`buy_gas`](Self::buy_gas). The remainder is refunded.
     pub async fn buy_storage(&self, holder: Address, amount: u64) -> Result<Payment> {
         self.buy(holder, amount, "").await
     }
 
-    async fn buy(&self, holder: Address, amount: u64, goods: &str) -> Result<Payment> {
+    /// Buys gas or storage for `holder` by paying a registry. The payment's memo tells the registry
+    /// what to do. It is the holder's address without the prefix and the separator `1`, followed by
+    /// `memo_suffix`, which is `" gas"` for gas and empty for storage.
+    async fn buy(&self, holder: Address, amount: u64, memo_suffix: &str) -> Result<Payment> {
         holder.within(self.connection.network().await?.prefix())?;
         let connection = if holder.raw().is_object() {
             self.connection.near(holder)
         } else {
             self.connection.clone()
         };
-        let memo = holder.to_string().rsplit('1').next().unwrap_or_default().to_owned() + goods;
+        let memo =
+            holder.to_string().rsplit('1').next().unwrap_or_default().to_owned() + memo_suffix;
         self.pay(connection.registry().await?, amount, memo, None).await
     }
 
-    /// The payments whose outcome no caller has received, in seq order.
+    /// Returns the payments whose outcome no caller has received, in seq order.
     pub async fn open_payments(&self) -> Result<Vec<OpenPayment>> {
         let (network, journal) = self.open().await?;
         Ok(journal.open_entries()?.iter().map(|entry| OpenPayment::new(&network, entry)).collect())
@@ -233,24 +248,24 @@ impl Wallet {
     pub async fn finish_payments(&self) -> Result<Vec<(OpenPayment, Result<Payment>)>> {
         let patience = self.patience();
         let (network, journal) = self.open().await?;
-        let endpoint = &Relay::new(&self.connection, patience.deadline);
+        let endpoint = &WalletEndpoint::new(&self.connection, patience.deadline);
         let sender = Sender { endpoint, network: &network, journal, on_resend: &|_, _| {} };
         let finished =
             sender.finish(patience).await.map_err(|error| error_before_signing(error, endpoint))?;
-        let mut ended = Vec::new();
-        let hand_over = |(entry, sent): (Entry, _)| {
+        let mut to_close = Vec::new();
+        let convert = |(entry, sent): (Entry, _)| {
             (
                 OpenPayment::new(&network, &entry),
-                into_caller_result(sent, entry.key.as_deref(), endpoint, &mut ended),
+                into_caller_result(sent, entry.key.as_deref(), endpoint, &mut to_close),
             )
         };
-        let finished = finished.into_iter().map(hand_over).collect();
-        drop(sender.journal.close(&ended));
+        let finished = finished.into_iter().map(convert).collect();
+        drop(sender.journal.close(&to_close));
         Ok(finished)
     }
 
-    /// Waits until a payment has reached a stage. Fails with the refusal if the payee is an object
-    /// that refuses it.
+    /// Waits until a final payment has reached the stage `wait`. If the payee is an object that
+    /// refuses the payment, this fails with the object's refusal.
     pub async fn reach(&self, payment: &Payment, wait: Stage) -> Result<()> {
         let wanted = match wait {
             Stage::Final => return Ok(()),
@@ -260,19 +275,23 @@ impl Wallet {
         let deadline = self.patience().deadline;
         let network = self.connection.network().await?;
         let verified = network.verify(&payment.receipt);
-        let (_, shown) = verified.map_err(|error| Error::new("bad_receipt", error.to_string()))?;
+        let (_, proven) = verified.map_err(|error| Error::new("bad_receipt", error.to_string()))?;
         if payment.payee.raw().is_object() {
-            let (relay, patience) =
-                (Relay::new(&self.connection, deadline), Patience { wait: wanted, deadline });
+            let (endpoint, patience) = (
+                WalletEndpoint::new(&self.connection, deadline),
+                Patience { wait: wanted, deadline },
+            );
             let reply =
-                await_reply(&relay, &network, (shown.id(), payment.payee), patience).await?;
+                await_reply(&endpoint, &network, (proven.id(), payment.payee), patience).await?;
             return reply.refusal.map_or(Ok(()), |why| {
                 Err(with_payment_details(why.into(), Seq(payment.seq), &payment.id, None))
             });
         }
+        // Wait by submitting the same payment again. That cannot pay twice, and the endpoint
+        // replies once the payment has reached the stage.
         let attempt = || async {
-            let reply = Relay::new(&self.connection, deadline)
-                .call(Query::Submit(shown.payment(), wanted, PATIENCE))
+            let reply = WalletEndpoint::new(&self.connection, deadline)
+                .call(Query::Submit(proven.payment(), wanted, DEFAULT_TIMEOUT))
                 .await?;
             let has_reached = Progress::parse(&field::<String>(&reply, "stage")?) >= Some(wanted);
             has_reached
@@ -292,16 +311,18 @@ impl Wallet {
         self.connection.since(start).fetch(method, &params, read).await
     }
 
-    /// Returns [`Connection::history`] for the wallet's account.
+    /// Streams the history of the wallet's account. See [`Connection::history`].
     pub async fn history(&self) -> Result<Watch<HistoryEntry>> {
         Ok(self.connection.history(self.address().await?))
     }
 
-    /// Returns [`Connection::incoming`] for the wallet's account.
+    /// Streams the payments that the wallet's account receives. See [`Connection::incoming`].
     pub async fn incoming(&self, after: Option<&str>) -> Result<Watch<Payment>> {
         Ok(self.connection.incoming(self.address().await?, after))
     }
 
+    /// Implements `pay` and `pay_once`: sends the payment, waits for the stage `wait`, and closes
+    /// the payment in the journal if it has an outcome. `key` is the idempotency key, if any.
     pub(crate) async fn send(
         &self,
         key: Option<&str>,
@@ -310,8 +331,9 @@ impl Wallet {
         memo: &[u8],
         wait: Option<Stage>,
     ) -> Result<Payment> {
-        // Let the sender wait for an object's reply, so that the payment stays open until the
-        // caller has received the reply.
+        // `patience` has the stage that the sender waits for, and `wait` the stage that `reach`
+        // waits for afterwards. Let the sender wait for an object's reply, so that the payment
+        // stays open until the caller has received the reply.
         let (patience, wait) = match wait {
             _ if payee.raw().is_object() && wait != Some(Stage::Final) => {
                 (Patience { wait: Progress::Credited, ..self.patience() }, Stage::Final)
@@ -323,16 +345,16 @@ impl Wallet {
         let (idempotency_key, idempotency_period) =
             (key.map(str::to_owned), self.idempotency_period);
         let request = Request { idempotency_key, idempotency_period, ..request };
-        let endpoint = &Relay::new(&self.connection, patience.deadline);
+        let endpoint = &WalletEndpoint::new(&self.connection, patience.deadline);
         let sender = Sender { endpoint, network: &network, journal, on_resend: &|_, _| {} };
         let sent = sender.send(&*self.signer, &request, patience).await;
         let reached = match sent.as_ref().ok().and_then(|sent| sent.paid.as_ref()) {
             Some(payment) => self.with_timeout(patience.left()).reach(payment, wait).await,
             None => Ok(()),
         };
-        let mut ended = Vec::new();
-        let payment = into_caller_result(sent, key, endpoint, &mut ended);
-        drop(sender.journal.close(&ended));
+        let mut to_close = Vec::new();
+        let payment = into_caller_result(sent, key, endpoint, &mut to_close);
+        drop(sender.journal.close(&to_close));
         let payment = payment?;
         if let Err(error) = reached {
             let text = format!(
@@ -345,24 +367,29 @@ impl Wallet {
         Ok(payment)
     }
 
+    /// Returns the sender's default goal: reach `Final` before the connection's timeout, counted
+    /// from now.
     fn patience(&self) -> Patience {
-        Patience { wait: Progress::Final, deadline: self.connection.deadline(PATIENCE) }
+        Patience { wait: Progress::Final, deadline: self.connection.deadline(DEFAULT_TIMEOUT) }
     }
 
     /// Returns the verified network, and a handle to the account's journal for use by one call.
+    ///
+    /// On first use, this looks up the network's directory in the wallet's folder by the genesis's
+    /// hashes (`Pin`).
     async fn open(&self) -> Result<(Network, Journal)> {
         let network = self.connection.while_open(self.connection.network()).await?;
         let (genesis, payer) = (network.genesis(), Checked::new(&*self.signer).public()?.address());
         let store = match self.store.get() {
             Some(store) => store,
             None => {
-                let homeless = || {
+                let no_folder = || {
                     Error::new(
                         "store",
                         "HOME is not set: give the wallet a folder, or set SMT_WALLET_DIR",
                     )
                 };
-                let folder = self.folder.clone().or_else(default_folder).ok_or_else(homeless)?;
+                let folder = self.folder.clone().or_else(default_folder).ok_or_else(no_folder)?;
                 let dir = Pin { hash: network.hash(), file: genesis.file_digest() }
                     .directory(&folder, genesis.network)?;
                 self.store.get_or_init(|| Store::on_disk(&dir))
@@ -381,6 +408,7 @@ impl fmt::Debug for Wallet {
 }
 
 impl OpenPayment {
+    /// Converts a payment in the journal into its public form.
     fn new(network: &Network, entry: &Entry) -> OpenPayment {
         let payment = &entry.signed.payment;
         OpenPayment {
@@ -408,8 +436,9 @@ impl From<JournalError> for Error {
     }
 }
 
-/// Converts the sender's result into the caller's. If it is a proven outcome, the payment's seq is
-/// added to `ended`, and the caller must then close those seqs in the journal.
+/// Converts the sender's result into the result for the user. `key` is the idempotency key, if any.
+/// If the payment has a proven outcome, its seq is added to `to_close`, and the calling function
+/// must then close it in the journal.
 ///
 /// Nothing may be awaited after closing, because a user who dropped the future at that point would
 /// lose the outcome and pay again. The outcome is valid even if closing fails. The payment then
@@ -417,8 +446,8 @@ impl From<JournalError> for Error {
 fn into_caller_result(
     sent: Result<Sent, SendError>,
     key: Option<&str>,
-    relay: &Relay,
-    ended: &mut Vec<Seq>,
+    endpoint: &WalletEndpoint,
+    to_close: &mut Vec<Seq>,
 ) -> Result<Payment> {
     let (seq, outcome) = match sent {
         Ok(Sent { entry, paid, resumed, .. }) => {
@@ -448,7 +477,7 @@ fn into_caller_result(
         }
         Err(error) => {
             let Some((seq, id)) = error.payment() else {
-                return Err(error_before_signing(error, relay));
+                return Err(error_before_signing(error, endpoint));
             };
             let text = format!(
                 "the payment may have been made, or be made later; repeat the call to find out: \
@@ -462,14 +491,14 @@ fn into_caller_result(
             ));
         }
     };
-    ended.push(seq);
+    to_close.push(seq);
     outcome
 }
 
 /// Converts an error that occurred before anything was signed into the error for the user. The
 /// endpoint's own error kinds are not passed on. A dishonest endpoint could otherwise return `void`
 /// or `paid`, and so mislead the user about a payment's outcome.
-fn error_before_signing(error: SendError, relay: &Relay) -> Error {
+fn error_before_signing(error: SendError, endpoint: &WalletEndpoint) -> Error {
     let text = error.to_string();
     match error {
         SendError::Refused { kind: "unknown_account", .. } => {
@@ -485,7 +514,7 @@ fn error_before_signing(error: SendError, relay: &Relay) -> Error {
         ),
         SendError::Plan(error) => Error::new(error.kind(), text),
         SendError::Journal(error) => error.into(),
-        _ if relay.is_closed() => {
+        _ if endpoint.is_closed() => {
             Error::new("closed", "the connection was closed; nothing was signed")
         }
         SendError::Unsearched { seq, .. } => Error {

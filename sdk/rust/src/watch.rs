@@ -1,9 +1,13 @@
-//! Streams, and subscriptions that resume at another endpoint after a failure.
+//! Turns an endpoint's subscriptions into streams that survive lost connections.
 //!
-//! Each event has an *ordinal*, which is its position in the shard's log. After resubscribing, a
-//! stream refuses events that are older than those it has already seen.
+//! `Watch` is the stream that an application reads. A `Topic` describes what to subscribe to, such
+//! as an object's operations or a getter's answers. `follow` streams a topic, and resubscribes
+//! after a failure, possibly at another endpoint.
+//!
+//! The new endpoint may lag behind the old one. So each event has an *ordinal*, its position in the
+//! shard's log, and a stream refuses events that are older than those it has already seen.
 
-use crate::connection::{Link, PATIENCE, Retry};
+use crate::connection::{DEFAULT_TIMEOUT, Link, Retry};
 use crate::error::field;
 use crate::socket::Subscription;
 use crate::{Connection, Error, Result};
@@ -24,13 +28,13 @@ impl<T> Watch<T> {
         Watch(items.fuse().boxed())
     }
 
-    /// The next item, or `None` at the end. Cancelling this loses no item.
+    /// Waits for the next item, and returns `None` at the end. Cancelling the wait loses no item.
     pub async fn next(&mut self) -> Option<Result<T>> {
         self.0.next().await
     }
 
-    /// Like [`next`](Self::next), but returns the retryable error `timeout` if nothing arrives in
-    /// time. The watch remains usable.
+    /// Waits like [`next`](Self::next), but returns the retryable error `timeout` if nothing
+    /// arrives in time. The watch remains usable.
     pub async fn next_within(&mut self, timeout: Duration) -> Option<Result<T>> {
         let late = |_| Some(Err(Error::transient("timeout", "nothing new has come in time")));
         time::timeout(timeout, self.next()).await.unwrap_or_else(late)
@@ -49,6 +53,8 @@ impl Connection {
     /// Makes one attempt at `smt_subscribe`, and streams the events. If the endpoint sends only the
     /// difference from a getter's previous answer, the event still has the whole new answer. The
     /// stream ends after the first error.
+    ///
+    /// If the connection has a signer, a subscription to a getter's answer always logs in first.
     pub async fn subscribe(&self, params: &Value) -> Result<Watch<Value>> {
         let subscription = self
             .while_open(
@@ -63,6 +69,8 @@ impl Connection {
         })))
     }
 
+    /// Subscribes once for each of `params` at the current endpoint, and combines the events in one
+    /// `Subscription`. With `needs_login`, it logs in without waiting for the endpoint to ask.
     async fn subscription(&self, params: &[Value], needs_login: bool) -> Result<Subscription> {
         self.logged_in(needs_login, |link: Arc<Link>, login| async move {
             link.socket.subscribe(params, login).await
@@ -71,7 +79,7 @@ impl Connection {
     }
 }
 
-/// What to subscribe to.
+/// A source of events for `follow`. It defines how to subscribe, and how to parse the events.
 pub(crate) trait Topic: Send + 'static {
     type Item: Send;
 
@@ -100,41 +108,56 @@ pub(crate) trait Topic: Send + 'static {
 }
 
 /// Streams the items of a topic, resubscribing after lost connections. The stream yields a
-/// retryable error for each half minute in which no endpoint serves the topic. Any other error ends
-/// it.
+/// retryable error for each half minute in which no endpoint serves the topic, and
+/// then continues. An error that is not retryable ends the stream.
 pub(crate) fn follow<T: Topic>(connection: Connection, topic: T) -> Watch<T::Item> {
-    Watch::new(stream::unfold(Some(Follower { topic, open: None }), move |follower| {
+    Watch::new(stream::unfold(Some(Subscriber { topic, open: None }), move |subscriber| {
         let connection = connection.clone();
         async move {
-            let mut follower = follower?;
-            let item = connection.while_open(follower.next(&connection)).await;
+            let mut subscriber = subscriber?;
+            let item = connection.while_open(subscriber.next(&connection)).await;
             let continues = item.as_ref().err().is_none_or(|error| error.retryable);
-            Some((item, continues.then_some(follower)))
+            Some((item, continues.then_some(subscriber)))
         }
     }))
 }
 
-struct Follower<T> {
+/// The state of a stream that `follow` returns: the topic, and its current subscription if any.
+struct Subscriber<T> {
     topic: T,
-    open: Option<Open>,
+    open: Option<ActiveSubscription>,
 }
 
-struct Open {
+/// A subscription at one endpoint, which checks that ordinals never decrease.
+struct ActiveSubscription {
     subscription: Subscription,
+    /// When the subscription began.
     since: Instant,
+    /// The connection's failover counter when the subscription began. It identifies the endpoint to
+    /// fail over from if the subscription fails.
     turn: u64,
-    oldest: u64,
-    /// Whether an event had an ordinal below `oldest`.
+    /// The lowest ordinal that the next event may have.
+    min_ordinal: u64,
+    /// Whether an event had an ordinal below `min_ordinal`.
     is_stale: bool,
 }
 
-impl<T: Topic> Follower<T> {
+impl<T: Topic> Subscriber<T> {
+    /// Waits for the topic's next item. After a retryable error it backs off and resubscribes. It
+    /// returns such an error only once the failures have lasted for half a minute.
     async fn next(&mut self, connection: &Connection) -> Result<T::Item> {
         let (mut retry, mut failing_since) = (Retry::default(), None);
         loop {
             let mut open = match self.open.take() {
                 Some(open) => open,
-                None => Open::new(connection, self.topic.start(), self.topic.needs_login()).await?,
+                None => {
+                    ActiveSubscription::new(
+                        connection,
+                        self.topic.start(),
+                        self.topic.needs_login(),
+                    )
+                    .await?
+                }
             };
             let error = match open
                 .next()
@@ -150,7 +173,7 @@ impl<T: Topic> Follower<T> {
             };
             // Reset the backoff after a long-lived subscription, which was working even if it
             // delivered no events.
-            if open.since.elapsed() > PATIENCE / 2 {
+            if open.since.elapsed() > DEFAULT_TIMEOUT / 2 {
                 (retry, failing_since) = (Retry::default(), None);
             }
             let (turn, is_stale) = (open.turn, open.is_stale);
@@ -159,35 +182,45 @@ impl<T: Topic> Follower<T> {
             if is_stale {
                 self.topic.recheck_ordinal().await;
             }
-            if failing_since.get_or_insert_with(Instant::now).elapsed() > PATIENCE {
+            if failing_since.get_or_insert_with(Instant::now).elapsed() > DEFAULT_TIMEOUT {
                 return Err(error);
             }
         }
     }
 }
 
-impl Open {
+impl ActiveSubscription {
+    /// Subscribes with the parameters and the lowest ordinal from `Topic::start`, retrying for up
+    /// to half a minute.
     async fn new(
         connection: &Connection,
-        (params, oldest): (Vec<Value>, u64),
+        (params, min_ordinal): (Vec<Value>, u64),
         needs_login: bool,
-    ) -> Result<Open> {
+    ) -> Result<ActiveSubscription> {
         let attempt = || async {
             let turn = connection.turn();
             let subscription = connection.subscription(&params, needs_login).await?;
-            Ok(Open { subscription, since: Instant::now(), turn, oldest, is_stale: false })
+            Ok(ActiveSubscription {
+                subscription,
+                since: Instant::now(),
+                turn,
+                min_ordinal,
+                is_stale: false,
+            })
         };
-        connection.repeat(Instant::now() + PATIENCE, attempt).await
+        connection.repeat(Instant::now() + DEFAULT_TIMEOUT, attempt).await
     }
 
+    /// Returns the next event's ordinal, and the event. Fails with the retryable error `behind` if
+    /// the ordinal is too low.
     async fn next(&mut self) -> Result<(u64, Value)> {
         let event = self.subscription.next().await?;
         let ordinal = field(&event, "ordinal")?;
-        if ordinal < self.oldest {
+        if ordinal < self.min_ordinal {
             self.is_stale = true;
             return Err(Error::transient("behind", "this replica is behind an earlier answer"));
         }
-        self.oldest = ordinal;
+        self.min_ordinal = ordinal;
         Ok((ordinal, event))
     }
 }

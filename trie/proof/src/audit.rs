@@ -2,15 +2,16 @@
 //!
 //! Every node of the trie states the sum of the balances below it. A dishonest builder of a trie
 //! could give a node a smaller sum than its children have together. The accounts would then hold
-//! more money than the root admits. These proofs expose that: if the sums add up on the path to
-//! each key of a set, those keys together hold at most the root's sum.
+//! more money than the root states. A light client can detect that with these proofs: if the sums
+//! add up on the paths to several keys, those keys together hold at most the root's sum.
 //!
 //! A proof is a sequence of nodes, each given as its 128-byte hash preimage, or *block*. The root's
 //! block comes first. Then, for each inner node on the path, the blocks of its non-empty children
 //! follow in order.
 //!
-//! A *slot* is a position in the trie. A node's *skip* is the run of trits that all keys below it
-//! share before it branches.
+//! A key's *path* is the key written in trits (base-3 digits), and a *slot* is a position in the
+//! trie. An inner node's *skip* is the run of trits that all keys below it share. The next trit,
+//! the *turn*, selects one of the node's three children.
 
 use alloc::vec::Vec;
 
@@ -29,6 +30,7 @@ pub fn prove_sums<N: Nodes>(nodes: &N, key: &Key) -> Vec<u8> {
     let mut bytes = Vec::new();
     bytes.extend(nodes.open(at).block().into_iter().flatten());
     while let Slot::Inner(inner) = nodes.open(at) {
+        // Stop if the path differs from the node's skip, because the key is then absent.
         if !inner.agrees(&path) {
             break;
         }
@@ -66,7 +68,7 @@ pub enum SumsError {
 ///
 /// # Errors
 ///
-/// [`SumsError`].
+/// [`SumsError`] if the proof does not match `root` and `key`, or if a sum is wrong.
 pub fn verify_sums(bytes: &[u8], root: &Root, key: &Key) -> Result<(), SumsError> {
     let (blocks, rest) = bytes.as_chunks::<NODE_BYTES>();
     let mut blocks = blocks.iter();
@@ -82,6 +84,7 @@ pub fn verify_sums(bytes: &[u8], root: &Root, key: &Key) -> Result<(), SumsError
     };
     let path = KeyPath::new(key);
     let mut at = open(&root.hash)?;
+    // `block_fields` returns a node's tag, its children's hashes and its sum.
     if at.map_or(0, |block| block_fields(block).2) != root.sum {
         return Err(SumsError::Nodes);
     }
@@ -110,13 +113,16 @@ pub fn verify_sums(bytes: &[u8], root: &Root, key: &Key) -> Result<(), SumsError
 /// Returns which child of the inner node `node` the `path` leads to. Returns `Some(None)` if the
 /// path differs from the node's skip, and `None` if the node is malformed.
 fn turn_at(node: &Block, path: &KeyPath) -> Option<Option<u8>> {
+    // Byte 97 of a block is the node's depth, and byte 98 the length of its skip. The skipped trits
+    // are at the end of the block.
     let [depth, len, ..] = *node.get(97..)? else { return None };
     check_skip(len, depth).ok()?;
     let is_on_path = node.ends_with(&Skip::of_path(path, depth, len).packed);
     Some(is_on_path.then(|| path.trit(depth.saturating_add(len))))
 }
 
-/// The slots of an inner node's non-empty children.
+/// Returns the slots of the three children of `inner`, which is the node at `at`. An empty child
+/// gives `None`.
 fn child_slots<N: Nodes>(nodes: &N, at: N::At, inner: &InnerNode) -> [Option<N::At>; 3] {
     let mut turn = 0..;
     inner

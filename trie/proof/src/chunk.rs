@@ -1,8 +1,10 @@
-//! Snapshots of a trie in chunks, each of which can be verified on its own against the root.
+//! Splits a snapshot of a trie into chunks for state sync. Each chunk can be verified on its own
+//! against the root, so a node can download chunks from peers that it does not trust.
 //!
-//! A *slot* is a position in the trie: the root, or a child of an inner node. A [`Chunk`] has all
-//! entries below one slot. It also has the inner nodes that lead from the root to that slot, called
-//! *levels*, as a proof of a single key does.
+//! A *slot* is a position in the trie: the root, or a child of an inner node. Its depth is the
+//! number of leading trits (base-3 digits) that lead to it. A [`Chunk`] has all entries below one
+//! slot. Like a proof of a single key, it also has the inner nodes from the root down to that slot,
+//! which are called *levels*.
 //!
 //! [`chunk_at`] builds a chunk. [`Chunk::verify`] recomputes the slot's hash from the entries and
 //! then hashes up through the levels. A chunk is requested by the range of the key space that it
@@ -10,9 +12,9 @@
 //!
 //! # Cutting
 //!
-//! Let `m` be the greatest number of entries in a chunk. A slot with 1 to `m` keys is one chunk, a
-//! slot with more is cut into the chunks of its node's children, and an empty slot has no chunk.
-//! Applying this from the root's slot yields the chunks in key order.
+//! Let `m` be the maximum number of entries in a chunk. A slot with 1 to `m` keys is one chunk. A
+//! slot with more keys is split into the chunks of its node's children. An empty slot has no chunk.
+//! Applying this rule from the root's slot yields the chunks in key order.
 //!
 //! # Encoding
 //!
@@ -46,14 +48,14 @@ use crate::node::VALUE_BYTES_MAX;
 use crate::proof::{Level, ProofError};
 use crate::{Key, KeyPath, PATH_TRITS, ROOT_DEPTH_MAX, Root};
 
-/// The greatest number of entries in a chunk.
+/// The maximum number of entries in a chunk.
 pub const CHUNK_ENTRIES_MAX: usize = 1 << 14;
-/// The greatest size of an encoded chunk, in bytes. It allows for 162 levels and a full chunk of
+/// The maximum size of an encoded chunk, in bytes. It allows for 162 levels and a full chunk of
 /// entries with the longest values.
 pub const CHUNK_BYTES_MAX: usize =
     6 + PATH_TRITS as usize * (10 + 64) + CHUNK_ENTRIES_MAX * (42 + VALUE_BYTES_MAX);
 
-/// A key with what it maps to.
+/// One entry of the trie: a key, with its sum and value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChunkEntry {
     /// The key.
@@ -69,13 +71,15 @@ pub struct ChunkEntry {
 /// The content is untrusted until [`Chunk::verify`] has turned it into a [`VerifiedChunk`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chunk {
+    /// The depth of the trie's root, which is the length of the prefix that all its keys must
+    /// share.
     root_depth: u8,
     levels: Vec<Level>,
     /// The entries. There is at least one, and they have passed [`subtree::check`].
     entries: Vec<ChunkEntry>,
 }
 
-/// Why bytes are not a chunk.
+/// Why bytes cannot be decoded as a chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ChunkDecodeError {
@@ -85,7 +89,7 @@ pub enum ChunkDecodeError {
     /// No entries, or too many.
     #[error("{0} entries, a chunk has 1 to {CHUNK_ENTRIES_MAX}")]
     EntryCount(u32),
-    /// The entries are not those of one slot.
+    /// The entries cannot be the content of one slot, for example because they are out of order.
     #[error("the entries are not those of one slot")]
     Entries(#[from] SubtreeError),
 }
@@ -100,10 +104,10 @@ impl From<ShapeError> for ChunkDecodeError {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ChunkError {
-    /// The levels do not lead to the root.
+    /// Hashing the entries and the levels does not give the expected root.
     #[error("the chunk does not lead to the root")]
     Proof(#[from] ProofError),
-    /// The entries are not those of one slot.
+    /// The entries cannot be the content of one slot, for example because they are out of order.
     #[error("the entries are not those of one slot")]
     Entries(#[from] SubtreeError),
 }
@@ -124,13 +128,13 @@ impl VerifiedChunk {
         self.slot
     }
 
-    /// Returns the part of the key space in which the trie has no keys but this chunk's: the slot,
-    /// and the empty space around it.
+    /// Returns the range of the key space that this chunk covers: its slot, and the empty space
+    /// around the slot. Every key that the trie has in this range is in the chunk.
     pub fn span(&self) -> &Span {
         &self.span
     }
 
-    /// The slot's entries in key order: at least one.
+    /// Returns the slot's entries in key order. There is at least one.
     pub fn entries(&self) -> &[ChunkEntry] {
         &self.entries
     }
@@ -142,12 +146,12 @@ impl VerifiedChunk {
 }
 
 impl Chunk {
-    /// The slot's entries in key order: at least one.
+    /// Returns the unverified entries in key order. There is at least one.
     pub fn entries(&self) -> &[ChunkEntry] {
         &self.entries
     }
 
-    /// The chunk's encoding; at most [`CHUNK_BYTES_MAX`] bytes.
+    /// Encodes the chunk, in at most [`CHUNK_BYTES_MAX`] bytes.
     pub fn encode(&self) -> Vec<u8> {
         let levels = u8::try_from(self.levels.len()).expect("a path has at most 162 levels");
         let count = u32::try_from(self.entries.len()).expect("a chunk has at most 2^14 entries");
@@ -169,8 +173,8 @@ impl Chunk {
     ///
     /// # Errors
     ///
-    /// [`ChunkDecodeError`] for anything else; it never panics and allocates in proportion to
-    /// `bytes`.
+    /// [`ChunkDecodeError`] for any other input. Decoding never panics, and its allocations are
+    /// proportional to the length of `bytes`.
     pub fn decode(bytes: &[u8]) -> Result<Self, ChunkDecodeError> {
         let mut reader = Reader::new(bytes, CHUNK_BYTES_MAX)?;
         let [root_depth, level_count] = reader.array()?;
@@ -190,6 +194,8 @@ impl Chunk {
         reader.finish()?;
         let chunk = Self { root_depth, levels, entries };
         let sum = subtree::check(chunk.slot(), &chunk.entries)?;
+        // A slot with one entry holds a leaf, and a slot with more holds an inner node. Check that
+        // the levels are possible above such a node.
         let below = if count == 1 { Below::Leaf(sum) } else { Below::Inner(sum) };
         check_levels(root_depth, &chunk.levels, below)?;
         Ok(chunk)
@@ -206,6 +212,7 @@ impl Chunk {
     pub fn verify(self, root: &Root) -> Result<VerifiedChunk, ChunkError> {
         let slot = self.slot();
         let subtree = subtree_root(slot, &self.entries)?;
+        // All keys of the chunk have the same path down to the slot, so any of them will do.
         let path =
             self.entries.first().map_or(KeyPath::new(&[0; 32]), |entry| KeyPath::new(&entry.key));
         let hash = Level::climb(&self.levels, slot, &path, subtree.hash)?;
@@ -217,13 +224,14 @@ impl Chunk {
         Ok(VerifiedChunk { slot, span, entries: self.entries })
     }
 
-    /// Returns the depth of the chunk's slot. Malformed levels can make this deeper than a key path
-    /// is long, which `decode` then refuses.
+    /// Returns the depth of the chunk's slot. With malformed levels, the result can exceed the 162
+    /// trits of a key. `decode` refuses such a chunk.
     fn slot(&self) -> u8 {
         Level::slot_below(&self.levels, self.root_depth)
     }
 }
 
+/// Decodes one entry, refusing a value that is too long.
 fn read_entry(reader: &mut Reader<'_>) -> Result<ChunkEntry, DecodeError> {
     let key = reader.array()?;
     let sum = reader.u64()?;

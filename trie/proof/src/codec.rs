@@ -1,7 +1,10 @@
-//! The canonical encoding of a trie proof, and the checks which ensure that each proof has only one
-//! encoding. The crate header has the layout.
+//! Encodes and decodes proofs that a key is in the trie, or is absent. Proofs come from untrusted
+//! nodes, so decoding accepts only one encoding of each proof, and only structures that a trie can
+//! have. The crate header specifies the layout.
 //!
-//! - A *slot* is a position in the trie.
+//! - A key's *path* is the key written as 162 trits (base-3 digits).
+//! - A *slot* is a position in the trie. A number called `slot` is that position's depth in trits.
+//! - A node's *sum* is the total of the amounts in the leaves below it.
 //! - A proof's *levels* are the inner nodes on the key's path, and its *end* is the content of the
 //!   slot that they lead to.
 //! - A node's *skip* is the run of trits that all keys below it share before it branches.
@@ -17,7 +20,7 @@ use crate::node::{Content, SKIP_BYTES, SKIP_TRITS_MAX, Skip, VALUE_BYTES_MAX, VA
 use crate::proof::{End, Level, OffPath, Proof};
 use crate::{EMPTY_HASH, Hash, PATH_TRITS, ROOT_DEPTH_MAX};
 
-/// The greatest size of an encoded proof, in bytes: 162 levels with both siblings, and the longest
+/// The maximum size of an encoded proof, in bytes: 162 levels with both siblings, and the longest
 /// value.
 pub const PROOF_BYTES_MAX: usize =
     2 + PATH_TRITS as usize * (2 + 8 + 64) + 1 + 8 + 2 + VALUE_BYTES_MAX;
@@ -25,11 +28,11 @@ pub const PROOF_BYTES_MAX: usize =
 /// The flags byte of a level that carries a BLAKE3 midstate instead of siblings.
 const MIDSTATE_FLAGS: u8 = 0x80;
 
-/// Why bytes are not a proof.
+/// Why bytes cannot be decoded as a proof.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum DecodeError {
-    /// More bytes than any proof has.
+    /// The input is longer than any valid encoding.
     #[error("{got} bytes, at most {max} are allowed")]
     TooLong {
         /// Length of the input.
@@ -37,7 +40,7 @@ pub enum DecodeError {
         /// Length of the longest encoding.
         max: usize,
     },
-    /// The bytes end within the proof.
+    /// The input ends before the proof is complete.
     #[error("the bytes end early")]
     Truncated,
     /// Bytes are left after the proof.
@@ -69,7 +72,7 @@ pub enum ShapeError {
         /// Depth of the node's slot.
         depth: u8,
     },
-    /// Skipped trits not in the packed form.
+    /// The skipped trits are not packed five to a byte and padded with zeros.
     #[error("skipped trits are not packed canonically")]
     SkipTrits,
     /// Unknown bits in the flags.
@@ -78,7 +81,7 @@ pub enum ShapeError {
     /// A child that is flagged as present has the hash of an empty slot.
     #[error("a child that is present has the empty hash")]
     EmptyChild,
-    /// A node has no children, or has only one although its skip is not of the greatest length.
+    /// A node has too few children. It needs two, or one if its skip has the maximum length.
     #[error("the node at depth {0} has too few children")]
     FewChildren(u8),
     /// A child's sum is above its parent's, or differs from it in a one-child node.
@@ -98,7 +101,7 @@ pub enum ShapeError {
 }
 
 impl Proof {
-    /// The proof's encoding; at most [`PROOF_BYTES_MAX`] bytes.
+    /// Encodes the proof, in at most [`PROOF_BYTES_MAX`] bytes.
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes =
             Vec::with_capacity(self.levels.len().saturating_mul(64).saturating_add(128));
@@ -114,8 +117,8 @@ impl Proof {
     ///
     /// # Errors
     ///
-    /// [`DecodeError`] for anything else; it never panics and never allocates past a proof's
-    /// bounds.
+    /// [`DecodeError`] for any other input. Decoding never panics, and never allocates more than
+    /// the longest valid proof needs.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes, PROOF_BYTES_MAX)?;
         let [root_depth, count] = reader.array()?;
@@ -132,6 +135,8 @@ impl Proof {
     /// Checks the structural rules that depend on neither the key nor the root.
     fn check_shape(&self) -> Result<(), ShapeError> {
         let is_root = self.levels.is_empty();
+        // The hash of an empty trie does not commit to a root depth. Require 0 there, so that the
+        // proof has only one encoding.
         let root_depth_max = match self.end {
             End::Empty if is_root => 0,
             _ => ROOT_DEPTH_MAX,
@@ -176,7 +181,7 @@ impl Level {
         let siblings = match &self.off_path {
             OffPath::Siblings(hashes) => present(hashes),
             // A midstate hides how many siblings are present. Assume two, so that the checks below
-            // give the proof the benefit of the doubt.
+            // never refuse a valid proof.
             OffPath::Midstate(_) => 2,
         };
         // A node needs at least two children. The only exception is a skip that is too long for one
@@ -207,6 +212,7 @@ impl Level {
 }
 
 impl End {
+    /// Returns the kind and the sum of this end's node, against which the last level is checked.
     fn below(&self) -> Below {
         match self {
             Self::Empty => Below::Empty,
@@ -215,6 +221,8 @@ impl End {
         }
     }
 
+    /// Checks the skip and the number of children of a `Diverging` end at depth `slot`. Such an end
+    /// is an inner node whose skip differs from the key's path. Other ends need no check.
     fn check_shape(&self, slot: u8) -> Result<(), ShapeError> {
         let Self::Diverging { skip, children, .. } = self else {
             return Ok(());
@@ -238,6 +246,8 @@ pub(crate) fn check_skip(skip: u8, depth: u8) -> Result<(), ShapeError> {
 }
 
 impl Level {
+    /// Appends the level's encoding: the skip's length, the flags, the sum, and then either the
+    /// hashes of the non-empty siblings or the midstate.
     pub(crate) fn write(&self, bytes: &mut Vec<u8>) {
         let flags = match &self.off_path {
             OffPath::Siblings(hashes) => flags(hashes),
@@ -251,6 +261,7 @@ impl Level {
         }
     }
 
+    /// Decodes a level that `write` has encoded. `check_levels` checks its structure later.
     pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let [skip_len, flags] = reader.array()?;
         let sum = reader.u64()?;
@@ -263,6 +274,9 @@ impl Level {
 }
 
 impl End {
+    /// Appends the end's encoding, which is a tag and the variant's fields. `Present` is the key's
+    /// own leaf. The other variants prove absence, by an empty slot, another key's leaf, or an
+    /// inner node whose skip differs from the key's path.
     fn write(&self, bytes: &mut Vec<u8>) {
         match self {
             Self::Empty => bytes.push(0),
@@ -290,6 +304,7 @@ impl End {
         }
     }
 
+    /// Decodes an end that `write` has encoded.
     fn read(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
         match reader.u8()? {
             0 => Ok(Self::Empty),
@@ -332,12 +347,14 @@ impl<'a> Reader<'a> {
         if got > max { Err(DecodeError::TooLong { got, max }) } else { Ok(Self { rest: bytes }) }
     }
 
+    /// Consumes the next `len` bytes.
     pub(crate) fn bytes(&mut self, len: usize) -> Result<&'a [u8], DecodeError> {
         let (bytes, rest) = self.rest.split_at_checked(len).ok_or(DecodeError::Truncated)?;
         self.rest = rest;
         Ok(bytes)
     }
 
+    /// Consumes the next `N` bytes, and returns them as an array.
     pub(crate) fn array<const N: usize>(&mut self) -> Result<[u8; N], DecodeError> {
         let (bytes, rest) = self.rest.split_first_chunk().ok_or(DecodeError::Truncated)?;
         self.rest = rest;
@@ -369,6 +386,7 @@ impl<'a> Reader<'a> {
     }
 }
 
+/// Returns `len` if a value may have that many bytes, and fails otherwise.
 pub(crate) fn checked_len(len: u16) -> Result<u16, ShapeError> {
     if usize::from(len) > VALUE_BYTES_MAX { Err(ShapeError::ValueLength(len)) } else { Ok(len) }
 }
@@ -388,7 +406,7 @@ fn read_content(value_len: u16, reader: &mut Reader<'_>) -> Result<Content, Deco
     Ok(content)
 }
 
-/// Bytes that `len` skipped trits take.
+/// Returns the number of bytes for `len` skipped trits, which are packed five to a byte.
 fn skip_bytes(len: u8) -> usize {
     usize::from(len.div_ceil(5))
 }
@@ -404,7 +422,7 @@ fn read_skip(reader: &mut Reader<'_>) -> Result<Skip, DecodeError> {
     if skip.is_canonical() { Ok(skip) } else { Err(ShapeError::SkipTrits.into()) }
 }
 
-/// How many children are not empty.
+/// Counts the children that are not empty.
 pub(crate) fn present(children: &[Hash]) -> usize {
     children.iter().filter(|hash| **hash != EMPTY_HASH).count()
 }

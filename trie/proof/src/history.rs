@@ -1,10 +1,13 @@
-//! The history accumulator: an append-only Merkle tree over 32-byte entries.
+//! A shard's *history*: an append-only Merkle tree, with which old transactions can be proven
+//! against a recent header.
 //!
-//! Entries are opaque here. A node appends one per epoch, the digest of that epoch's transactions.
-//! [`History`] appends entries and computes the root while holding at most 48 hashes. Proofs need
-//! all nodes of the tree ([`HistoryNodes`], or [`HistoryLog`] in memory). An [`InclusionProof`]
-//! shows that an entry is in a history, and a [`ConsistencyProof`] that one history begins with
-//! another.
+//! A replica appends one 32-byte entry per epoch, the digest of that epoch's transactions. This
+//! module treats the entries as opaque.
+//!
+//! [`History`] appends entries and computes the root while holding at most 48 hashes. Building
+//! proofs needs all nodes of the tree, which are read through [`HistoryNodes`]. [`HistoryLog`]
+//! keeps them in memory. An [`InclusionProof`] shows that an entry is in a history. A
+//! [`ConsistencyProof`] shows that a newer history begins with an older one.
 //!
 //! # Tree
 //!
@@ -39,19 +42,19 @@
 //! * `m <= k`: `SUBPROOF(m, d[0..k], whole)` and then `H(d[k..n])`;
 //! * `m > k`: `SUBPROOF(m - k, d[k..n], false)` and then `H(d[0..k])`.
 //!
-//! The two numbers determine how many hashes there are, and other lengths are refused, so a proof
-//! has one encoding.
+//! In both proofs, `m` and `n` determine the number of hashes. Decoding refuses any other length,
+//! so a proof has only one encoding.
 //!
-//! # Why this binds
+//! # Why proofs cannot be forged
 //!
-//! Leaves and inner nodes are hashed under different keys, so neither can pass for the other. The
-//! size determines the tree's shape and is part of the root, so an index or a size cannot be
-//! reinterpreted. Finding two histories with one root therefore means finding a collision of keyed
+//! Leaves and inner nodes are hashed under different keys, so neither can be mistaken for the
+//! other. The size in a `HistoryRoot` determines the tree's shape, and so the index of each leaf.
+//! Finding two histories with the same `HistoryRoot` therefore means finding a collision of keyed
 //! BLAKE3.
 //!
-//! No hash covers the size, however. Together with a false size, a true hash could prove entries at
-//! indices that they do not have. So a signature of a history must cover both the size and the
-//! hash.
+//! The tree's hash alone is not enough, because the size is not an input to it. Paired with a false
+//! size, a true hash could prove entries at the wrong indices. So a signature of a history must
+//! cover both the size and the hash.
 
 mod log;
 mod proof;
@@ -73,10 +76,10 @@ use crate::Hash;
 pub const HISTORY_LEAF_KEY: &[u8; 32] = b"smt-trie history leaf BLAKE3 k 1";
 /// Key of the keyed BLAKE3 that hashes two subtrees: 32 ASCII bytes.
 pub const HISTORY_NODE_KEY: &[u8; 32] = b"smt-trie history node BLAKE3 k 1";
-/// The greatest number of entries in a history. It keeps every path within 48 hashes.
+/// The maximum number of entries in a history. It keeps every path within 48 hashes.
 pub const HISTORY_SIZE_MAX: u64 = 1 << 48;
 
-/// What a history commits to: how many entries it has, and the hash of the tree over them.
+/// The commitment to a history: its number of entries, and the hash of the tree over them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct HistoryRoot {
     /// Number of entries.
@@ -96,7 +99,8 @@ impl HistoryRoot {
 pub struct HistoryFull;
 
 /// The state that is needed to append to a history: its size and its *peaks*, the roots of the
-/// complete subtrees that it consists of.
+/// complete subtrees that it consists of. For example, a history of 6 entries has one peak over the
+/// first 4 entries, and one over the last 2.
 ///
 /// The borsh encoding is `size (u64) · peaks`, with 32 bytes for each bit that is set in the size,
 /// highest bit first.
@@ -109,7 +113,7 @@ pub struct History {
 }
 
 impl History {
-    /// The history without entries.
+    /// Creates an empty history.
     pub fn new() -> Self {
         Self::default()
     }
@@ -119,9 +123,9 @@ impl History {
         self.size
     }
 
-    /// The commitment to all entries. Cost: at most 47 hashes.
+    /// Computes the commitment to all entries. This costs at most 47 hashes.
     pub fn root(&self) -> HistoryRoot {
-        HistoryRoot { size: self.size, hash: bag(self.peaks.iter().copied()) }
+        HistoryRoot { size: self.size, hash: combine_peaks(self.peaks.iter().copied()) }
     }
 
     /// Iterates over the peaks, largest first. Each item is the peak's height, its index among the
@@ -132,6 +136,8 @@ impl History {
     pub fn peaks(&self) -> impl Iterator<Item = (u8, u64, &Hash)> {
         let size = self.size;
         let heights = (0..64u8).rev().filter(move |height| size >> height & 1 == 1);
+        // There are `size >> height` complete nodes of a height, and the peak is the last. That
+        // count is odd, so `^ 1` subtracts one.
         heights.zip(&self.peaks).map(move |(height, peak)| (height, (size >> height) ^ 1, peak))
     }
 
@@ -193,12 +199,12 @@ impl BorshDeserialize for History {
     }
 }
 
-/// The hash of one entry.
+/// Hashes an entry into a leaf of the tree.
 fn leaf_hash(entry: &Hash) -> Hash {
     *blake3::keyed_hash(HISTORY_LEAF_KEY, entry).as_bytes()
 }
 
-/// The hash over two subtrees.
+/// Computes an inner node's hash from the hashes of its two children.
 fn node_hash(left: &Hash, right: &Hash) -> Hash {
     let mut both = [0; 64];
     both.split_at_mut(32).0.copy_from_slice(left);
@@ -208,7 +214,7 @@ fn node_hash(left: &Hash, right: &Hash) -> Hash {
 
 /// Combines `peaks`, given in descending order of size, into the tree's hash. Each peak is the left
 /// child of a node whose right child combines all later peaks.
-fn bag(peaks: impl DoubleEndedIterator<Item = Hash>) -> Hash {
+fn combine_peaks(peaks: impl DoubleEndedIterator<Item = Hash>) -> Hash {
     peaks.rev().reduce(|right, left| node_hash(&left, &right)).unwrap_or(HistoryRoot::EMPTY.hash)
 }
 

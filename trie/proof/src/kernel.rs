@@ -1,8 +1,9 @@
 //! Fast BLAKE3 for the 128-byte preimages of trie nodes: one at a time, many in parallel with SIMD,
 //! or resumed from the state after the first half (the *midstate*).
 //!
-//! A preimage is one BLAKE3 chunk of two 64-byte blocks, so it takes two compressions. Batches use
-//! the `blake3` crate's own code for many inputs.
+//! In BLAKE3's terms, a preimage is one chunk of two 64-byte blocks, so it takes two compressions.
+//! This crate calls the whole preimage a `Block`, and each 64 bytes a `Half`. Batches use the
+//! `blake3` crate's own SIMD function, `hash_many`.
 
 #![allow(
     clippy::indexing_slicing,
@@ -22,7 +23,7 @@ pub const NODE_BYTES: usize = 128;
 /// The preimage of a node's hash.
 pub type Block = [u8; NODE_BYTES];
 
-/// Half of a node's preimage: what one compression takes.
+/// Half of a node's preimage, which is the input of one compression.
 pub type Half = [u8; NODE_BYTES / 2];
 
 /// BLAKE3's chaining value between the halves of a preimage: eight u32, little-endian.
@@ -40,6 +41,7 @@ const IV: [u32; 8] = [
     0x1F83_D9AB,
     0x5BE0_CD19,
 ];
+// Flags of the compression function, as the BLAKE3 specification defines them.
 const CHUNK_START: u8 = 1;
 const CHUNK_END: u8 = 2;
 const ROOT: u8 = 8;
@@ -56,6 +58,7 @@ pub fn hash_blocks(blocks: &[Block], hashes: &mut [Hash]) {
     hash_blocks_on(Platform::detect(), blocks, hashes);
 }
 
+/// Implements `hash_blocks` with the SIMD instruction set `platform`.
 fn hash_blocks_on(platform: Platform, blocks: &[Block], hashes: &mut [Hash]) {
     for (blocks, hashes) in blocks.chunks(GROUP).zip(hashes.chunks_mut(GROUP)) {
         let count = blocks.len().min(hashes.len());
@@ -104,6 +107,7 @@ pub(crate) fn finish(midstate: &Midstate, second: &Half) -> Hash {
     to_bytes(&state)
 }
 
+/// Converts a chaining value to little-endian bytes.
 fn to_bytes(state: &[u32; 8]) -> [u8; 32] {
     let mut bytes = [0; 32];
     for (bytes, word) in bytes.as_chunks_mut().0.iter_mut().zip(state) {

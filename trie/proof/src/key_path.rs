@@ -1,6 +1,9 @@
-//! Converts a key to its *path* in the ternary trie: the first 162 base-3 digits (*trits*) of the
-//! fraction key / 2^256. The conversion uses exact integer arithmetic, and never divides big
-//! numbers.
+//! Converts a key to its *path*, the sequence of base-3 digits (*trits*) that leads to the key in
+//! the ternary trie.
+//!
+//! The path is the first 162 trits of the fraction key / 2^256. Multiplying a fraction by 3^n moves
+//! its next n trits into the integer part. So the conversion needs only exact integer
+//! multiplications, and never divides big numbers.
 
 #![allow(
     clippy::indexing_slicing,
@@ -16,13 +19,15 @@ use crate::Key;
 /// `3^162 > 2^256 > 3^161`.
 pub const PATH_TRITS: u8 = 162;
 
-/// The number of trits that [`leading_trits`] returns. It is the most that one 64-bit
-/// multiplication yields, because `3^40 < 2^64 < 3^41`.
+/// The number of trits that [`leading_trits`] returns. No more fit into a u64, because
+/// `3^40 < 2^64 < 3^41`.
 pub const LEADING_TRITS: u8 = 40;
-/// Bytes of a path's encoding.
+/// The length of an encoded path, in bytes.
 pub const PATH_BYTES: usize = 48;
 
+/// The number of trits that one step of the conversion yields.
 const STEP_TRITS: u32 = LEADING_TRITS as u32;
+/// The factor by which one step multiplies the fraction.
 const STEP: u64 = 3u64.pow(STEP_TRITS);
 /// The number of trits that remain after four steps of 40.
 const LAST_TRITS: u32 = PATH_TRITS as u32 - 4 * STEP_TRITS;
@@ -72,7 +77,8 @@ pub fn leading_trits(key: &Key) -> u64 {
 }
 
 impl KeyPath {
-    /// The path of `key`: `floor(key * 3^162 / 2^256)` in base 3, computed 40 trits at a time.
+    /// Computes the path of `key`, which is `floor(key * 3^162 / 2^256)` in base 3, 40 trits at a
+    /// time.
     pub fn new(key: &Key) -> Self {
         let mut fraction = limbs(key);
         let [a, b, c, d] = [(); 4].map(|()| forty_trits(take_whole(&mut fraction, STEP)));
@@ -90,8 +96,7 @@ impl KeyPath {
         Self { words }
     }
 
-    /// Returns the trit at `index`, which is 0, 1 or 2. The root of the network's trie branches on
-    /// index 0.
+    /// Returns the trit (0, 1 or 2) at `index`. Index 0 is the most significant trit.
     ///
     /// Returns 0 for indices from [`PATH_TRITS`] on.
     pub fn trit(&self, index: u8) -> u8 {
@@ -99,7 +104,7 @@ impl KeyPath {
         self.words.get(index / 32).map_or(0, |word| (word >> (62 - 2 * (index % 32)) & 3) as u8)
     }
 
-    /// How many leading trits two paths share; [`PATH_TRITS`] iff they are equal.
+    /// Returns how many leading trits two paths share, which is [`PATH_TRITS`] if they are equal.
     pub fn common_trits(&self, other: &Self) -> u8 {
         for (i, (a, b)) in self.words.iter().zip(&other.words).enumerate() {
             if a != b {
@@ -154,6 +159,7 @@ impl KeyPath {
             *word = part.iter().fold(0, |word, &byte| word << 8 | u64::from(byte));
         }
         let path = Self { words };
+        // No pair of bits may be 0b11, and the padding after the last trit must be zero.
         let are_trits = words.iter().all(|word| word & (word >> 1) & 0x5555_5555_5555_5555 == 0);
         (are_trits && path.head(PATH_TRITS) == path).then_some(path)
     }
@@ -181,7 +187,8 @@ fn limbs(key: &Key) -> [u64; 4] {
     fraction
 }
 
-/// Multiplies the fraction by `factor`, keeps the new fraction and returns the whole part.
+/// Multiplies `fraction` by `factor`. Returns the product's integer part, and leaves its fractional
+/// part in `fraction`.
 #[inline]
 fn take_whole(fraction: &mut [u64; 4], factor: u64) -> u64 {
     let mut carry = 0u64;

@@ -23,10 +23,12 @@
 //!
 //! # Structure
 //!
-//! A *slot* at depth `p` is where all keys with given first `p` trits go; the root's slot has the
-//! depth the trie was created with (its *root depth*: 0, or h for the sub-trie of a shard whose
-//! address has h trits; all keys of a trie share their first root-depth trits). For the set of
-//! keys in a slot at depth `p`:
+//! A *slot* at depth `p` is the position in the trie of all keys that begin with the same `p`
+//! trits. The depth of the root's slot, the *root depth*, is chosen when the trie is created, and
+//! all keys of the trie share that many trits. It is 0 for a whole network, and h for a shard whose
+//! address has h trits.
+//!
+//! The content of a slot at depth `p` depends on how many keys it has:
 //!
 //! * no key: the slot is *empty*, its hash is 32 zero bytes and its sum 0;
 //! * one key: the slot holds a *leaf*;
@@ -35,8 +37,9 @@
 //!   then leads each key to one of three child slots at depth `p + s + 1`.
 //!
 //! A node has room for 105 skipped trits. If `L` is larger, the rule yields a *chain*: a node whose
-//! only child is another inner node. No other node has just one child. Two keys sharing 161 trits
-//! make a node of skip 105, one child, and below it a node of skip 55 with two leaves.
+//! only child is another inner node. No other node has just one child. For example, two keys that
+//! share 161 trits give an upper node that skips 105 trits. The next trit selects its only child,
+//! which skips the remaining 55 trits and has the two leaves.
 //!
 //! # Hashes
 //!
@@ -86,7 +89,7 @@
 //! depth. The formats of snapshot chunks and of the history are specified in the headers of their
 //! own modules.
 //!
-//! # Why this binds
+//! # Why proofs cannot be forged
 //!
 //! We assume that BLAKE3 is collision resistant, and that nobody can find a preimage of zero. We
 //! also assume two things of its compression function, even if the attacker chooses the chaining
@@ -95,9 +98,10 @@
 //!
 //! * *Collision, second preimage.* Every input has 128 bytes at fixed offsets, so equal hashes mean
 //!   equal fields; by induction from the root, equal roots mean equal tries.
-//! * *Leaf or inner node.* The tag has its own byte, and the verifier writes it, so neither a key
-//!   and value nor a chosen digest (of keyed mode, another function) passes for children. Whether a
-//!   leaf's bytes 32..96 are a value or a digest is decided by its length, which is hashed.
+//! * *Leaf or inner node.* The tag has its own byte, which the verifier writes itself. So a leaf's
+//!   key and value cannot be mistaken for an inner node's children. A value's digest cannot be
+//!   mistaken for a node's hash, because keyed BLAKE3 is a different function. The value's length,
+//!   which is hashed, decides whether a leaf's bytes 32..96 are a value or a digest.
 //! * *Position.* Depth and skipped trits are hashed. In a proof the skip is not even sent: the
 //!   verifier takes it from the key it asks about. A leaf carries its full key and depth.
 //! * *Sum.* Every node's own sum is in its preimage, so a hash has one sum.
@@ -106,10 +110,10 @@
 //!   leads to the same node hash, which is the second preimage excluded above. A midstate hides
 //!   children 0 and 1, but no answer about a key under child 2 depends on them. A midstate cannot
 //!   pass for a node's hash, which is computed with the flags CHUNK_END and ROOT.
-//! * *One form.* The trit decides between siblings and midstate, and [`Proof::verify`] refuses the
-//!   other, though siblings would lead to the same root; counts, flags, packed trits and padding
-//!   have one form each, and decoding refuses the rest. Each trie and key have one proof, and each
-//!   proof one encoding.
+//! * *Uniqueness.* The key's trit decides whether a level has siblings or a midstate.
+//!   [`Proof::verify`] refuses the wrong form, even where it would lead to the same root. Counts,
+//!   flags, packed trits and padding also have only one form that decoding accepts. So there is one
+//!   proof for each trie and key, and one encoding for each proof.
 //!
 //! An inclusion proof shows that a key has a certain value and sum in the trie with this root hash,
 //! and that the hash commits to the stated total. It does **not** show that the total is the sum of
@@ -157,8 +161,8 @@ pub use proof::{Proof, ProofError, VerifiedEntry};
 pub use prove::prove;
 pub use root::{ROOT_DEPTH_MAX, Root};
 
-/// A key of 32 bytes, in byte order. Keys should be hashes. An attacker who grinds keys with a long
-/// common prefix makes the trie deeper, but cannot forge proofs.
+/// A key of 32 bytes. Keys sort lexicographically, and should be hashes. An attacker who searches
+/// for keys with a long common prefix can make the trie deeper, but cannot forge proofs.
 pub type Key = [u8; 32];
 
 /// A BLAKE3 digest of a node, or [`EMPTY_HASH`].

@@ -1,8 +1,14 @@
-//! Builds the 128-byte preimages that are hashed for trie nodes. The crate header has the layout.
+//! Builds the 128-byte preimages that are hashed for trie nodes. The trie and the verifiers of its
+//! proofs share this code. The crate header specifies the layout.
 //!
 //! A preimage is called a *block*. A *slot* is a position in the trie, at a depth that is counted
 //! in trits (base-3 digits). An inner node's *skip* is the run of trits that all keys below it
 //! share before it branches.
+//!
+//! BLAKE3 compresses a block in two halves of 64 bytes. Its state after the first half is the
+//! *midstate*. For an inner node, the first half (the *head*) has the hashes of children 0 and 1.
+//! The second half (the *tail*) has the hash of child 2, a tag, the depth, the skip, and the sum of
+//! the amounts in all leaves below.
 
 #![allow(
     clippy::indexing_slicing,
@@ -15,9 +21,9 @@ use crate::kernel::{self, Block, Half, Midstate, NODE_BYTES};
 use crate::key_path::{KeyPath, PATH_TRITS};
 use crate::{Hash, Key};
 
-/// The greatest size of a value, in bytes.
+/// The maximum size of a value, in bytes.
 pub const VALUE_BYTES_MAX: usize = 1024;
-/// The greatest number of trits that one inner node skips. They fill 21 bytes at five trits each.
+/// The maximum number of trits that one inner node skips. They fill 21 bytes at five trits each.
 pub const SKIP_TRITS_MAX: u8 = 105;
 /// Hash of the empty slot and of the empty trie.
 pub const EMPTY_HASH: Hash = [0; 32];
@@ -25,13 +31,13 @@ pub const EMPTY_HASH: Hash = [0; 32];
 pub const TAG_INNER: u8 = 1;
 /// Tag of a leaf, byte 96 of its preimage.
 pub const TAG_LEAF: u8 = 2;
-/// The greatest size of a value that a leaf's preimage holds directly. A longer value is replaced
+/// The maximum size of a value that a leaf's preimage holds directly. A longer value is replaced
 /// by its digest.
 pub const VALUE_INLINE_MAX: usize = 64;
 /// Key of the keyed BLAKE3 that digests values: 32 ASCII bytes.
 pub const VALUE_DIGEST_KEY: &[u8; 32] = b"smt-trie leaf value BLAKE3 key 1";
 
-/// Bytes that hold a full skip.
+/// The number of bytes that a preimage reserves for the skipped trits.
 pub(crate) const SKIP_BYTES: usize = 21;
 
 // A skip of more than `SKIP_TRITS_MAX` trits is split over several nodes. This asserts that two
@@ -50,7 +56,7 @@ pub struct Skip {
 }
 
 impl Skip {
-    /// No trits.
+    /// The skip of a node that branches immediately.
     pub const NONE: Self = Self { len: 0, packed: [0; SKIP_BYTES] };
 
     /// Number of trits.
@@ -63,15 +69,16 @@ impl Skip {
         self.len == 0
     }
 
-    /// Trits `from .. from + len` of `path`; `len` is at most [`SKIP_TRITS_MAX`], `from + len` at
-    /// most [`PATH_TRITS`].
+    /// Creates a skip from the trits `from .. from + len` of `path`. `len` must be at most
+    /// [`SKIP_TRITS_MAX`], and `from + len` at most [`PATH_TRITS`].
     pub fn of_path(path: &KeyPath, from: u8, len: u8) -> Self {
         let mut packed = [0; SKIP_BYTES];
         pack_trits(path, from, len, &mut packed);
         Self { len, packed }
     }
 
-    /// The last `len` trits of `number`; `len` is at most 40.
+    /// Creates a skip from the `len` least significant base-3 digits of `number`. `len` must be at
+    /// most 40.
     pub fn of_number(mut number: u64, len: u8) -> Self {
         let mut packed = [0; SKIP_BYTES];
         for i in (0..usize::from(len)).rev() {
@@ -81,7 +88,8 @@ impl Skip {
         Self { len, packed }
     }
 
-    /// Whether every byte is a number of five trits and the trits beyond `len` are zero.
+    /// Returns whether the packing is valid: every byte is below 3^5 = 243, and the trits beyond
+    /// `len` are zero. Decoding requires this, so that a skip has only one encoding.
     pub(crate) fn is_canonical(&self) -> bool {
         let len = usize::from(self.len);
         self.packed.iter().enumerate().all(|(i, &byte)| {
@@ -96,7 +104,8 @@ impl Skip {
     }
 }
 
-/// Writes the packed form of trits `from .. from + len` of `path`.
+/// Writes the trits `from .. from + len` of `path` into `packed`, five to a byte, and pads them
+/// with zeros.
 #[inline]
 pub(crate) fn pack_trits(path: &KeyPath, from: u8, len: u8, packed: &mut [u8; SKIP_BYTES]) {
     *packed = [0; SKIP_BYTES];
@@ -108,7 +117,7 @@ pub(crate) fn pack_trits(path: &KeyPath, from: u8, len: u8, packed: &mut [u8; SK
 /// Weight of each of the five trits of a byte.
 const POWERS: [u8; 5] = [81, 27, 9, 3, 1];
 
-/// The preimage of an inner node in a slot at depth `slot`.
+/// Builds the preimage of an inner node at depth `slot`.
 #[inline]
 pub fn inner_block(slot: u8, skip: &Skip, children: &[Hash; 3], sum: u64) -> Block {
     let mut block = EMPTY_BLOCK;
@@ -124,7 +133,7 @@ pub(crate) fn write_inner_head(block: &mut Block, child_0: &Hash, child_1: &Hash
     block[32..64].copy_from_slice(child_1);
 }
 
-/// The part of a preimage that its second compression takes.
+/// Returns the last 64 bytes of a preimage.
 #[inline]
 pub(crate) fn second_half(block: &Block) -> &Half {
     &block.as_chunks().0[1]
@@ -144,7 +153,7 @@ pub(crate) fn midstate(child_0: &Hash, child_1: &Hash) -> Midstate {
     kernel::midstate(&first)
 }
 
-/// The second half of an inner node's preimage: child 2 and the metadata.
+/// Builds the second half of an inner node's preimage. `child` is the hash of child 2.
 #[inline]
 fn inner_tail(slot: u8, skip: &Skip, child: &Hash, sum: u64) -> Half {
     let mut tail = [0; 64];
@@ -191,7 +200,7 @@ pub fn content(value: &[u8]) -> Content {
     content
 }
 
-/// The preimage of a leaf in a slot at depth `slot`; `value_len` is the value's length in bytes.
+/// Builds the preimage of a leaf at depth `slot`. `value_len` is the value's length in bytes.
 #[inline]
 pub fn leaf_block(slot: u8, key: &Key, content: &Content, value_len: u16, sum: u64) -> Block {
     let mut block = [0; NODE_BYTES];

@@ -1,4 +1,5 @@
-//! Read access to a trie's nodes, through which proofs and chunks are built.
+//! The trait through which this crate reads a trie's nodes, to build proofs and the chunks for
+//! state sync. The crate `smt-trie` implements it.
 //!
 //! A *slot* is a position in the trie, at a depth that is counted in trits (base-3 digits). It is
 //! empty, or holds a leaf or an inner node. An inner node's *skip* is the run of trits that all
@@ -15,10 +16,11 @@ pub trait Nodes {
     /// A handle for one slot.
     type At: Copy;
 
-    /// Depth of the root slot, in trits from the network's root.
+    /// Returns the depth of the root slot. A shard's trie holds only keys that begin with the
+    /// shard's address, so its root depth is the number of trits in that address.
     fn root_depth(&self) -> u8;
 
-    /// The root slot.
+    /// Returns the handle of the root slot.
     fn root_slot(&self) -> Self::At;
 
     /// Reads the content of the slot `at`.
@@ -68,7 +70,7 @@ pub struct InnerNode {
 }
 
 impl Slot<'_> {
-    /// The preimage of the slot's hash; `None` if it is empty.
+    /// Returns the preimage of the slot's hash, or `None` if the slot is empty.
     pub fn block(&self) -> Option<Block> {
         match self {
             Self::Empty => None,
@@ -84,9 +86,9 @@ impl LeafNode<'_> {
         leaf_block(self.slot, self.key, &content(self.value), self.value_len(), self.sum)
     }
 
-    /// The value's length in bytes, as hashed.
+    /// Returns the value's length in bytes, as the u16 that the preimage contains.
     pub(crate) fn value_len(&self) -> u16 {
-        // Tries hold no value longer than `VALUE_BYTES_MAX`.
+        // The conversion cannot fail, because a value has at most `VALUE_BYTES_MAX` (1,024) bytes.
         u16::try_from(self.value.len()).unwrap_or(u16::MAX)
     }
 }
@@ -97,12 +99,13 @@ impl InnerNode {
         inner_block(self.slot, &self.skip, &self.children, self.sum)
     }
 
-    /// Whether `path` has the trits that this node skips, so that its key can be below the node.
+    /// Returns whether `path`, a key in trits, matches the trits that this node skips. If it does
+    /// not, the key cannot be below the node.
     pub(crate) fn agrees(&self, path: &KeyPath) -> bool {
         Skip::of_path(path, self.slot, self.skip.len) == self.skip
     }
 
-    /// The hash of child `turn`, 0 to 2.
+    /// Returns the hash of child `turn` (0 to 2).
     pub(crate) fn child(&self, turn: u8) -> Hash {
         let [a, b, c] = self.children;
         match turn {
@@ -112,7 +115,7 @@ impl InnerNode {
         }
     }
 
-    /// The child, 0 to 2, that a path leads to.
+    /// Returns the index of the child (0 to 2) that `path` leads to.
     pub(crate) fn turn(&self, path: &KeyPath) -> u8 {
         path.trit(self.slot.saturating_add(self.skip.len))
     }

@@ -1,9 +1,13 @@
-//! Proofs of inclusion and absence in the Merkle sum trie, and their verification.
+//! Verifies proofs that a key is in the Merkle sum trie, or is absent. A client needs only the
+//! trie's root for this. Each key has a value and an amount, its *sum*, and each inner node has the
+//! total of the sums below it.
 //!
-//! A key's *path* is the key written in trits (base-3 digits). A proof lists the inner nodes on
-//! that path, called *levels*, and its *end*: the content of the *slot* (trie position) that they
-//! lead to. Each inner node *skips* the trits that all keys below it share, and then branches on
-//! the next one, the *turn*.
+//! A key's *path* is the key written in trits (base-3 digits). Each inner node *skips* the trits
+//! that all keys below it share. The next trit, the *turn*, selects one of its three children.
+//!
+//! A proof lists the inner nodes on the key's path, called *levels*. It finishes with its *end*:
+//! the content of the *slot* (position in the trie) that the levels lead to. A number called `slot`
+//! is that position's depth in trits. A `Block` is the 128-byte preimage of a node's hash.
 //!
 //! A [`Proof`] comes only from [`crate::prove`] or [`Proof::decode`], so its structure is always
 //! canonical. As `codec.rs` checks, skips and depths are in range, no child's sum exceeds its
@@ -25,6 +29,8 @@ use crate::{EMPTY_HASH, Hash, Key, Root};
 /// Its content is untrusted until [`Proof::verify`] returns a [`VerifiedEntry`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proof {
+    /// The depth of the trie's root, which is the length of the prefix that all its keys must
+    /// share.
     pub(crate) root_depth: u8,
     /// Inner nodes on the key's path, root side first.
     pub(crate) levels: Vec<Level>,
@@ -76,7 +82,8 @@ pub enum ProofError {
         /// The root that the proof was checked against.
         want: Root,
     },
-    /// A level carries siblings where the key's trit asks for a midstate, or the other way round.
+    /// A level has sibling hashes although the key's path requires `OffPath::Midstate`, or the
+    /// other way round.
     #[error("the level at depth {depth} has the form of another turn")]
     LevelForm {
         /// Depth of the node's slot.
@@ -102,6 +109,7 @@ pub enum ProofError {
 #[must_use]
 pub struct VerifiedEntry {
     key: Key,
+    /// The key's value and sum, or `None` if the key is absent.
     entry: Option<(Vec<u8>, u64)>,
 }
 
@@ -143,7 +151,7 @@ impl Proof {
     /// [`ProofError`] if anything was altered, or belongs to another key or root.
     pub fn verify(&self, root: &Root, key: &Key) -> Result<VerifiedEntry, ProofError> {
         let path = KeyPath::new(key);
-        // Decoding has bounded the depth by the length of a path, so this sum cannot saturate.
+        // Decoding has checked that the depth is at most 162, so `slot_below` cannot saturate.
         let slot = Level::slot_below(&self.levels, self.root_depth);
         self.end.check(self.root_depth, slot, key, &path)?;
         let mut block = EMPTY_BLOCK;
@@ -196,9 +204,12 @@ impl Level {
     /// Writes the preimage of this level's node into `block`. The node is at depth `slot` on
     /// `path`, and `on_path` is the hash of its child on that path.
     ///
-    /// If the level carries a midstate, BLAKE3's state after the first half of the preimage, only
-    /// the second half is written and the midstate is returned. A level must have a midstate if the
-    /// path leads to child 2, and sibling hashes otherwise. If it has the wrong one, this fails.
+    /// If the path leads to child 0 or 1, the level must have sibling hashes. The whole preimage is
+    /// then written, and the result is `None`.
+    ///
+    /// If the path leads to child 2, the level must have a midstate, which is BLAKE3's state after
+    /// the first half of the preimage. Only the second half is then written, and the midstate is
+    /// returned so that the caller can resume hashing from it.
     fn write_block(
         &self,
         slot: u8,
@@ -251,7 +262,7 @@ impl End {
         *block = match self {
             Self::Empty => return false,
             Self::Present { value, sum } => {
-                // Decoding bounds the length far below u16.
+                // The conversion cannot fail, because a value has at most 1,024 bytes.
                 let value_len = u16::try_from(value.len()).unwrap_or(u16::MAX);
                 leaf_block(slot, key, &content(value), value_len, *sum)
             }
@@ -273,7 +284,7 @@ impl End {
         }
     }
 
-    /// Value and sum of the key if it is present.
+    /// Returns the key's value and sum, or `None` if this end proves absence.
     fn entry(&self) -> Option<(Vec<u8>, u64)> {
         match self {
             Self::Present { value, sum } => Some((value.clone(), *sum)),

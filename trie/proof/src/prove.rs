@@ -1,7 +1,10 @@
-//! Builds proofs of inclusion or absence from a trie.
+//! Builds the proofs with which a node convinces a client that a key is in the trie, or is absent.
 //!
-//! A proof lists the inner nodes on a key's path, called *levels*, and its *end*: the content of
-//! the position that they lead to. A *turn* is the index of the child that the path takes.
+//! A key's *path* is the key written in trits (base-3 digits). Each inner node *skips* the trits
+//! that all keys below it share. The next trit, the *turn*, selects one of its three children.
+//!
+//! A proof lists the inner nodes on the key's path, called *levels*. It finishes with its *end*:
+//! the content of the *slot* (position in the trie) that the levels lead to.
 
 use alloc::vec::Vec;
 
@@ -14,7 +17,8 @@ use crate::{EMPTY_HASH, Key};
 /// The typical number of levels above a leaf in a large trie, used to preallocate a proof.
 const TYPICAL_LEVELS: usize = 24;
 
-/// Builds the proof that `key` has its value and sum, or that it is absent.
+/// Builds a proof of the value and the sum (amount) that are stored under `key`, or a proof that
+/// the key is absent.
 ///
 /// This visits one node per level. Where the path leads to child 2, the proof replaces the hashes
 /// of the other two children by BLAKE3's state after them, the *midstate*. Each such level costs
@@ -28,6 +32,7 @@ pub fn prove<N: Nodes>(nodes: &N, key: &Key) -> Proof {
             Slot::Leaf(leaf) => break leaf_end(&leaf, key),
             Slot::Inner(inner) => inner,
         };
+        // If the path differs from the node's skipped trits, this node proves the key's absence.
         if !inner.agrees(&path) {
             break End::Diverging { skip: inner.skip, sum: inner.sum, children: inner.children };
         }
@@ -40,12 +45,13 @@ pub fn prove<N: Nodes>(nodes: &N, key: &Key) -> Proof {
     };
     // The root of an empty trie does not commit to a depth, so use depth 0 to keep the proof's
     // encoding unique.
-    let nothing = levels.is_empty() && end == End::Empty;
-    let root_depth = if nothing { 0 } else { nodes.root_depth() };
+    let is_trie_empty = levels.is_empty() && end == End::Empty;
+    let root_depth = if is_trie_empty { 0 } else { nodes.root_depth() };
     Proof { root_depth, levels, end }
 }
 
-/// Converts an inner node to a level of a proof whose path leads to child `turn`.
+/// Converts an inner node to a level of a proof whose path leads to child `turn`. The level omits
+/// that child's hash, because the verifier computes it.
 pub(crate) fn level(inner: &InnerNode, turn: u8) -> Level {
     let [a, b, c] = inner.children;
     let off_path = match turn {

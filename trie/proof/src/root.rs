@@ -1,8 +1,9 @@
-//! The root of a trie, which commits to its whole content.
+//! The root of a trie, which commits to its whole content. Proofs are verified against it.
 
 use crate::{EMPTY_HASH, Hash, PATH_TRITS};
 
-/// The greatest depth of a trie's root. It leaves one trit in which keys can differ.
+/// The maximum depth of a trie's root. All keys of a trie with root depth d share their first d
+/// trits (base-3 digits), so this limit leaves one trit in which they can differ.
 pub const ROOT_DEPTH_MAX: u8 = PATH_TRITS - 1;
 
 /// The commitment to a trie's content: the hash of its root node, and the sum of all its leaves.
@@ -10,7 +11,7 @@ pub const ROOT_DEPTH_MAX: u8 = PATH_TRITS - 1;
     Clone, Copy, Debug, PartialEq, Eq, Hash, borsh::BorshSerialize, borsh::BorshDeserialize,
 )]
 pub struct Root {
-    /// Hash of the root slot.
+    /// The hash of the root node, or all zeros if the trie is empty.
     pub hash: Hash,
     /// Sum of all leaves; the hash of a non-empty trie commits to it.
     pub sum: u64,

@@ -1,9 +1,15 @@
-//! Reads a partition of the trie, either as it is now or as a retained version sees it.
+//! Looks up and iterates over the keys of a *partition*, the subtree of the trie that holds all
+//! keys with one prefix. A read sees either the current state, or a *version*: the state that was
+//! retained for an earlier epoch.
 //!
 //! A *cell* is a leaf or an inner node in memory. Before a cell changes, its old content is
 //! appended to a log (see `past.rs`), and the cell's *stamp* is set to that position in the log.
 //! Nodes and leaves have separate logs. A version is identified by its *moments*, the positions
 //! that the two logs had reached when it was retained.
+//!
+//! A key's *path* is the key written in trits (base-3 digits). An inner node skips the trits that
+//! all keys below it share, and branches on the trit at index `branch`. That trit's value, the
+//! *turn*, is the index of the child.
 
 #![allow(clippy::indexing_slicing, reason = "turns are 0 to 2")]
 
@@ -16,6 +22,8 @@ use smt_trie_proof::{Key, KeyPath, LEADING_TRITS};
 impl Partition {
     /// Returns the moments at which the version `epoch` was retained, or those of the current state
     /// if `epoch` is `None`.
+    ///
+    /// Panics if that version is not retained.
     pub(crate) fn moments(&self, epoch: Option<u64>) -> Moments {
         let Some(epoch) = epoch else { return Moments::NOW };
         let found = self.versions.binary_search_by_key(&epoch, |version| version.epoch).ok();
@@ -47,13 +55,14 @@ impl Partition {
         leaf
     }
 
-    /// The value of a leaf.
+    /// Returns a leaf's value, whether it is stored in the cell or, being long, outside it.
     pub(crate) fn value<'a>(&'a self, leaf: &'a LeafCell) -> &'a [u8] {
         leaf.value(&self.long)
     }
 
-    /// Returns the path of some key below `node` in the version at `moments`. This walks down to a
-    /// leaf, and is needed only for prefixes longer than the 40 trits that a cell stores.
+    /// Returns the path of some key below `node` in the version at `moments`, by walking down to a
+    /// leaf. Callers use it to learn the prefix that the node's keys share, if that is longer than
+    /// the 40 trits that a cell stores.
     pub(crate) fn path_below(&self, node: &NodeCell, moments: Moments) -> KeyPath {
         let mut node = node;
         loop {
@@ -118,6 +127,8 @@ impl Partition {
         std::iter::from_fn(move || {
             loop {
                 let at = stack.pop()?;
+                // Until the first leaf is found, skip subtrees whose keys are all less than
+                // `first`.
                 if is_seeking && self.last_key(at, moments) < Some(&first) {
                     continue;
                 }
@@ -136,8 +147,9 @@ impl Partition {
         })
     }
 
-    /// Returns a copy of the cell `at`, with all that is needed to hash it as a partition's topmost
-    /// node.
+    /// Returns a self-contained copy of `at`, the partition's topmost cell, so that the trie can
+    /// hash the cell at any depth without reading the partition. A leaf comes with its value in
+    /// hashable form. An inner node comes with a key's path if its prefix is longer than 40 trits.
     pub(crate) fn apex(&self, at: Ref) -> Apex {
         match at.target() {
             Target::Nothing => Apex::Empty,

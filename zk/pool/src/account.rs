@@ -1,10 +1,11 @@
-//! Finds a private account's notes and history by trying its viewing key on every entry of the
-//! pool's log.
+//! Finds a private account's notes and history in the shielded pool's log, for the wallet.
 //!
-//! A *note* is an amount of money in the shielded pool, hidden by a random *blinding*. Spending a
-//! note publishes its *nullifier*, which only the owner's viewing key can link to the note. A
-//! transfer spends at most two notes, so an account with more may first have to *merge* them by
-//! paying itself.
+//! The log lists all deposits and transfers, but hides who owns their notes. So the wallet tries
+//! the account's *viewing key* on every entry. This key decrypts the account's notes. It also
+//! computes their nullifiers, and so detects when they are spent.
+//!
+//! A transfer spends at most two notes. An account with more notes may first have to *merge* them
+//! by paying itself.
 
 use crate::keys::{PrivateAddress, ViewingKey};
 use crate::note::{Attachment, Note};
@@ -28,7 +29,9 @@ pub struct Account {
 pub struct OwnedNote {
     /// The value of the note.
     pub amount: Amount,
+    /// The random value that hides the owner in the note's hash.
     pub(crate) blinding: Field,
+    /// The index of the note's leaf in the pool's Merkle tree.
     pub(crate) position: u64,
     pub(crate) nullifier: Field,
 }
@@ -91,8 +94,9 @@ impl Account {
         sum(self.notes.iter().take(2).map(|note| note.amount))
     }
 
-    /// Returns the most that one transfer can spend if notes are merged first. Each note beyond the
-    /// largest two needs one merge, which costs `merge_fee`.
+    /// Returns the maximum amount that one transfer can spend if notes are merged first. Each note
+    /// beyond the largest two needs one merge, which costs `merge_fee`. Notes that are worth less
+    /// than this fee are left out.
     #[must_use]
     pub fn spendable(&self, merge_fee: Amount) -> Amount {
         let further =
@@ -114,10 +118,13 @@ impl Account {
                 Action::Spend(spend) => scanner.spend(spend, entry),
             };
             for (kind, amount) in found {
+                // Attribute the entry's fees only once, to the first event in which we are the
+                // payer.
                 let is_payer = !matches!(kind, EventKind::Received { .. });
                 let fees = if is_payer { std::mem::take(&mut fees) } else { Amount::ZERO };
                 history.push(Event { entry: index, time_ms: entry.time_ms, amount, fees, kind });
             }
+            // An entry has a root if it adds notes to the tree, and then it takes three leaves.
             if entry.root.is_some() {
                 scanner.position = scanner.position.saturating_add(3);
             }
@@ -129,6 +136,7 @@ impl Account {
 }
 
 impl OwnedNote {
+    /// Records what is needed to spend `note`, whose leaf in the pool's tree is at `position`.
     pub(crate) fn new(note: &Note, key: &ViewingKey, position: u64) -> OwnedNote {
         OwnedNote {
             amount: note.amount,
@@ -139,6 +147,7 @@ impl OwnedNote {
     }
 }
 
+/// The state of one pass over the pool's log for one account.
 struct Scanner<'a> {
     key: &'a ViewingKey,
     /// The account's unspent notes so far, keyed by nullifier.
@@ -149,6 +158,9 @@ struct Scanner<'a> {
 
 impl Scanner<'_> {
     /// Keeps the deposit's note and returns its event, if the deposit belongs to this account.
+    ///
+    /// A deposit publishes a salt, and a hash of its owner and its blinding. The deposit is ours if
+    /// the blinding that our key derives from the salt reproduces that hash.
     fn deposit(&mut self, deposit: &Deposit, amount: Amount) -> Option<(EventKind, Amount)> {
         let note = Note {
             owner: self.key.address().owner,
@@ -185,6 +197,7 @@ impl Scanner<'_> {
         own.iter().filter_map(received).collect()
     }
 
+    /// Adds a note to the account's unspent notes, unless its amount is 0.
     fn keep(&mut self, note: &Note, position: u64) {
         if note.amount != Amount::ZERO {
             let owned = OwnedNote::new(note, self.key, position);
@@ -193,8 +206,11 @@ impl Scanner<'_> {
     }
 }
 
-/// Returns the events of a transfer that this account has paid. The events tell where the `spent`
-/// amount has gone. `own` holds those of the transfer's new notes that belong to this account.
+/// Returns the events of a transfer in which this account has spent notes worth `spent`. `own`
+/// holds the transfer's new notes that belong to this account.
+///
+/// The payer cannot decrypt the payee's note. So the amount sent is computed as `spent` minus the
+/// withdrawal, the fees and the account's own new notes.
 fn outgoing(
     spend: &Spend,
     spent: Amount,
@@ -211,6 +227,8 @@ fn outgoing(
     let known =
         sum(events.iter().map(|(_, withdrawn)| *withdrawn).chain([kept, Amount(entry.fees)]));
     if let Some(sent) = spent.checked_sub(known).filter(|sent| *sent != Amount::ZERO) {
+        // The payer's wallet attaches the payee's address to the change note. Accept that address
+        // only if it reproduces the hash of the payee's note.
         let payee = own.last().and_then(|(change, attachment)| {
             let ([paid, _], payee) =
                 (spend.outputs.as_ref()?, PrivateAddress::from_bytes(attachment)?);
@@ -224,8 +242,9 @@ fn outgoing(
     events
 }
 
-/// Adds amounts, saturating at the maximum. Real notes are part of the supply and cannot overflow.
-/// Only forged notes, which a development key allows, can reach the limit.
+/// Adds amounts, saturating at the maximum. Real notes are part of the money supply, so their sum
+/// cannot overflow. Only forged notes can reach the limit, and anybody can forge notes in a pool
+/// that uses the insecure development key.
 pub(crate) fn sum(amounts: impl IntoIterator<Item = Amount>) -> Amount {
     Amount(amounts.into_iter().fold(0, |sum, amount| sum.saturating_add(amount.0)))
 }

@@ -1,13 +1,14 @@
 //! Plans a transfer in the shielded pool: which notes it spends, which it creates, and the inputs
 //! of its proof.
 //!
-//! A *note* is a hidden amount of money in the pool, and spending it publishes its *nullifier*. An
-//! *order* is the payment that a user asks for, and a *draft* is a transfer without its proof.
+//! The wallet passes in an *order*, the payment that the user asks for. It gets back a *draft*, a
+//! transfer that lacks only its proof.
 //!
-//! A transfer always spends the account's two largest notes. So the number of notes shrinks as the
-//! account pays. Two drafts from the same account state also spend the same notes, so only one of
-//! them can run. If two notes do not cover an order, the account first *merges* them by paying
-//! itself.
+//! A transfer always spends the account's two largest notes, and returns the remainder as one
+//! *change* note. So the number of notes shrinks as the account pays. Also, two drafts from the
+//! same account state spend the same notes, so the pool accepts at most one of these drafts.
+//!
+//! If the two notes do not cover an order, the account first *merges* them by paying itself.
 
 use crate::account::{Account, OwnedNote, sum};
 use crate::keys::{PrivateAddress, SpendingKey, ViewingKey, derive};
@@ -108,6 +109,7 @@ struct Plan {
     /// The address, amount and memo of the payee's note. It is `None` only for `Order::Exit`, which
     /// creates no change note either.
     payment: Option<(PrivateAddress, Amount, Attachment)>,
+    /// The public payment out of the pool, if there is one.
     withdrawal: Option<Withdrawal>,
     fees: Amount,
 }
@@ -135,6 +137,7 @@ impl Draft {
         let spent = [note(0)?, note(1)?];
         let (made, outputs) = plan.outputs(&viewing.address(), change)?.unzip();
 
+        // `anchor` is the index of the log entry that records this tree's root.
         let (tree, anchor) = log.tree();
         let nullifiers = spent.map(|note| *note.nullifier.as_bytes());
         let expires_min =
@@ -148,6 +151,7 @@ impl Draft {
             outputs,
             withdrawal,
         };
+        // This hash ties the proof to this spend, this pool and this network.
         let binding = spend.binding(&pool.terms, &smt_object::Address(pool.address.0));
         let paths = tree.paths(spent.map(|note| note.position));
         let number = |amount: Amount| Field::from_u64(amount.0);
@@ -175,6 +179,7 @@ impl Draft {
 }
 
 impl Order {
+    /// Rejects an amount of 0, a withdrawal to an object, and a memo that is too long.
     fn check(&self) -> Result<(), DraftError> {
         use Order::{Exit, Send, Withdraw};
         match self {
@@ -195,16 +200,20 @@ impl Order {
 }
 
 impl Plan {
-    /// Returns the plan for an order, and the amount of its change. If the two largest notes do not
-    /// cover the order but all notes together do, returns a plan that merges those two instead.
+    /// Returns the plan for an order, and the amount of its change. `own` is the payer's address.
+    ///
+    /// If the two largest notes do not cover the order but all notes together do, returns a plan
+    /// that merges the two largest notes instead.
     fn choose(
         pool: &Pool,
         account: &Account,
         order: &Order,
         own: PrivateAddress,
     ) -> Result<(Plan, Amount), DraftError> {
+        // The value of the two largest notes.
         let at_hand = account.at_hand();
         let transfer_fee = pool.transfer_fee();
+        // A merge pays 0 to the payer, so that all money except the fee ends up in the change.
         let merge = Plan {
             payment: Some((own, Amount::ZERO, [0; 64])),
             withdrawal: None,
@@ -226,6 +235,7 @@ impl Plan {
             },
             Order::Exit { payee, memo } => {
                 let fees = sum([pool.gas_fee(), pool.fee]);
+                // Ask for at least 1, so that the exit fails below if the fees leave nothing.
                 let amount = at_hand.0.saturating_sub(fees.0).max(1);
                 Plan { payment: None, withdrawal: withdraw(payee, amount, memo), fees }
             }
@@ -243,12 +253,16 @@ impl Plan {
         Amount(self.withdrawal.as_ref().map_or(0, |withdrawal| withdrawal.amount))
     }
 
+    /// Returns the amount that the payee receives, privately or publicly. It is 0 for a merge.
     fn amount(&self) -> Amount {
         sum([self.payment.map_or(Amount::ZERO, |(_, amount, _)| amount), self.withdrawn()])
     }
 
-    /// Creates and encrypts the payee's note and the change note. Returns `None` for an exit, which
-    /// creates no notes.
+    /// Creates and encrypts the payee's note, and the change note for the payer's address `own`.
+    /// Returns `None` for an exit, which creates no notes.
+    ///
+    /// The payee's address is encrypted along with the change, so that the payer can later recover
+    /// from the log whom it has paid.
     fn outputs(
         &self,
         own: &PrivateAddress,
@@ -274,6 +288,7 @@ fn dummy(key: &ViewingKey) -> Result<OwnedNote, DraftError> {
     Ok(OwnedNote::new(&new_note(&key.address(), Amount::ZERO)?, key, 0))
 }
 
+/// Creates a note for `address` with a fresh blinding, the random value that hides the owner.
 fn new_note(address: &PrivateAddress, amount: Amount) -> Result<Note, DraftError> {
     Ok(Note {
         owner: address.owner,
@@ -282,6 +297,7 @@ fn new_note(address: &PrivateAddress, amount: Amount) -> Result<Note, DraftError
     })
 }
 
+/// Returns 32 random bytes from the operating system.
 fn random() -> Result<[u8; 32], DraftError> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).map_err(DraftError::Random)?;

@@ -1,7 +1,8 @@
-//! Forges proofs of the shielded pool under the development key, whose secrets are public.
+//! Forges proofs of the shielded pool's transfers, for tests and benchmarks. Forging is hundreds of
+//! times faster than proving.
 //!
-//! Forging is hundreds of times faster than proving, which helps tests and benchmarks. It works for
-//! no other key.
+//! It works only for the *development key*, the Groth16 key whose secrets are derived from a public
+//! seed.
 #![allow(clippy::arithmetic_side_effects, reason = "field elements and points have no overflow")]
 
 use crate::log::Log;
@@ -27,8 +28,11 @@ pub fn proof_of(claim: Field) -> Vec<u8> {
     proof_bytes(&Proof { a: key.alpha_g1, b: key.beta_g2, c: c.into() })
 }
 
-/// Returns a transfer whose proof verifies, whether or not its notes exist. Numbers are reduced
-/// modulo the field's order, as a circuit would reduce them.
+/// Adds a forged proof to `spend`, the public part of a transfer. The proof verifies whether or not
+/// the spent notes exist.
+///
+/// This computes the proof's public input as the pool's program does. Numbers are reduced modulo
+/// the field's order, as a circuit would reduce them.
 #[must_use]
 pub fn forge(pool: &Pool, log: &Log, spend: Spend) -> Transfer {
     let field = |bytes: [u8; 32]| Field::from(Fr::from_be_bytes_mod_order(&bytes));
@@ -37,6 +41,7 @@ pub fn forge(pool: &Pool, log: &Log, spend: Spend) -> Transfer {
     let [first, second] = spend.nullifiers.map(field);
     let [paid, change] = match &spend.outputs {
         Some(outputs) => outputs.each_ref().map(|output| field(output.note)),
+        // A transfer without outputs counts as creating two notes of amount 0.
         None => [poseidon(&[Field::ZERO; 2]); 2],
     };
     let released = Field::from_u64(spend.released(&pool.terms, pool.fee.0).unwrap_or_default());

@@ -1,7 +1,8 @@
-//! The file that holds the shielded pool's proving key.
+//! Reads and hashes the file with the shielded pool's proving key, which wallets need to prove
+//! their transfers.
 //!
-//! The genesis names the file's hash. The pool stores the file itself, split into parts, so that
-//! the key stays available for as long as the money does.
+//! The genesis contains only the file's hash. The file itself is split into parts and stored in the
+//! pool's object, so that the key stays available for as long as the money does.
 
 use crate::pool::program_hash;
 use crate::prover::{Prover, ProverError, VerifyingKey};
@@ -34,8 +35,8 @@ impl KeyFile {
         self.0.chunks(KEY_PART_BYTES)
     }
 
-    /// Returns the hash chain over the parts. Element i is the hash of part i and all later parts,
-    /// and one extra element of all zeros ends the list.
+    /// Returns the hash chain with which the pool verifies each part as it is uploaded. Element i
+    /// is the hash of part i and element i + 1. One extra element of all zeros ends the list.
     #[must_use]
     pub fn hashes(&self) -> Vec<[u8; 32]> {
         let (mut hashes, mut rest) = (vec![[0; 32]], [0; 32]);
@@ -53,12 +54,12 @@ impl KeyFile {
     }
 }
 
-/// Returns the genesis entry for a pool with the proving key in `file`. This makes one proof, so
-/// that a wrong key is noticed before money depends on it.
+/// Returns the genesis entry for a pool with the proving key in `file`. This makes a trial proof,
+/// so that a wrong key is noticed before money depends on it.
 ///
 /// # Errors
-/// Fails if the file has no key for the pool's circuit, or if the key is too weak for this kind of
-/// network.
+/// Fails if the file has no key for the pool's circuit, or if the key's trusted setup is too weak
+/// for this kind of network.
 pub fn name_pool(file: &Path, kind: NetworkKind) -> Result<NamedPool, ProverError> {
     let (proving_key, prover) = (Digest(KeyFile::read(file)?.hash()), Prover::open(file)?);
     prover.check()?;
@@ -68,14 +69,16 @@ pub fn name_pool(file: &Path, kind: NetworkKind) -> Result<NamedPool, ProverErro
     Ok(NamedPool { program: program_hash(), verifying_key, proving_key })
 }
 
-/// Returns the terms with which a network's pool is created. `hash` is the hash of `genesis`. If
-/// the genesis names no key for the pool, the terms contain the development key.
+/// Returns the *terms* of a network's pool, the fixed parameters with which the pool is created.
+/// `hash` is the hash of `genesis`. If the genesis names no key for the pool, the terms contain the
+/// insecure development key.
 #[must_use]
 pub fn terms(genesis: &Genesis, hash: &Digest) -> Terms {
     let (key, proving_key) = match &genesis.pool {
         Some(named) => (named.verifying_key.to_vec(), named.proving_key.0),
         None => (VerifyingKey::development().as_bytes().to_vec(), [0; 32]),
     };
+    // A pool that was carried over from an earlier network keeps that network's hash and price.
     let origin = genesis.pool_origin(*hash);
     Terms {
         network: origin.network.genesis_hash.0,

@@ -1,8 +1,10 @@
-//! The keys of a private account in the shielded pool, whose money is held in *notes*. Each key is
-//! derived from the one before it:
+//! The keys and the address of a private account in the shielded pool, and their text forms.
+//!
+//! The spending key spends the account's notes, the viewing key finds them, and the private address
+//! lets others pay the account. Each is derived from the one before it:
 //!
 //! ```text
-//! seed ─BLAKE3→ spending key ─Poseidon→ viewing key ─┬─Poseidon→ owner ─────────────────┬ private address
+//! seed ─BLAKE3→ spending key ─Poseidon→ viewing key ─┬─Poseidon→ owner ──────────────────┬ address
 //!                                                    └─BLAKE3→ X25519 secret → public key ┘
 //! ```
 //!
@@ -33,7 +35,9 @@ pub struct SpendingKey(Zeroizing<[u8; 32]>);
 /// The key that finds an account's notes and detects when they are spent. It cannot spend them.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ViewingKey {
+    /// The key itself, as a field element. The other fields are derived from it.
     pub(crate) element: Field,
+    /// The X25519 secret key that decrypts the account's notes.
     pub(crate) decryption: Zeroizing<[u8; 32]>,
     address: PrivateAddress,
 }
@@ -41,7 +45,9 @@ pub struct ViewingKey {
 /// The address that a payer needs to create a note for an account. It never appears on the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PrivateAddress {
+    /// The hash of the viewing key, which identifies the owner inside a note.
     pub(crate) owner: Field,
+    /// The X25519 public key to which the account's notes are encrypted.
     pub(crate) encryption: MontgomeryPoint,
 }
 
@@ -75,12 +81,14 @@ impl SpendingKey {
         ViewingKey::new(poseidon(&[self.element()]))
     }
 
+    /// Returns the spending key as the field element that the circuit takes as its secret input.
     pub(crate) fn element(&self) -> Field {
         derive("smt 2026-12-28 pool spending key", self.0.as_slice())
     }
 }
 
 impl ViewingKey {
+    /// Derives the decryption key and the private address from the viewing key's field element.
     fn new(element: Field) -> ViewingKey {
         let decryption = Zeroizing::new(blake3::derive_key(
             "smt 2026-12-28 pool decryption key",
@@ -94,7 +102,7 @@ impl ViewingKey {
         }
     }
 
-    /// The account's address.
+    /// Returns the account's private address.
     #[must_use]
     pub fn address(&self) -> PrivateAddress {
         self.address
@@ -103,14 +111,17 @@ impl ViewingKey {
     /// Returns the memo that turns a public payment from `payer` to the pool into a note of this
     /// account. No other payer can use the memo.
     ///
-    /// Deposits with the same `nonce` are safe, but observers can link them. `doublings` is the
-    /// field of that name in [`Pool`](crate::Pool), which sets the price of storage.
+    /// Deposits with the same `nonce` are safe, but observers can link them. `doublings` is how
+    /// many times the price of storage has doubled, as in [`Pool`](crate::Pool). It determines the
+    /// deposit's fee.
     #[must_use]
     pub fn deposit_memo(&self, payer: &Address, nonce: &[u8; 32], doublings: u8) -> String {
         let mut salt = [0; SALT_BYTES];
         let mut hasher = blake3::Hasher::new_derive_key("smt 2026-12-28 pool deposit salt");
         hasher.update(self.element.as_bytes()).update(nonce).finalize_xof().fill(&mut salt);
         let blank = Deposit { hidden_owner: [0; 32], salt, doublings };
+        // The pool mixes the payer's address into the salt before it logs the deposit. Do the same
+        // here, because the wallet will later find the note from the logged salt.
         let recorded = blank.clone().paid_by(&smt_object::Address(payer.0));
         let hidden_owner = poseidon(&[self.address.owner, self.deposit_blinding(&recorded.salt)]);
         Deposit { hidden_owner: *hidden_owner.as_bytes(), ..blank }.to_memo()
@@ -125,13 +136,13 @@ impl ViewingKey {
         )
     }
 
-    /// The text form, such as `smtview1…`.
+    /// Encodes the key as text, such as `smtview1…`. `hrp` is the network's prefix.
     #[must_use]
     pub fn to_bech32(&self, hrp: Hrp) -> String {
         encode(hrp, VIEWING, self.element.as_bytes())
     }
 
-    /// Reads the text form.
+    /// Parses a key's text form, and returns the network's prefix and the key.
     ///
     /// # Errors
     /// [`KeyError`].
@@ -142,13 +153,13 @@ impl ViewingKey {
 }
 
 impl PrivateAddress {
-    /// The text form, such as `smtz1…`.
+    /// Encodes the address as text, such as `smtz1…`. `hrp` is the network's prefix.
     #[must_use]
     pub fn to_bech32(&self, hrp: Hrp) -> String {
         encode(hrp, ADDRESS, &self.to_bytes())
     }
 
-    /// Reads the text form.
+    /// Parses an address's text form, and returns the network's prefix and the address.
     ///
     /// # Errors
     /// [`KeyError`].
@@ -172,11 +183,13 @@ impl PrivateAddress {
         bytes
     }
 
+    /// Decodes the result of `to_bytes`. Returns `None` if either half is invalid.
     pub(crate) fn from_bytes(bytes: &[u8; 64]) -> Option<PrivateAddress> {
         let owner = Field::from_bytes(*bytes.first_chunk()?).ok()?;
         let encryption = MontgomeryPoint(*bytes.last_chunk()?);
         // Reject a point of small order, because anybody could decrypt a note that is encrypted to
-        // it.
+        // it. A clamped scalar is a multiple of the cofactor, so it maps such a point to the
+        // identity.
         (!encryption.mul_clamped([0; 32]).is_identity())
             .then_some(PrivateAddress { owner, encryption })
     }
@@ -192,15 +205,19 @@ pub(crate) fn derive(context: &str, material: &[u8]) -> Field {
     Fr::from_le_bytes_mod_order(wide.as_slice()).into()
 }
 
+/// Encodes `bytes` as bech32m, under the network's prefix `hrp` followed by the tag `kind`.
 fn encode(hrp: Hrp, kind: &str, bytes: &[u8]) -> String {
     let prefix = bech32::Hrp::parse_unchecked(&format!("{}{kind}", hrp.as_str()));
     bech32::encode_lower::<Bech32m>(prefix, bytes).expect("64 bytes are far below bech32m's limit")
 }
 
+/// Returns the network's prefix in `text`, or `None` unless the tag `kind` follows a known prefix.
 fn network_of(text: &str, kind: &str) -> Option<Hrp> {
     Hrp::parse(text.split_once('1')?.0.to_ascii_lowercase().strip_suffix(kind)?)
 }
 
+/// Decodes bech32m text with the tag `kind`, and returns the network's prefix and the payload.
+/// Accepts only the text that `encode` would produce, in lower or upper case.
 fn decode<const BYTES: usize>(
     text: &str,
     kind: &'static str,

@@ -1,14 +1,15 @@
-//! A client's side of the shielded pool, without any networking. `docs/internals/pool.md` explains
-//! the design.
+//! The client library of the shielded pool, which hides the payer, payee and amount of a payment.
+//! Wallets use it to find their notes in the pool's log, and to build and prove transfers. It does
+//! no networking. `docs/internals/pool.md` explains the design.
 //!
 //! | module | contains |
 //! | --- | --- |
 //! | `pool` | the built-in program, its methods and its state |
 //! | `keys` | [`SpendingKey`], [`ViewingKey`], [`PrivateAddress`] |
 //! | `note`, `tree` | notes and their encryption; the tree of all notes |
-//! | `account` | what a viewing key finds in the log |
-//! | `log` | the pool's [`Log`], checked against a proven [`Head`] |
-//! | `draft` | from an [`Order`] to the inputs of the circuit |
+//! | `account` | an account's notes and history, found by scanning the log |
+//! | `log` | the pool's [`Log`], checked against its proven length and hash, the [`Head`] |
+//! | `draft` | turns a requested payment, an [`Order`], into the inputs of the circuit |
 //! | `prover` | the circuit, its keys, and proofs |
 //! | `key_file` | the proving key, as a genesis names it and as the pool stores it |
 //! | [`insecure`] | forged proofs under the development key, for tests and benchmarks |

@@ -1,4 +1,4 @@
-//! The shielded pool's log, which lists all deposits and transfers.
+//! A wallet's verified copy of the shielded pool's log, which lists all deposits and transfers.
 //!
 //! A wallet fetches the whole log, so that an endpoint cannot tell which entries belong to the
 //! wallet. It checks the entries against the pool's *head*, a record in the pool's state that holds
@@ -38,7 +38,7 @@ pub enum LogError {
 pub enum Status {
     /// The transfer has run. For a withdrawal, this holds the seq of the pool's public payment.
     Done(Option<Seq>),
-    /// The transfer has not run yet, but still can, even if an attempt has been refused.
+    /// The transfer has not run yet. It can still run, even if an earlier submission was refused.
     Open,
     /// Another transfer has spent one of this transfer's notes, so this transfer can never run.
     Superseded,
@@ -61,7 +61,7 @@ impl Log {
         if digest == head.digest { Ok(Log(entries)) } else { Err(LogError::Digest) }
     }
 
-    /// The entries, the oldest first.
+    /// Returns the entries, oldest first.
     #[must_use]
     pub fn entries(&self) -> &[Entry] {
         &self.0
@@ -69,9 +69,9 @@ impl Log {
 
     /// Returns the status of a transfer.
     ///
-    /// `time_ms` decides whether the transfer has expired. It must be a time that the shard's log
-    /// of operations had already reached when the pool had this head. With a later time, a transfer
-    /// that has run in between would be reported as expired.
+    /// `time_ms` decides whether the transfer has expired. It must not be later than the shard's
+    /// time when the pool had this log's head. Otherwise a transfer that ran after that head, and
+    /// so is missing from this log, could be reported as expired.
     #[must_use]
     pub fn status(&self, Transfer { spend, .. }: &Transfer, time_ms: u64) -> Status {
         let decides = |entry: &Entry| match &entry.action {
@@ -97,8 +97,9 @@ impl Log {
         Account::scan(&self.0, key)
     }
 
-    /// Builds the Merkle tree of all notes. Also returns the *anchor*, the index of the entry that
-    /// records this tree's root.
+    /// Builds the ternary Merkle tree of all notes. Each entry that adds notes takes three leaves,
+    /// and the unused leaves are 0. Also returns the *anchor*, the index of the entry that records
+    /// this tree's root.
     pub(crate) fn tree(&self) -> (Tree, u32) {
         // The pool's program has hashed these numbers as field elements, so they are below the
         // modulus.

@@ -1,13 +1,13 @@
-//! Notes, and their encryption to their owners.
+//! Hashes the shielded pool's notes, and encrypts them so that only their owner's *viewing key* can
+//! read them. The wallet uses this when it builds a transfer and when it scans the pool's log.
 //!
 //! A note is an amount of money in the shielded pool. The pool's tree stores only the note's hash,
 //! in which a random *blinding* hides the owner. Spending a note publishes its *nullifier*. A
 //! transfer creates two notes: one for the payee, and the payer's *change*.
 //!
-//! A ciphertext consists of an ephemeral X25519 public key, followed by the amount, the blinding
-//! and the attachment under ChaCha20-Poly1305. The cipher's key is a hash of the shared secret and
-//! both public keys. Each key is used once, so the nonce is 0. Source: Zcash protocol
-//! specification, "In-band secret distribution (Sprout)".
+//! A ciphertext begins with an ephemeral X25519 public key. The amount, the blinding and an
+//! `Attachment` follow, encrypted with ChaCha20-Poly1305. Each cipher key is used only once, so the
+//! nonce is 0. Source: Zcash protocol specification, "In-band secret distribution (Sprout)".
 
 use crate::keys::{PrivateAddress, ViewingKey, derive};
 use chacha20poly1305::aead::Aead as _;
@@ -24,6 +24,7 @@ pub(crate) type Attachment = [u8; 64];
 /// An amount of money in the pool, with its owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Note {
+    /// The hash of the owner's viewing key, which is part of the owner's private address.
     pub(crate) owner: Field,
     pub(crate) blinding: Field,
     pub(crate) amount: Amount,
@@ -91,6 +92,8 @@ pub(crate) fn leaf(hidden_owner: Field, amount: Amount) -> Field {
     poseidon(&[hidden_owner, Field::from_u64(amount.0)])
 }
 
+/// Creates the cipher for one note. Its key is a hash of the X25519 shared secret, the sender's
+/// ephemeral public key and the recipient's public key.
 fn cipher(
     shared: MontgomeryPoint,
     ephemeral: MontgomeryPoint,

@@ -1,5 +1,8 @@
-//! What a client needs to create, call and read the shielded pool's object: its program, its method
-//! numbers and its fees.
+//! The constants and fees that a client needs to create, call and read the shielded pool.
+//!
+//! The pool is a shared object that keeps a log of all deposits and transfers. Its *head* is a
+//! record with the length and the hash of that log. The pool sponsors its callers' gas and pays for
+//! its own storage, and it charges fees to buy more of both.
 
 use smt_pool_program::{FIRST_BYTES, STORED_PART_BYTES, Terms, gas_fee};
 use smt_types::limits::UNIT_BYTES;
@@ -30,25 +33,26 @@ pub const ADD_KEY_PART: u32 = 8;
 /// The number of the getter that returns one part of the proving key's file, by index.
 pub const KEY_PART: u32 = 9;
 
-/// The gas with which a new pool starts. The pool's callers are all guests, and guests can use half
-/// of this gas. That half pays for storing the proving key. It also pays for transfers until the
-/// first gas that the pool buys has arrived.
+/// The gas with which a new pool starts. Only half of it is available, because the pool's callers
+/// are all guests. That half pays for uploading the proving key, and then for transfers until the
+/// pool's first purchase of gas has arrived.
 pub const FIRST_GAS: u64 = 3_000_000_000;
 
-/// The gas per second that a pool spends on its callers, who are all guests. Nobody can raise this
-/// rate later, so it is ten times the default budget of a public shard.
+/// The maximum gas per second that a pool spends on its callers, who are all guests. Nobody can
+/// raise this rate later, so it is generous: ten times a shard's default budget on a public
+/// network.
 pub const GUESTS_RATE: u64 = 1_000_000_000;
 
 /// The units of storage that a new pool has for log entries. The pool buys more storage later, and
 /// these units cover the time until its first purchase arrives.
 const SPARE_UNITS: u64 = 16;
 
-/// A pool on a network.
+/// A client's description of a deployed pool, from which it computes fees.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pool {
     /// The address of the pool's object.
     pub address: Address,
-    /// The terms with which the pool was created.
+    /// The fixed parameters with which the pool was created: its network, keys and base price.
     pub terms: Terms,
     /// The network's fee for a payment.
     pub fee: Amount,
@@ -64,7 +68,7 @@ impl Pool {
         Amount(self.terms.storage_fee(self.doublings, self.fee.0))
     }
 
-    /// Returns the fee for the pool's gas, which each transfer and each exit pays.
+    /// Returns the fee for the pool's gas. Every transfer pays it, even one that creates no notes.
     #[must_use]
     pub fn gas_fee(&self) -> Amount {
         Amount(gas_fee(self.fee.0))
@@ -84,7 +88,7 @@ impl Pool {
     }
 }
 
-/// The hash of [`PROGRAM`].
+/// Returns the hash of [`PROGRAM`].
 #[must_use]
 pub fn program_hash() -> Digest {
     hash::hash(Domain::Program, PROGRAM)

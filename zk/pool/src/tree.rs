@@ -12,7 +12,10 @@ pub(crate) struct Tree(Vec<Vec<Field>>);
 /// The inputs of the circuit's `TernaryPath` template for several paths, concatenated.
 #[derive(Default)]
 pub(crate) struct Paths {
+    /// For each level, the node's position among its siblings as two flags: (0, 0) for the first
+    /// child, (1, 0) for the second and (0, 1) for the third.
     pub(crate) trits: Vec<Field>,
+    /// For each level, the hashes of the node's two siblings, from left to right.
     pub(crate) siblings: Vec<Field>,
 }
 
@@ -51,6 +54,7 @@ impl Tree {
     }
 }
 
+/// Pads a node's children with zeros to three.
 fn padded(children: &[Field]) -> [Field; 3] {
     std::array::from_fn(|place| children.get(place).copied().unwrap_or_default())
 }

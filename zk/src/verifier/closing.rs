@@ -1,18 +1,27 @@
-//! Computes the hints for the *closing equation*, with which a circuit checks many congruences mod
-//! p at once. Here p is the modulus of BN254's base field.
+//! Solves the *closing equation*, with which the circuit that verifies a proof checks many
+//! congruences mod p at once. Here p is the modulus of BN254's base field. The prover passes the
+//! solution to the circuit as extra inputs, called *hints*.
 //!
-//! A *relation* is an integer polynomial R(Y) for which the prover claims that R(2^32) = 0 mod p.
-//! Relations are grouped in *blocks* of 36. Random *multipliers* are drawn from the Fiat-Shamir
-//! transcript: mu_a for block a, and nu_b for position b in a block. The prover then supplies a
-//! *quotient* k and a polynomial C of *carries* such that
+//! The circuit computes in another field, where products of numbers mod p would overflow. So each
+//! such number, a *word*, is split into limbs. The limbs are the coefficients of a polynomial in Y
+//! whose value at Y = 2^32 is the word. A congruence between words then becomes a *relation*: an
+//! integer polynomial R(Y) for which R(2^32) must be 0 mod p.
+//!
+//! Instead of each relation, the circuit checks one random linear combination of them. Relations
+//! are grouped in *blocks* of 36. Random *multipliers* are drawn from the Fiat-Shamir transcript:
+//! mu_a for block a, and nu_b for position b in a block. The prover then supplies a *quotient* k
+//! and a polynomial C of *carries* such that
 //!
 //! ```text
 //! sum_a mu_a(Y) sum_b nu_b(Y) R_ab(Y) = k(Y) p(Y) + (Y - 2^32) C(Y)
 //! ```
 //!
-//! The circuit compares both sides at a random point y. The *weight* of the relations bounds their
-//! coefficients, so that nothing wraps around in the circuit's field. `closing.circom` has the
-//! soundness argument.
+//! At Y = 2^32 the last term vanishes, so the left side is a multiple of p. The circuit checks the
+//! equation by comparing both sides at a random point y.
+//!
+//! No coefficient may wrap around in the circuit's field. The bounds follow from the relations'
+//! *weight*, which counts their terms that are products of 0, 1, 2 and 3 words. `closing.circom`
+//! has the soundness argument.
 
 use super::{Polynomial, Ring as _, Transcript, Weight, Word};
 use crate::Inputs;
@@ -23,7 +32,9 @@ use smt_types::crypto::Field;
 
 /// The number of relations in a block.
 const BLOCK: usize = 36;
+/// The number of 64-bit limbs of the quotient k.
 const LIMBS_K: usize = 16;
+/// The number of coefficients of C.
 const CARRIES: usize = 36;
 
 /// The hints for the template `Closing`. `k` and `c` include offsets that make them non-negative.
@@ -73,7 +84,8 @@ pub(super) fn multipliers(numbers: &[Limbs<4>], count: usize) -> Vec<Polynomial>
 /// the same.
 #[must_use]
 pub fn carry_bits(weight: Weight) -> u32 {
-    let most = Polynomial::word(
+    // Bound the left side by giving every word and both multipliers their largest coefficients.
+    let largest_word = Polynomial::word(
         &Word::new([u64::MAX, u64::MAX, u64::MAX, (1 << 62) - 1]).unwrap_or_else(|| unreachable!()),
     );
     let random = Polynomial(vec![BigInt::from((1 << 15) - 1); 8]);
@@ -81,11 +93,12 @@ pub fn carry_bits(weight: Weight) -> u32 {
     let mut product = random.clone() * random;
     for t in weight.0 {
         left = left + product.clone() * Polynomial(vec![t.into()]);
-        product = product * most.clone();
+        product = product * largest_word.clone();
     }
     left.0.resize(CARRIES + 1, BigInt::ZERO);
     let (mut carry, mut largest_carry, mut largest) = (BigInt::ZERO, BigInt::ZERO, BigInt::ZERO);
     for size in left.0 {
+        // A coefficient of k p adds at most four products of two 64-bit limbs.
         let size = size + (BigInt::from(4) << 128);
         carry = ((carry + &size) >> 32) + 1;
         largest_carry = largest_carry.max(carry.clone());
@@ -114,7 +127,7 @@ pub struct Equation {
 }
 
 impl Equation {
-    /// Draws from the transcript the numbers from which the multipliers are built.
+    /// Draws random numbers from the transcript, one for every two multipliers.
     pub fn draw(&mut self) -> Vec<Limbs<4>> {
         let count = self.blocks() + BLOCK;
         self.transcript.squeeze(count.div_ceil(2)).into_iter().map(Fr::into_bigint).collect()
@@ -127,8 +140,8 @@ impl Equation {
     /// Draws the multipliers, and computes the hints that solve the equation.
     ///
     /// # Errors
-    /// [`Open`] if a relation is not 0 mod p. Such a relation goes unnoticed with probability
-    /// 2^-119.
+    /// [`Open`] if a relation is not 0 mod p. With a probability of at most 2^-119, the random
+    /// combination hides a false relation, and there is no error.
     pub fn close(mut self) -> Result<Closing, Box<Open>> {
         let drawn = self.draw();
         self.close_with(&drawn)
@@ -162,6 +175,7 @@ impl Equation {
     /// If limbs outside their ranges make a hint too large.
     pub fn close_with(&self, drawn: &[Limbs<4>]) -> Result<Closing, Box<Open>> {
         let left = self.left(drawn);
+        // Divide the left side at Y = 2^32 by p, rounding down. If all relations hold, `rest` is 0.
         let (p, base) = (modulus(), BigInt::from(1u64 << 32));
         let value = left.at(&base);
         let mut k: BigInt = &value / &p;
@@ -183,10 +197,11 @@ impl Equation {
         for (i, limb) in limbs.iter().enumerate() {
             quotient[2 * i] = (*limb).into();
         }
+        // Remove the offset from the polynomial again: 2^1020 is 2^60 Y^30.
         quotient[30] -= BigInt::from(1u64 << 60);
 
-        // Subtract k p and the remainder, in digits of 32 bits. The difference is then 0 at Y =
-        // 2^32, so it divides exactly by Y - 2^32.
+        // Subtract k p and the remainder, in digits of 32 bits. The difference is then 0 at
+        // Y = 2^32, so it divides exactly by Y - 2^32.
         let modulus = Polynomial::word(&Word::new(Fq::MODULUS.0).unwrap_or_else(|| unreachable!()));
         let mut difference = left - Polynomial(quotient) * modulus;
         difference.0.resize(CARRIES + 1, BigInt::ZERO);
@@ -224,7 +239,8 @@ impl Closing {
         inputs
     }
 
-    /// Absorbs the hints k and C into the transcript, and draws the point y.
+    /// Absorbs the hints k and C into the transcript, and draws the point y. The limbs of k are
+    /// packed three to a field element, as in the circuit.
     pub fn point(transcript: &mut Transcript, k: &[u64; LIMBS_K], c: &[Fr]) -> Fr {
         let packs = k.chunks(3).map(|limbs| Fr::from(BigUint::from_slice(&halves(limbs))));
         let section: Vec<Fr> = packs.chain(c.iter().copied()).collect();

@@ -1,14 +1,23 @@
-//! Computes the hints with which a circuit evaluates vk_x = IC0 + h IC1. IC0 and IC1 are points of
-//! a Groth16 verifying key, and h is the public input.
+//! Computes vk_x = IC0 + h IC1 for the circuit that verifies a Groth16 proof. IC0 and IC1 are curve
+//! points of the verifying key, and h is the public input.
 //!
-//! The circuit uses the comb method. It writes h as an odd number with *digits* of +1 or -1,
-//! arranged in 8 *teeth* of `columns` digits each. Two *tables* of 8 precomputed points each cover
-//! four teeth. For each column, the circuit doubles an accumulator and adds one entry of each
-//! table. The accumulator starts at a fixed point O, so the *last point*, IC0 - 2^columns O, is
-//! added at the end. The result is given as (U, V) = (-x / y, 1 / y).
+//! The prover supplies the slope and the result of every point addition as extra inputs, called
+//! *hints*. Each number is passed as a *word*, an integer that stands for an element of the base
+//! field Fp. The circuit only checks *relations*, formulas over the words that must be 0 mod p.
 //!
-//! Coordinates and slopes are passed as *words*, integers that stand for elements of the base
-//! field. The header of `comb.circom` has the soundness argument.
+//! The multiplication by h uses the comb method:
+//!
+//! 1. h is made odd, and written in binary with the *digits* +1 and -1 instead of 1 and 0.
+//! 2. The digits are cut into 8 rows, called *teeth*, of `columns` digits each.
+//! 3. Two *tables* hold precomputed multiples of IC1, each for four teeth. A column's four digits
+//!    have 16 combinations, but half are the negatives of the others, so a table has 8 points.
+//! 4. For each column, highest first, an accumulator is doubled and one entry of each table is
+//!    added to it.
+//!
+//! The relations cannot check an addition of two equal points. To rule that out, the accumulator
+//! starts at a fixed point O that is unrelated to the key. At the end, adding the *last point*,
+//! IC0 - 2^columns O, removes O again. The result (x, y) is given as (U, V) = (-x / y, 1 / y), the
+//! form that the pairing needs. The header of `comb.circom` has the soundness argument.
 
 use super::relation::inputs;
 use super::{Claim, Closing, Ring, Transcript, Weight, Word};
@@ -89,6 +98,7 @@ impl Comb {
         if *d > all || !d.bit(0) {
             return None;
         }
+        // With n bits b_i, the digits 2 b_i - 1 represent 2 b - (2^n - 1). Solve this for b.
         let b = (if negative { all - d } else { all + d }) >> 1u32;
         let bits = (0..8 * columns as u64).map(|i| u8::from(b.bit(i))).collect();
         let h = Fr::from(d.clone());
@@ -134,18 +144,21 @@ impl Comb {
             let bit = |tooth: usize| {
                 i64::from(self.bits[self.columns * (4 * table + tooth) + self.columns - 1 - column])
             };
+            // The table holds only the sums whose first digit is -1. If that digit is +1, flip the
+            // other three bits (this formula is XOR), and negate the entry's y below.
             let digits = [1, 2, 3].map(|tooth| bit(tooth) + bit(0) - 2 * bit(tooth) * bit(0));
             let mut sum: Option<[T; 2]> = None;
             for index in 0..8 {
-                let share = |i: usize| if index >> i & 1 == 1 { digits[i] } else { 1 - digits[i] };
-                let share: i64 = (0..3).map(share).product();
-                if share == 0 {
+                let selector =
+                    |i: usize| if index >> i & 1 == 1 { digits[i] } else { 1 - digits[i] };
+                let selector: i64 = (0..3).map(selector).product();
+                if selector == 0 {
                     continue;
                 }
                 let [x, y] = self.point(8 * table + index);
                 let times =
                     |factor: i64, part: T| if factor == 1 { part } else { T::small(factor) * part };
-                let term = [times(share, x), times(share * (1 - 2 * bit(0)), y)];
+                let term = [times(selector, x), times(selector * (1 - 2 * bit(0)), y)];
                 sum = Some(match sum {
                     None => term,
                     Some([x, y]) => {
@@ -154,7 +167,7 @@ impl Comb {
                     }
                 });
             }
-            sum.unwrap_or_else(|| unreachable!("the shares sum up to 1"))
+            sum.unwrap_or_else(|| unreachable!("the selectors sum up to 1"))
         })
     }
 
@@ -174,8 +187,8 @@ impl Comb {
     /// Computes the hints like `words`, but lets a test choose the slopes as an attacker would. All
     /// later words are computed from the chosen slopes.
     ///
-    /// `choose` receives the index of the slope's word and the correct slope. The latter is `None`
-    /// if the two points have the same x. If the points are equal, the relations accept any slope.
+    /// `choose` receives the index of the slope's word and the correct slope, which is `None` if
+    /// the two points have the same x. If the points are equal, the relations accept any slope.
     #[must_use]
     pub fn words_from(
         &self,
@@ -196,6 +209,8 @@ impl Comb {
         };
         for column in 0..self.columns {
             let [first, second] = self.entries::<Fq>(column);
+            // Compute 2 acc + first as (acc + first) + acc, with the slopes l and m. This does not
+            // need the y coordinate of the intermediate sum.
             let l = slope(acc, first, out.len())?;
             let x = l.square() - acc[0] - first[0];
             let m = (x - acc[0]).inverse().map(|inverse| -l - acc[1].double() * inverse);
@@ -216,6 +231,9 @@ impl Comb {
 impl Claim for Comb {
     const TAG: u64 = 3;
 
+    /// Returns the relations that check the hints in `words`, one relation per word. Each column
+    /// has five for doubling and adding the first entry, and three for adding the second entry.
+    /// Three more add the last point, and the final two check V and U.
     fn relations<T: Ring>(&self, words: &[T]) -> Vec<T> {
         let origin = comb_origin();
         let mut acc = [T::constant(origin.x), T::constant(origin.y)];
@@ -261,6 +279,9 @@ impl Claim for Comb {
         honest.relations(&words).into_iter().fold(Weight::default(), |sum, weight| sum + weight)
     }
 
+    /// Returns the Fiat-Shamir transcript from which the circuit draws its challenges. It absorbs
+    /// everything that the relations depend on: first the key, and then the hints, h and its
+    /// digits.
     fn transcript(&self, words: &[Word]) -> Transcript {
         let mut transcript = Transcript::new(Self::TAG);
         transcript.absorb(&self.key.iter().flat_map(Word::limbs).map(Fr::from).collect::<Vec<_>>());
@@ -271,6 +292,8 @@ impl Claim for Comb {
         transcript
     }
 
+    /// Returns all inputs of the template `Comb`. `closing` holds the extra hints for the equation
+    /// with which the circuit checks all relations at once.
     fn inputs(&self, words: &[Word], closing: &Closing) -> Inputs {
         let mut out = inputs(words, closing);
         let bits = self.bits.iter().map(|bit| Field::from_u64(u64::from(*bit))).collect();

@@ -1,7 +1,12 @@
-//! The representation of Fp12 that the circuits use, and conversions from and to that of arkworks.
+//! Converts between two representations of Fp12, the extension field in which BN254's pairing is
+//! computed. The prover needs this to prepare the inputs of the circuit that verifies a proof.
 //!
-//! An element is a polynomial in w of degree below 12, modulo M = w^12 - 18 w^6 + 82. The imaginary
-//! unit of Fp2 is u = w^6 - 9.
+//! In the circuit, an element is a polynomial in w with 12 coefficients in Fp, modulo
+//! M = w^12 - 18 w^6 + 82.
+//!
+//! arkworks uses a tower of fields instead, which amounts to 6 coefficients in Fp2. The half `c0`
+//! holds those of w^0, w^2 and w^4, and the half `c1` those of w^1, w^3 and w^5. The imaginary unit
+//! of Fp2 is u = w^6 - 9. So the term (a + b u) w^k equals (a - 9 b) w^k + b w^(k+6).
 
 use super::{Ring, Word};
 use ark_bn254::{Fq, Fq2, Fq6, Fq12};
@@ -39,9 +44,11 @@ pub(super) fn line([l, n]: [Fq2; 2], [u, v]: [Fq; 2]) -> Fq12 {
     out
 }
 
-/// Returns the Frobenius maps x^p, x^(p^2) and x^(p^3) as linear maps on the coefficients c of x.
-/// For each map and each j, the result holds the factors of `c[j]` and of `c[(j + 6) mod 12]` in
-/// the image's coefficient of w^j.
+/// Returns the constants with which the circuit computes the Frobenius maps x^p, x^(p^2) and
+/// x^(p^3).
+///
+/// Each map is linear in the coefficients c of x. Coefficient j of the image is
+/// `a * c[j] + b * c[(j + 6) % 12]`, and the result holds `[a, b]` for each map and each j.
 pub(super) fn images() -> [[[Fq; 2]; 12]; 3] {
     let image = |power: usize, k: usize| {
         let mut unit = [Fq::ZERO; 12];
@@ -55,8 +62,9 @@ pub(super) fn images() -> [[[Fq; 2]; 12]; 3] {
     })
 }
 
-/// A polynomial in w that is not reduced modulo M. The identities of the pairing equation are built
-/// in this ring, so that their quotient by M can be computed.
+/// A polynomial in w that is not reduced modulo M, lowest coefficient first. To prove an equation
+/// in Fp12, the prover shows that the difference of its sides is a multiple of M. It uses this type
+/// to compute the quotient.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Unreduced(Vec<Fq>);
 

@@ -1,7 +1,9 @@
-//! The hints and relations with which a circuit checks that points are in G1.
+//! Computes the inputs with which the circuit that verifies a Groth16 proof checks that the proof's
+//! points A and C are in G1, the curve y^2 = x^3 + 3.
 //!
-//! A point (x, y) is represented as (U, V) = (-x / y, 1 / y), and infinity as (0, 0). Each number
-//! is passed as a *word*, an integer that stands for an element of the base field.
+//! A point (x, y) is represented as (U, V) = (-x / y, 1 / y), the form that the pairing needs, and
+//! infinity as (0, 0). Divided by y^3, the curve's equation becomes V + U^3 - 3 V^3 = 0. Each
+//! number is passed as a *word*, an integer that stands for an element of the base field.
 
 use super::{Claim, Ring, Word};
 use ark_bn254::{Fq, G1Affine};
@@ -14,7 +16,7 @@ use ark_ff::Field as _;
 pub struct G1Points;
 
 impl G1Points {
-    /// Returns the four words of a point.
+    /// Returns the words U, V, U^2 and V^2 of a point.
     #[must_use]
     pub fn words(point: &G1Affine) -> [Word; 4] {
         // No point of G1 has y = 0, because the group's order is an odd prime. So the defaults
@@ -35,6 +37,8 @@ impl G1Points {
 impl Claim for G1Points {
     const TAG: u64 = 1;
 
+    /// Returns three values for each point, which are all 0 if the point is valid. Two check the
+    /// squares of U and V, and the third is the curve's equation.
     fn relations<T: Ring>(&self, words: &[T]) -> Vec<T> {
         let point = |w: &[T]| {
             let [u, v, uu, vv] = [w[0].clone(), w[1].clone(), w[2].clone(), w[3].clone()];

@@ -1,20 +1,41 @@
-//! Groth16's pairing equation, written as polynomial identities that a circuit can check. The
-//! header of `miller.circom` has the soundness argument.
+//! Writes Groth16's pairing equation as polynomial identities, which a circuit can check cheaply.
+//! The prover uses this to compute *hints*, the intermediate results that it passes to the circuit.
 //!
-//! Fp12 is represented by polynomials in w modulo M = w^12 - 18 w^6 + 82. The product of the Miller
-//! loops is f = Miller(-A, B) Miller(vk_x, gamma) Miller(C, delta) T, where T = Miller(alpha,
-//! beta). Instead of the final exponentiation, the prover supplies c, its inverse c', and i in {0,
-//! 1, 2} such that f w^(2i) = c^e for a fixed exponent e.
+//! # The equation
 //!
-//! The prover also *commits* to the loop's value after every second step. Each committed value
-//! gives an *identity*, a polynomial that must be 0 modulo M. A random combination of all
-//! identities must equal Q M for a quotient Q, and the circuit checks this at a random point z.
+//! A pairing is a Miller loop followed by a final exponentiation. The loop has one *step* for each
+//! *digit* (-1, 0 or 1) of a fixed number. A step squares a running value in the field Fp12, and
+//! multiplies it by one or two *lines*. The lines are derived from the pairing's point of G2, and
+//! evaluated at its point of G1. An element of Fp12 is a polynomial in w modulo
+//! M = w^12 - 18 w^6 + 82.
+//!
+//! A proof (A, B, C) is valid if the final exponentiation maps this product to 1:
+//!
+//! `f = Miller(-A, B) Miller(vk_x, gamma) Miller(C, delta) T`
+//!
+//! Here `T = Miller(alpha, beta)`, gamma and delta come from the verifying key, and vk_x is
+//! computed from the key and the public input.
+//!
+//! The circuit avoids the final exponentiation. Instead, the prover supplies an element c, its
+//! inverse c', and i in {0, 1, 2} such that `f w^(2i) = c^e` for a fixed exponent e. These exist
+//! only if the proof is valid.
+//!
+//! # The identities
+//!
+//! The circuit also avoids reducing products modulo M. The prover supplies the loop's reduced value
+//! after every second step, which is called a *committed* value. The unreduced result of the two
+//! steps minus that value is an *identity*: a polynomial that must be 0 modulo M.
+//!
+//! So a random combination of all identities must equal Q M, for a quotient Q that the prover
+//! supplies. The circuit checks this at a random point w = z. The header of `miller.circom` has the
+//! soundness argument.
 //!
 //! The formulas are written once and evaluated in three rings:
 //!
-//! - Over Fp at z, they give the intermediate values, which the prover supplies as hints.
-//! - Over integer polynomials in Y, they give the relations that define those values.
-//! - Over polynomials in w, with z = w, they give the identities from which Q is computed.
+//! - Over polynomials in w, they give the identities from which Q is computed.
+//! - Over Fp at z, they give the intermediate values, which become hints.
+//! - Over numbers that are split into limbs, they give the *relations*, the congruences mod p with
+//!   which the circuit checks these hints.
 
 use super::fp12::{self, Unreduced};
 use super::{Ring, TwistLines};
@@ -59,10 +80,13 @@ pub(super) struct Identities<T> {
 /// Frobenius maps.
 pub(super) struct Constants {
     gamma: Lines,
+    /// For each of the maps x^p, x^(p^2) and x^(p^3) and each k, the factors by which x's
+    /// coefficients k and (k + 6) mod 12 contribute to the image's coefficient k.
     images: [[[Fq; 2]; 12]; 3],
 }
 
 impl Constants {
+    /// Computes the constants for the loop that `lines` describes. Gamma is always G2's generator.
     pub(super) fn new(lines: &TwistLines) -> Constants {
         let generator = G2Affine::generator();
         let gamma = lines.lines([generator.x, generator.y], |_, slope| slope).unwrap_or_default();
@@ -71,6 +95,7 @@ impl Constants {
     }
 }
 
+/// Evaluates a polynomial from its coefficients and the precomputed powers of the argument.
 fn value_at<T: Ring>(coefficients: &[T], powers: &[T]) -> T {
     let terms = coefficients
         .iter()
@@ -80,9 +105,11 @@ fn value_at<T: Ring>(coefficients: &[T], powers: &[T]) -> T {
 }
 
 impl<T: Ring> Terms<T> {
-    /// Evaluates all identities and Q M at `z`. `define` is called with each intermediate result,
-    /// in the circuit's order, and returns the value to continue with. This lets a caller record
-    /// the result as a hint, or replace it with a hint and record the relation between the two.
+    /// Evaluates all identities and Q M at `z`. `shape` gives the digits of the loop.
+    ///
+    /// `define` is called with each intermediate result, in the circuit's order, and returns the
+    /// value to continue with. So a caller can record the result as a hint. Or it can substitute
+    /// the hint, and record the relation that the result and the hint are equal.
     pub(super) fn identities(
         &self,
         shape: &TwistLines,
@@ -90,6 +117,7 @@ impl<T: Ring> Terms<T> {
         z: &T,
         define: &mut dyn FnMut(T) -> T,
     ) -> Identities<T> {
+        // `low` holds z^0 to z^11, and `high` holds the powers of z^12.
         let mut low = vec![T::small(1), z.clone()];
         for i in 2..12 {
             low.push(define(low[i - 1].clone() * z.clone()));
@@ -108,11 +136,15 @@ impl<T: Ring> Terms<T> {
         let committed: Vec<T> =
             self.committed.chunks(12).map(|f| define(value_at(f, &low))).collect();
 
+        // Evaluate Q in groups of 12 coefficients, and multiply it by M.
         let rows: Vec<T> = self.quotient.chunks(12).map(|row| value_at(row, &low)).collect();
         let q = define(value_at(&rows, &high));
         let small = T::small;
         let multiple = q * (high[1].clone() - small(18) * low[6].clone() + small(82));
 
+        // At a point (U, V), a line with slope l and intercept n is 1 + l U w + n V w^3. Both l and
+        // n have a real and an imaginary part, and the imaginary unit is w^6 - 9. For each point,
+        // precompute the factors of these four parts.
         let nine = |power: usize| small(9) * low[power].clone();
         let powers =
             [low[1].clone(), low[7].clone() - nine(1), low[3].clone(), low[9].clone() - nine(3)];
@@ -122,6 +154,8 @@ impl<T: Ring> Terms<T> {
             .map(|point| (0..4).map(|k| define(point[k / 2].clone() * powers[k].clone())).collect())
             .collect();
 
+        // Compute c'^p, c^(p^2) and c'^(p^3). With the powers of c and c' that the loop multiplies
+        // in, their product is c^-e.
         let images: Vec<T> = (0..3)
             .map(|i| {
                 let root = &self.roots[(i + 1) % 2];
@@ -133,10 +167,11 @@ impl<T: Ring> Terms<T> {
             })
             .collect();
 
+        // Run the three Miller loops together, with one running value.
         let mut list = Vec::new();
-        let mut now = roots[1].clone();
+        let mut running = roots[1].clone();
         let mut line = 0;
-        let through = |now: T, pair: usize, line: usize| {
+        let times_line = |running: T, pair: usize, line: usize| {
             let coefficients: Vec<T> = match pair {
                 0 => self.lines[4 * line..][..4].to_vec(),
                 1 => constants.gamma[line]
@@ -146,42 +181,45 @@ impl<T: Ring> Terms<T> {
                     .collect(),
                 _ => self.key[12 + 4 * line..][..4].to_vec(),
             };
-            now * (small(1) + value_at(&coefficients, &points[pair]))
+            running * (small(1) + value_at(&coefficients, &points[pair]))
         };
         let digits = shape.digits();
         for (step, digit) in digits.iter().enumerate() {
-            let square = now.clone() * now;
-            now = define(match digit {
+            let square = running.clone() * running;
+            running = define(match digit {
                 1 => square * roots[1].clone(),
                 -1 => square * roots[0].clone(),
                 _ => square,
             });
-            let ends = step % 2 == 1 || step + 1 == digits.len();
+            let is_committed = step % 2 == 1 || step + 1 == digits.len();
+            // Each of the three loops has one line for the digit 0, and two lines otherwise.
             let last = if *digit == 0 { 2 } else { 5 };
             for i in 0..=last {
-                let next = through(now, i % 3, line + i / 3);
-                if ends && i == last {
+                let next = times_line(running, i % 3, line + i / 3);
+                if is_committed && i == last {
                     let f = committed[step / 2].clone();
                     list.push(next - f.clone());
-                    now = f;
+                    running = f;
                 } else {
-                    now = define(next);
+                    running = define(next);
                 }
             }
             line += (last + 1) / 3;
         }
+        // Multiply by the lines that follow the last step.
         for i in line..shape.count() {
             for pair in 0..3 {
-                now = define(through(now, pair, i));
+                running = define(times_line(running, pair, i));
             }
         }
         let [first, second, third] = [0, 1, 2].map(|i: usize| images[i].clone());
-        now = define(now * t * first);
-        now = define(now * second * third);
+        running = define(running * t * first);
+        running = define(running * second * third);
+        // The last two identities are f w^(2i) c^-e = 1 and c c' = 1. `shift` is w^(2i).
         let [one, two] = self.factor;
         let shift =
             small(1 - one - two) + small(one) * low[2].clone() + small(two) * low[4].clone();
-        let claim = now * shift - small(1);
+        let claim = running * shift - small(1);
         list.push(if self.base { small(0) } else { claim });
         let [c, inverse] = roots;
         list.push(c * inverse - small(1));
@@ -189,8 +227,8 @@ impl<T: Ring> Terms<T> {
     }
 }
 
-/// Computes the quotient Q for the random factors `rho`, and returns whether all identities hold.
-/// If they do not, Q is the quotient of a division with a remainder.
+/// Combines the identities with the random factors `rho`, and divides the result by M. Returns the
+/// coefficients of the quotient Q, and whether the remainder is 0, as it is if all identities hold.
 pub(super) fn quotient(
     terms: &Terms<Fq>,
     shape: &TwistLines,
@@ -220,37 +258,38 @@ pub(super) fn quotient(
 /// Runs the Miller loop over `pairs`, each a point of G1 with the lines of a point of G2. The loop
 /// starts at c', and multiplies by c' at each digit 1 and by c at each digit -1.
 ///
-/// Returns the values to commit and the complete product. A value is committed after every second
-/// step, and after the last step but before the lines that follow it.
+/// Returns the values to commit, and the complete product. A value is committed after every second
+/// step, and after the last step. The complete product also includes the two extra lines with which
+/// BN254's loop ends.
 pub(super) fn values(
     shape: &TwistLines,
     pairs: &[([Fq; 2], &Lines)],
     [c, inverse]: [Fq12; 2],
 ) -> (Vec<Fq12>, Fq12) {
-    let mut now = inverse;
+    let mut running = inverse;
     let mut line = 0;
     let mut out = Vec::new();
-    let multiply_by_lines = |now: &mut Fq12, line: &mut usize| {
+    let multiply_by_lines = |running: &mut Fq12, line: &mut usize| {
         for (point, lines) in pairs {
-            *now *= fp12::line(lines[*line], *point);
+            *running *= fp12::line(lines[*line], *point);
         }
         *line += 1;
     };
     for (step, digit) in shape.digits().iter().enumerate() {
-        now.square_in_place();
-        multiply_by_lines(&mut now, &mut line);
+        running.square_in_place();
+        multiply_by_lines(&mut running, &mut line);
         if *digit != 0 {
-            multiply_by_lines(&mut now, &mut line);
-            now *= if *digit == 1 { inverse } else { c };
+            multiply_by_lines(&mut running, &mut line);
+            running *= if *digit == 1 { inverse } else { c };
         }
         if step % 2 == 1 || step + 1 == shape.digits().len() {
-            out.push(now);
+            out.push(running);
         }
     }
     while line < shape.count() {
-        multiply_by_lines(&mut now, &mut line);
+        multiply_by_lines(&mut running, &mut line);
     }
-    (out, now)
+    (out, running)
 }
 
 #[cfg(test)]

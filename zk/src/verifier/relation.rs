@@ -1,9 +1,14 @@
-//! The trait for claims that a circuit checks about elements of BN254's base field Fp.
+//! The common interface of the parts of the circuit that verifies a Groth16 proof. Each part checks
+//! a *claim* about elements of BN254's base field Fp, such as "these points are on the curve". The
+//! trait computes the inputs with which a prover convinces the circuit of the claim.
 //!
-//! A *word* is an integer that stands for an element of Fp. A *relation* is a formula in words that
-//! must be 0 mod p. Relations are written once, for every ring in which they are evaluated. The
-//! circuit checks all of them with one *closing equation*, whose random factors come from a
-//! Fiat-Shamir transcript.
+//! An element of Fp is passed as a *word*, an integer of four 64-bit limbs. A *relation* is a
+//! formula over words that must be 0 mod p. Relations are generic over a `Ring`, so that one
+//! definition yields their values, their polynomials over the limbs, and bounds on their size.
+//!
+//! The circuit checks all relations at once with the *closing equation*, which states that a random
+//! combination of them is a multiple of p. The random factors come from a Fiat-Shamir transcript.
+//! The prover supplies the quotient and the carries as extra inputs, called *hints*.
 
 use super::{Closing, Equation, Open, Polynomial, Ring, Transcript, Weight, Word};
 use crate::Inputs;
@@ -24,8 +29,9 @@ pub trait Claim {
         self.relations(&values).iter().all(|value| *value == Fq::from(0u8))
     }
 
-    /// Returns the total weight of the relations for this number of words. The weight bounds the
-    /// coefficients in the closing equation.
+    /// Returns the total weight of the relations for this number of words. The weight counts the
+    /// terms that are products of 0, 1, 2 and 3 words, and so bounds the coefficients in the
+    /// closing equation.
     fn weight(&self, words: usize) -> Weight {
         let words = vec![Weight([0, 1, 0, 0]); words];
         self.relations(&words).into_iter().fold(Weight::default(), Weight::add)
@@ -46,7 +52,8 @@ pub trait Claim {
     /// Computes the hints that solve the claim's closing equation.
     ///
     /// # Errors
-    /// [`Open`] if the claim is false. The error holds the hints that come nearest to a solution.
+    /// [`Open`] if the claim is false. For tests, the error holds hints that solve the equation up
+    /// to a remainder.
     fn close(&self, words: &[Word]) -> Result<Closing, Box<Open>> {
         self.equation(words, &words.iter().map(Polynomial::word).collect::<Vec<_>>()).close()
     }
@@ -58,7 +65,8 @@ pub trait Claim {
     }
 }
 
-/// Returns the inputs that the circuit of every claim has: `word`, `k`, `c` and `y`.
+/// Returns the inputs that the circuit of every claim has: the words' limbs (`word`), and the
+/// closing equation's quotient (`k`), carries (`c`) and evaluation point (`y`).
 pub(super) fn inputs(words: &[Word], closing: &Closing) -> Inputs {
     let limbs = words.iter().flat_map(Word::limbs).map(Field::from_u64).collect();
     closing.after(Inputs(vec![("word", limbs)]))

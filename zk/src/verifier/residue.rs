@@ -1,9 +1,20 @@
-//! Computes the witness that replaces the pairing's final exponentiation in a circuit.
+//! Computes the witness that lets a circuit verify a Groth16 proof without the pairing's expensive
+//! final exponentiation.
 //!
-//! Let f be the product of the Miller loops, and w the generator of Fp12 over Fp. The witness is an
-//! element c and a number i in {0, 1, 2} such that f w^(2i) = c^e, where e = 6 x + 2 + p - p^2 +
-//! p^3 and x is BN254's parameter. Two *flags* encode i: one for i = 1 and one for i = 2. The
-//! header of `miller.circom` explains why this suffices, and why such a witness exists.
+//! The first half of the pairings, their Miller loops, yields a product f in the field Fp12. The
+//! proof is valid if the final exponentiation gives `f^((p^12 - 1) / r) = 1`. Here p is the modulus
+//! of BN254's base field, and r is the order of its groups.
+//!
+//! Instead, the prover supplies an element c and a number i in {0, 1, 2} such that
+//! `f w^(2i) = c^e`, where:
+//!
+//! - `e = 6 x + 2 + p - p^2 + p^3`, and x is BN254's parameter. This is a multiple of r, so the
+//!   final exponentiation would map c^e to 1.
+//! - w is the generator of Fp12 over Fp. Because 3 divides e, only a cube can have an e-th root,
+//!   and the factor w^(2i) turns f into a cube.
+//!
+//! Two *flags* encode i: one is set for i = 1, and the other for i = 2. The header of
+//! `miller.circom` has the full argument.
 
 use ark_bn254::{Config, Fq, Fq12, Fr};
 use ark_ec::bn::BnConfig as _;
@@ -66,8 +77,9 @@ pub(super) fn residue(f: Fq12) -> Option<(Fq12, [i64; 2])> {
     Some((c, flags))
 }
 
-/// Computes c for a shortened Miller loop over the number `d` instead of 6 x + 2, for tests. This
-/// needs d + p - p^2 + p^3 to be coprime to p^12 - 1, and then every `f` has such a root.
+/// Computes c for tests, whose shortened Miller loop runs over the number `d` instead of 6 x + 2.
+/// If the exponent d + p - p^2 + p^3 is coprime to p^12 - 1, every `f` has a root c. Otherwise this
+/// returns `None`.
 #[must_use]
 pub(super) fn residue_of_few(f: Fq12, d: u64) -> Option<Fq12> {
     let order = BigUint::from(Fq::MODULUS).pow(12) - 1u8;

@@ -1,7 +1,13 @@
-//! The rings in which the verifier circuit's relations are evaluated.
+//! The number types in which the prover evaluates the formulas of the circuit that verifies a
+//! Groth16 proof.
 //!
-//! A *word* is an integer of four 64-bit limbs that stands for an element of the base field Fp. A
-//! *relation* is a formula in words that must be 0 mod p.
+//! That circuit emulates BN254's base field Fp. A *word* is an integer of four 64-bit limbs that
+//! stands for an element of Fp, and a *relation* is a formula over words that must be 0 mod p. Each
+//! relation is written once, for any `Ring`:
+//!
+//! - `Fq`, arkworks' type for Fp, tells whether the relation holds.
+//! - `Polynomial` computes on the limbs without carrying, as the circuit does.
+//! - `Weight` bounds how large the coefficients of that polynomial can get.
 
 use super::Word;
 use ark_bn254::Fq;
@@ -43,6 +49,7 @@ impl Polynomial {
         self.0.iter().rev().fold(BigInt::ZERO, |sum, coefficient| sum * y + coefficient)
     }
 
+    /// Adds `other` if `sign` is 1, and subtracts it if `sign` is -1.
     fn combine(mut self, other: &Polynomial, sign: i8) -> Polynomial {
         let size = self.0.len().max(other.0.len());
         self.0.resize(size, BigInt::ZERO);
@@ -85,6 +92,7 @@ impl Ring for Polynomial {
         Polynomial(vec![value.into()])
     }
 
+    /// Uses limb i as the coefficient of Y^(2i), because a limb has 64 bits and Y stands for 2^32.
     fn word(word: &Word) -> Polynomial {
         let mut out = vec![BigInt::ZERO; 7];
         for (i, limb) in word.limbs().into_iter().enumerate() {
@@ -97,8 +105,8 @@ impl Ring for Polynomial {
 /// The weight of a formula, from which the circuit bounds the formula's coefficients.
 ///
 /// Expand the formula into terms, each an integer times a product of 0 to 3 words. Element i is the
-/// sum of the absolute values of those integers, over the terms with i words. For example, 3 a b -
-/// 2 c - d + 5 has the weight `[5, 3, 3, 0]`.
+/// sum of the absolute values of those integers, over the terms with i words. For example,
+/// 3 a b - 2 c - d + 5 has the weight `[5, 3, 3, 0]`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Weight(pub [u64; 4]);
 
@@ -119,6 +127,8 @@ impl Sub for Weight {
 
 impl Mul for Weight {
     type Output = Weight;
+    /// Returns the weight of a product of two formulas. A term with i words times a term with j
+    /// words has i + j words. Panics above three words, which the circuit's bounds do not cover.
     fn mul(self, other: Weight) -> Weight {
         let mut out = [0; 4];
         for (i, a) in self.0.iter().enumerate() {

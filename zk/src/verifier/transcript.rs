@@ -1,18 +1,27 @@
-//! The Fiat-Shamir transcript of the verifier circuit: a Poseidon sponge with a state of 17
-//! elements and circomlib's parameters.
+//! The Fiat-Shamir transcript of the circuit that verifies a Groth16 proof.
 //!
-//! This code follows the Poseidon paper directly, while the circuit computes the partial rounds as
-//! a recurrence.
+//! That circuit derives its random challenges by hashing the prover's inputs. Later inputs depend
+//! on the challenges, so the prover computes the same hashes here.
+//!
+//! The hash is a Poseidon sponge with a state of 17 elements and circomlib's parameters. This code
+//! follows the Poseidon paper directly, while the circuit computes the partial rounds with an
+//! equivalent recurrence.
 
 use ark_bn254::Fr;
 use ark_ff::{BigInt, Field as _, PrimeField, Zero};
 use std::sync::OnceLock;
 
+/// The number of field elements in the state.
 const WIDTH: usize = 17;
+/// The number of elements that are absorbed or squeezed per permutation.
 const RATE: usize = 16;
+/// The number of full rounds, which apply the S-box to every element. Half of them come before the
+/// partial rounds, and half after.
 const FULL: usize = 8;
+/// The number of partial rounds, which apply the S-box only to the first element.
 const PARTIAL: usize = 68;
 
+/// Poseidon's round constants and its MDS matrix.
 struct Constants {
     rounds: Vec<[Fr; WIDTH]>,
     matrix: [[Fr; WIDTH]; WIDTH],
@@ -21,14 +30,18 @@ struct Constants {
 /// The self-shrinking 80-bit Grain LFSR that generates Poseidon's constants, as the paper's
 /// appendix specifies. It is seeded for a 254-bit prime field and the S-box x^5.
 struct Grain {
+    /// The shift register, as a ring buffer whose oldest bit is at the index `at`.
     bits: [bool; 80],
     at: usize,
 }
 
 impl Grain {
+    /// Seeds the register with Poseidon's parameters and discards 160 bits, as the paper specifies.
     fn new() -> Grain {
         let mut bits = [false; 80];
         let mut at = 0;
+        // Pairs of a value and its size in bits: the kind of field, the kind of S-box, the field's
+        // bits, the width, the full rounds, the partial rounds, and a padding of ones.
         let sizes =
             [(1u64, 2), (0, 4), (254, 12), (17, 12), (8, 10), (68, 10), ((1 << 30) - 1, 30)];
         for (value, size) in sizes {
@@ -44,6 +57,7 @@ impl Grain {
         grain
     }
 
+    /// Advances the register by one bit, and returns the new bit.
     fn step(&mut self) -> bool {
         let bit = [62, 51, 38, 23, 13, 0]
             .iter()
@@ -53,7 +67,8 @@ impl Grain {
         bit
     }
 
-    /// Draws a 254-bit number, highest bit first.
+    /// Draws a 254-bit number, highest bit first. Of each pair of bits from the register, the
+    /// second is used only if the first is 1, which is called self-shrinking.
     fn number(&mut self) -> BigInt<4> {
         let mut limbs = [0u64; 4];
         for i in (0..254).rev() {
@@ -71,6 +86,7 @@ impl Grain {
 }
 
 impl Constants {
+    /// Returns the constants, which are generated on the first call.
     fn get() -> &'static Constants {
         static CONSTANTS: OnceLock<Constants> = OnceLock::new();
         CONSTANTS.get_or_init(|| {
@@ -87,9 +103,9 @@ impl Constants {
                     })
                 })
                 .collect();
-            // The paper draws again if two of these numbers are equal. The first draw has no equal
-            // numbers, so it is used as it is, and the results match the test vectors of other
-            // implementations.
+            // Draw the numbers x_i and y_j for the matrix, whose entries are 1 / (x_i + y_j). The
+            // paper draws again if two numbers are equal, but that does not happen with these
+            // parameters. The results match the test vectors of other implementations.
             let drawn: [Fr; 2 * WIDTH] = std::array::from_fn(|_| {
                 let number = grain.number();
                 Fr::from_le_bytes_mod_order(&number.0.map(u64::to_le_bytes).concat())
@@ -145,6 +161,8 @@ impl Transcript {
         out
     }
 
+    /// Applies the Poseidon permutation to the state. Each round adds its constants, applies the
+    /// S-box x^5, and multiplies the state by the matrix.
     fn permute(&mut self) {
         let constants = Constants::get();
         for (round, added) in constants.rounds.iter().enumerate() {

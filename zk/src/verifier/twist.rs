@@ -1,17 +1,23 @@
-//! The hints and relations with which a circuit checks a proof's point B of G2, and the lines of
-//! B's Miller loop.
+//! Computes the inputs with which a circuit checks the point B of a Groth16 proof, and the lines
+//! that the pairing derives from B.
 //!
-//! Points are affine, on the twist of the curve. A line y = l x - n has the *slope* l and the
-//! *intercept* n. The map psi is the Frobenius map on the twist. The loop keeps a running point T:
+//! B must be in the group G2. This group lies on the *twist*, a curve whose coordinates are in the
+//! field Fp2. The map *psi* is the Frobenius map on the twist.
+//!
+//! The pairing's Miller loop multiplies B by a constant, the *loop count*, by doubling and adding.
+//! Each doubling or addition uses a line y = l x - n, with the *slope* l and the *intercept* n. The
+//! loop keeps a running point T in affine coordinates:
 //!
 //! 1. It starts at T = B.
 //! 2. For each signed *digit* of the loop count, it doubles T along a *tangent*. If the digit is
 //!    not 0, it then adds ±B along a *chord*.
 //! 3. It ends with two more chords, which add psi(B) and -psi^2(B).
 //!
-//! Numbers are passed as *words*, integers that stand for elements of Fp. A *relation* is a formula
-//! in words that must be 0 mod p, and its *weight* bounds its coefficients. The header of
-//! `twist.circom` has the soundness argument.
+//! The prover supplies all lines, and the circuit only checks them. Numbers are passed as *words*,
+//! integers that stand for elements of the base field Fp. Each check is a *relation*, a formula
+//! over words that must be 0 mod p. A relation's *weight* counts its terms with 0, 1, 2 and 3
+//! words, from which the circuit rules out overflow. The header of `twist.circom` has the soundness
+//! argument.
 
 use super::{Claim, Ring, Weight, Word};
 use ark_bn254::{Config, Fq, Fq2, G2Affine};
@@ -54,6 +60,7 @@ fn image<T: Ring>(c: Fq2, a: &Pair<T>) -> Pair<T> {
     [term(&re, 0) + term(&im, 1), term(&im, 0) - term(&re, 1)]
 }
 
+/// Reads an element of Fp2 from the two words that begin at the index `at`.
 fn pair<T: Ring>(words: &[T], at: usize) -> Pair<T> {
     [words[at].clone(), words[at + 1].clone()]
 }
@@ -65,6 +72,7 @@ fn psi2_x() -> Fq {
     (conjugate * Config::TWIST_MUL_BY_Q_X).c0
 }
 
+/// Applies psi to a point: conjugates each coordinate, and multiplies it by a constant.
 fn psi([mut x, mut y]: Point) -> Point {
     x.conjugate_in_place();
     y.conjugate_in_place();
@@ -86,12 +94,14 @@ pub struct Line {
 /// those of B's Miller loop.
 #[derive(Clone, Debug)]
 pub struct TwistLines {
+    /// The digits of the loop count (-1, 0 or 1), highest first and without the leading 1.
     digits: Vec<i8>,
+    /// Whether this is the full loop, including the two final chords.
     whole: bool,
 }
 
 impl TwistLines {
-    /// Returns the claim for the full Miller loop.
+    /// Returns the statement for the full Miller loop.
     #[must_use]
     pub fn whole() -> TwistLines {
         let mut digits = Config::ATE_LOOP_COUNT.to_vec();
@@ -102,7 +112,8 @@ impl TwistLines {
         TwistLines { digits, whole: true }
     }
 
-    /// Returns the claim for a shortened loop over `digits`, without the two final chords.
+    /// Returns the statement for a shortened loop over `digits`, without the two final chords.
+    /// Tests use it to keep their circuits small.
     #[must_use]
     pub fn steps(digits: &[i8]) -> TwistLines {
         TwistLines { digits: digits.to_vec(), whole: false }
@@ -120,7 +131,7 @@ impl TwistLines {
         self.whole
     }
 
-    /// How many lines the loop has.
+    /// Returns the number of lines in the loop, both tangents and chords.
     #[must_use]
     pub fn count(&self) -> usize {
         self.digits.len() + self.chords()
@@ -130,12 +141,19 @@ impl TwistLines {
         self.digits.iter().filter(|digit| **digit != 0).count() + 2 * usize::from(self.whole)
     }
 
-    /// Returns the number of coefficients of the quotient Q in `miller.circom`, which is 11 less
-    /// than the highest degree of any identity there.
+    /// Returns the number of coefficients of the quotient Q in `miller.circom`, for this loop.
+    ///
+    /// That circuit multiplies the lines of three Miller loops as polynomials, two digits at a
+    /// time. Q is the quotient of such products by Fp12's modulus, which has degree 12. So for
+    /// products of degree up to d, Q has d - 11 coefficients.
     #[must_use]
     pub fn quotient_words(&self) -> usize {
+        // An element of Fp12 has degree 11, and a line has degree 9. Each digit squares the
+        // product. The digit 0 then adds three lines (27), and any other six lines and an element
+        // (65).
         let step = |degree: usize, digit: &i8| 2 * degree + if *digit == 0 { 27 } else { 65 };
         let two = self.digits.chunks(2).map(|digits| digits.iter().fold(11, step));
+        // The final product has five elements, a factor of degree 4, and six lines in a full loop.
         let end = 11 + 44 + 4 + 54 * usize::from(self.whole);
         two.chain([end]).max().unwrap_or_default() - 11
     }
@@ -149,6 +167,7 @@ impl TwistLines {
     pub fn lines(&self, b: Point, bend: impl Fn(usize, Fq2) -> Fq2) -> Option<Vec<Line>> {
         let mut lines = Vec::new();
         let mut t = b;
+        // Adds `q` to T, or doubles T if `q` is `None`.
         let mut step = |q: Option<Point>| {
             let slope = match q {
                 None => (t[0].square() * Fq2::from(3u8)) * t[1].double().inverse()?,
@@ -178,7 +197,10 @@ impl TwistLines {
         Some(lines)
     }
 
-    /// Returns the circuit's words for the point `b` and its `lines`.
+    /// Returns the circuit's words for the point `b` and its `lines`, two for each element of Fp2.
+    ///
+    /// The first 12 words hold B's x, y and x^2, both coordinates of psi(B), and the x coordinate
+    /// of psi^2(B). Then each line has 6 words: its slope, its intercept and the next x of T.
     #[must_use]
     pub fn words_of(&self, b: Point, lines: &[Line]) -> Vec<Word> {
         let [x, y] = b;
@@ -236,20 +258,23 @@ fn point<T: Ring>(words: &[T]) -> Vec<T> {
     .concat()
 }
 
-/// Returns the relations of the template `Tangent`. `line` holds l, n and the next x. `before`
-/// holds l and n of the previous line, and `x` is the x coordinate of T.
+/// Returns the relations of the template `Tangent`, which doubles T. They check the next x, that
+/// the line goes through T, and that it has the tangent's slope.
+///
+/// `line` holds l, n and the next x. `before` holds l and n of the previous line, and `x` is the x
+/// coordinate of T.
 fn tangent<T: Ring>(line: &[Pair<T>; 3], before: &[Pair<T>; 2], x: &Pair<T>) -> Vec<T> {
     let [l, n, next] = line;
     [
         sub(&sub(&mul(l, l), &twice(x)), next),
-        meet(l, n, before, x),
+        passes_through(l, n, before, x),
         sub(&mul(&add(&twice(next), x), x), &twice(&mul(n, l))),
     ]
     .concat()
 }
 
-/// Returns the relations of the template `Chord`, which adds the point `q` to T. `line` holds l, n
-/// and the next x. `before` holds l and n of the previous line, and `x` is the x coordinate of T.
+/// Returns the relations of the template `Chord`, which adds the point `q` to T. They check the
+/// next x, and that the line goes through both T and `q`. The other arguments are as for `tangent`.
 fn chord<T: Ring>(
     line: &[Pair<T>; 3],
     before: &[Pair<T>; 2],
@@ -259,15 +284,22 @@ fn chord<T: Ring>(
     let [l, n, next] = line;
     [
         sub(&sub(&sub(&mul(l, l), x), &q[0]), next),
-        meet(l, n, before, x),
+        passes_through(l, n, before, x),
         sub(&sub(&mul(l, &q[0]), n), &q[1]),
     ]
     .concat()
 }
 
-/// Returns the relation that the line (l, n) goes through T, where the previous line `before`
-/// determines T's y coordinate.
-fn meet<T: Ring>(l: &Pair<T>, n: &Pair<T>, before: &[Pair<T>; 2], x: &Pair<T>) -> Pair<T> {
+/// Returns the relation that the line (l, n) goes through T, whose x coordinate is `x`.
+///
+/// T's y coordinate is not passed to the circuit. It equals n' - l' x, where (l', n') is the
+/// previous line, `before`.
+fn passes_through<T: Ring>(
+    l: &Pair<T>,
+    n: &Pair<T>,
+    before: &[Pair<T>; 2],
+    x: &Pair<T>,
+) -> Pair<T> {
     sub(&sub(&mul(&add(l, &before[0]), x), n), &before[1])
 }
 
@@ -283,10 +315,13 @@ fn end<T: Ring>(b: &[Pair<T>; 2], line: &[Pair<T>; 3]) -> (Pair<T>, Vec<T>) {
 impl Claim for TwistLines {
     const TAG: u64 = 2;
 
+    /// Returns the relations for B and then for each line, in the circuit's order. `words` has the
+    /// layout that `words_of` describes.
     fn relations<T: Ring>(&self, words: &[T]) -> Vec<T> {
         let b = [pair(words, 0), pair(words, 2)];
         let zero = || [T::small(0), T::small(0)];
         let mut out = point(words);
+        // There is no previous line yet. The stand-in (0, y) gives T the y coordinate of B.
         let mut before = [zero(), b[1].clone()];
         let mut x = b[0].clone();
         let mut at = 12;
@@ -321,6 +356,7 @@ impl Claim for TwistLines {
         out
     }
 
+    /// Returns the total weight of all relations, as the circuit counts it.
     fn weight(&self, _: usize) -> Weight {
         // The first tangent has no previous line, so its real weight is lower. The circuit gives
         // all tangents the same weight, and this count must match the circuit's.

@@ -1,9 +1,26 @@
-//! Computes all inputs of the circuit that verifies a Groth16 proof (A, B, C) for a public input h
-//! (`verifier.circom`).
+//! Computes all inputs of `verifier.circom`, the circuit that verifies a Groth16 proof (A, B, C)
+//! for a public input h. The prover needs them for each proof that a `Step` or a `Join` verifies.
 //!
-//! The inputs are *words*, integers that stand for elements of the base field Fp. The circuit
-//! checks *relations* between them, which are formulas that must be 0 mod p. It absorbs the words
-//! into a Fiat-Shamir transcript in *sections*, and draws challenges in between:
+//! The prover does the verification itself, and passes the intermediate results to the circuit as
+//! *hints*. Each is a *word*, an integer that stands for an element of the base field Fp. The
+//! circuit only checks *relations*, formulas over the words that must be 0 mod p.
+//!
+//! With the verifying key (alpha, beta, gamma, delta, IC0, IC1), a verification has these parts:
+//!
+//! 1. The *comb*, a scalar multiplication with precomputed tables, computes vk_x = IC0 + h IC1.
+//! 2. The Miller loops, the first half of a pairing, run for (-A, B), (vk_x, gamma), (C, delta) and
+//!    (alpha, beta). Each loop multiplies *lines* that are derived from its second point. The
+//!    product of all loops is f, an element of the field Fp12, written as a polynomial in w.
+//! 3. Instead of the pairing's final exponentiation, the prover supplies a *root* c, its inverse
+//!    c', and i in {0, 1, 2} such that `c^e = f w^(2i)`. The exponent e is fixed, and such a root
+//!    exists only if the proof is valid.
+//! 4. Each equation in Fp12 is an *identity*, a polynomial that must be a multiple of Fp12's
+//!    modulus. The identities are combined with random factors rho. The prover supplies the
+//!    quotient Q of that combination, and the circuit checks it at a random point z.
+//! 5. The *closing equation* checks a random combination of all relations at once.
+//!
+//! The random values come from a Fiat-Shamir transcript, which absorbs the words in four
+//! *sections*:
 //!
 //! | section | contents | drawn afterwards |
 //! | --- | --- | --- |
@@ -12,9 +29,8 @@
 //! | quotient | the quotient Q of the Miller loop's polynomial identities | a point z |
 //! | values | the intermediate values at z | the closing equation's multipliers |
 //!
-//! The *comb* computes vk_x = IC0 + h IC1. The element c, with its inverse c', replaces the final
-//! exponentiation: c^e = f w^(2i) for the product f of the Miller loops. The *closing equation*
-//! checks all relations at once, and their *weight* bounds its coefficients.
+//! The *weight* of the relations counts their terms with 0, 1, 2 and 3 words. The circuit derives
+//! bounds from it that rule out overflow in the closing equation.
 
 use super::closing::multipliers;
 use super::miller::{self, Constants, Identities, Lines, Terms};
@@ -58,26 +74,28 @@ impl Shape {
     }
 
     /// Returns the index of the first word of c in the section of points. It follows the comb's
-    /// words.
+    /// words, of which there are 8 per column and 5 at the end.
     #[must_use]
     pub fn roots(&self) -> usize {
-        self.sums() + 8 * self.columns + 5
+        self.comb_start() + 8 * self.columns + 5
     }
 
-    /// Returns the index of the comb's first word in the section of points. It follows the words of
-    /// A, C, B and B's lines.
-    fn sums(&self) -> usize {
+    /// Returns the index of the comb's first word in the section of points. Before it come 4 words
+    /// each for A and C, 12 for B, and 6 for each of B's lines. A full loop omits the last 2 words.
+    fn comb_start(&self) -> usize {
         20 + 6 * self.lines.count() - if self.lines.is_whole() { 2 } else { 0 }
     }
 
+    /// Returns the slope and the intercept of each line in the Miller loop of `point`, or `None`
+    /// for the point at infinity.
     fn lines_of(&self, point: &G2Affine) -> Option<Lines> {
         let lines = self.lines.lines([point.x()?, point.y()?], |_, slope| slope)?;
         Some(lines.iter().map(|line| [line.slope, line.intercept]).collect())
     }
 
-    /// Computes the words of a verifying key: T, the lines of delta, and the comb's tables and last
-    /// point. Returns `None` if one of the points is infinity. That includes the comb's last point,
-    /// if IC0 equals the comb's shifted starting point.
+    /// Computes the words of a verifying key: 12 for T, 4 for each line of delta, and 34 for the
+    /// comb's precomputed points. Returns `None` unless the key is for one public input. Also
+    /// returns `None` if alpha, beta, delta or one of the comb's points is infinity.
     #[must_use]
     pub fn key(&self, key: &VerifyingKey<Bn254>) -> Option<Vec<Word>> {
         let [zero, one] = key.gamma_abc_g1[..] else { return None };
@@ -94,18 +112,20 @@ impl Shape {
     }
 }
 
-/// The hash of a key's words.
+/// Hashes a verifying key's words, as the circuit does.
 #[must_use]
 pub fn key_hash(words: &[Word]) -> Fr {
     key_section(words).squeeze(1)[0]
 }
 
+/// Starts a transcript and absorbs its first section, the words of the verifying key.
 fn key_section(words: &[Word]) -> Transcript {
     let mut transcript = Transcript::new(TAG);
     transcript.absorb(&words.iter().flat_map(Word::limbs).map(Fr::from).collect::<Vec<_>>());
     transcript
 }
 
+/// Converts a point (x, y) to (U, V) = (-x / y, 1 / y), the form at which lines are evaluated.
 fn uv(point: &G1Affine) -> [Fq; 2] {
     let [u, v, ..] = G1Points::words(point).map(|word| word.value());
     [u, v]
@@ -149,9 +169,11 @@ impl Verification {
         })
     }
 
-    /// Prepares a verification of arbitrary points for a small shape, for tests. The product f is
-    /// multiplied by the value that the flags in `factor` select, even if they are not 0 or 1. Then
-    /// c is chosen as the e-th root of the result, where e is the exponent for the short loop.
+    /// Prepares a verification for a test with a shape from `Shape::few`. The proof need not be
+    /// valid, because with the short loop's exponent every product f has a root c.
+    ///
+    /// `factor` holds the flags for i. A test may pass flags other than 0 or 1, and c is then
+    /// computed to match them.
     #[must_use]
     pub fn of_few(
         shape: &Shape,
@@ -191,8 +213,8 @@ impl Verification {
         Verification::make(shape, key, proof, h, |_| Some((Fq12::ONE, [0; 2], false)))
     }
 
-    /// Prepares the inputs for the case that there is no proof to verify. The circuit then uses
-    /// h = 0.
+    /// Prepares the inputs for the case that there is no proof to verify, as in a triangle's first
+    /// `Step`. The groups' generators stand in for the proof, and the circuit uses h = 0.
     #[must_use]
     pub fn none(shape: &Shape, key: &[Word]) -> Option<Verification> {
         let proof =
@@ -219,6 +241,8 @@ impl Verification {
             key[12..key.len() - 34].chunks(4).map(|line| [pair(line), pair(&line[2..])]).collect();
         let pairs = [(uv(&-proof.a), &b), ([u, v], &gamma), (uv(&proof.c), &delta)];
 
+        // Run the loops twice: first to get f and derive c from it, and then with c multiplied in,
+        // which gives the intermediate values that the circuit checks.
         let (_, product) = miller::values(&shape.lines, &pairs, [Fq12::ONE; 2]);
         let t: [Fq; 12] = std::array::from_fn(|k| key[k].value());
         let (c, factor, base) = root(product * fp12::element(&t))?;
@@ -233,7 +257,8 @@ impl Verification {
         Some(Verification { shape: shape.clone(), key: key.to_vec(), comb, base, factor, words })
     }
 
-    /// Arranges the words, given in any ring, as the inputs of the Miller loop's identities.
+    /// Splits the section of points (`words`) and the key into the named parts from which the
+    /// identities are built. `quotient` holds the coefficients of Q.
     fn terms<T: Ring>(&self, words: &[T], quotient: &[T]) -> Terms<T> {
         let roots = self.shape.roots();
         let point = |u: usize, v: usize| [words[u].clone(), words[v].clone()];
@@ -253,8 +278,12 @@ impl Verification {
         }
     }
 
-    /// Returns all relations, including those that define the values at z, and the Miller loop's
-    /// identities.
+    /// Returns all relations in the circuit's order, and the identities evaluated at `z`.
+    ///
+    /// `words`, `quotient` and `values` are the three sections of hints. The relations check A and
+    /// C, then B and its lines, then the comb, and finally that each of `values` equals the formula
+    /// that defines it. If `values` is empty, as when only weights are computed, `z` stands in for
+    /// each value.
     fn relations<T: Ring>(
         &self,
         constants: &Constants,
@@ -263,7 +292,7 @@ impl Verification {
         z: &T,
         values: &[T],
     ) -> (Vec<T>, Identities<T>) {
-        let (lines, sums) = (&self.shape.lines, self.shape.sums());
+        let (lines, sums) = (&self.shape.lines, self.shape.comb_start());
         let mut out = G1Points.relations(&words[..8]);
         out.extend(lines.relations(&words[8..sums]));
         out.extend(self.comb.relations(&words[sums..]));
@@ -283,11 +312,13 @@ impl Verification {
         self.weight_of(&Constants::new(&self.shape.lines))
     }
 
+    /// Computes the total weight by evaluating all formulas with the weight of one word in place of
+    /// each word. The flags are set to their worst case, so that the result holds for any proof.
     fn weight_of(&self, constants: &Constants) -> Weight {
         let all = |count: usize| vec![Weight([0, 1, 0, 0]); count];
-        let most = Verification { base: false, factor: [1; 2], ..self.clone() };
+        let worst_case = Verification { base: false, factor: [1; 2], ..self.clone() };
         let quotient = all(self.shape.lines.quotient_words());
-        let (relations, identities) = most.relations(
+        let (relations, identities) = worst_case.relations(
             constants,
             &all(self.words.len()),
             &quotient,
@@ -337,6 +368,8 @@ impl Verification {
         section.extend([self.comb.h, Fr::from(flags)]);
         transcript.absorb(&section);
 
+        // Draw rho and compute Q. There is one identity for every two steps of the Miller loop, one
+        // for c^e = f w^(2i), and one for c c' = 1.
         let count = lines.digits().len().div_ceil(2) + 2;
         let mut draw =
             |transcript: &mut Transcript, count: usize, section: Section| -> Vec<Limbs<4>> {
@@ -357,6 +390,7 @@ impl Verification {
             .collect();
         transcript.absorb(&Word::elements(&quotient));
 
+        // Draw z, and record each intermediate value at z as a hint.
         let z = transcript.squeeze(1)[0].into_bigint();
         let z = random_word(attacker.challenge(Section::Quotient, 0, z));
         let mut values: Vec<Word> = Vec::new();
@@ -373,6 +407,7 @@ impl Verification {
         );
         transcript.absorb(&Word::elements(&values));
 
+        // Build the closing equation, in which each word is a polynomial over its limbs.
         let mut terms = |words: &[Word], section: Section| {
             let mut terms: Vec<Polynomial> = words.iter().map(Polynomial::word).collect();
             attacker.limbs(section, &mut terms);
@@ -427,11 +462,13 @@ impl<F: FnMut(Section, usize, Word) -> Word> Attacker for F {
     }
 }
 
+/// Reduces a non-negative integer mod p.
 fn number(value: &BigInt) -> Fq {
     Fq::from(value.magnitude().clone())
 }
 
-/// Returns the lowest 240 bits of `number` as a word.
+/// Returns the lowest 240 bits of `number` as a word. This is how the circuit derives the point z
+/// from the transcript's output.
 fn random_word(number: Limbs<4>) -> Word {
     let mut limbs = number.0;
     limbs[3] &= (1 << 48) - 1;

@@ -1,4 +1,8 @@
-//! *Words*, the form in which the circuits take elements of BN254's base field Fp.
+//! *Words*, the form in which elements of BN254's base field Fp are passed to the circuit that
+//! verifies a Groth16 proof.
+//!
+//! A proof's coordinates are in Fp, but the circuit computes in the slightly smaller scalar field
+//! Fr. So it receives each coordinate as an integer that is split into four limbs.
 
 use ark_bn254::{Fq, Fr};
 use ark_ff::{BigInt as Limbs, BigInteger as _, PrimeField};
@@ -16,7 +20,7 @@ impl Word {
         (limbs[3] >> 62 == 0).then_some(Word(limbs))
     }
 
-    /// The limbs, lowest first.
+    /// Returns the limbs, lowest first.
     #[must_use]
     pub fn limbs(&self) -> [u64; 4] {
         self.0
@@ -28,7 +32,8 @@ impl Word {
         Fq::from(self.number())
     }
 
-    /// Returns this word plus p, which stands for the same element, if that sum is below 2^254.
+    /// Returns this word plus p, if that sum is below 2^254. Tests use this second encoding of the
+    /// same element.
     #[must_use]
     pub fn other_representative(&self) -> Option<Word> {
         let mut limbs = Limbs(self.0);
@@ -40,9 +45,11 @@ impl Word {
         Limbs(self.0).into()
     }
 
-    /// Packs the words of one transcript section into elements of the scalar field, which hold only
-    /// 253 full bits. Each word gives one element with its bits 0 to 252. The words' top bits
-    /// follow, packed 253 to an element.
+    /// Packs words into elements of the scalar field, so that the Fiat-Shamir transcript can hash
+    /// them.
+    ///
+    /// A word has 254 bits, but an element holds only 253 full bits. So each word gives one element
+    /// with its bits 0 to 252. The words' top bits follow, packed 253 to an element.
     #[must_use]
     pub fn elements(words: &[Word]) -> Vec<Fr> {
         let low = (BigUint::from(1u8) << 253u32) - 1u8;

@@ -1,5 +1,9 @@
-//! Runs a witness program in Node, which is about fifty times as fast as the interpreter. A machine
-//! that has compiled the circuits has Node. On others, the caller falls back to the interpreter.
+//! Runs a witness program in Node.js. This program is the WebAssembly module that circom generates
+//! to compute all of a circuit's variables, its *signals*, from the inputs.
+//!
+//! Node.js is about fifty times as fast as the interpreter in `witness.rs`, and is installed on
+//! every machine that has compiled the circuits. Without it, the caller falls back to the
+//! interpreter.
 
 use super::WitnessError;
 use crate::Inputs;
@@ -9,6 +13,8 @@ use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+/// The script that runs the program. It reads the inputs as JSON from stdin, and writes 32 bytes
+/// per signal to stdout. It exits with code 2 if the inputs do not fit the circuit.
 const SCRIPT: &str = include_str!("node.mjs");
 /// The offset that the script adds to a witness program's error code to form its exit code.
 const STOPPED: i32 = 10;
@@ -43,6 +49,7 @@ pub(super) fn signals(program: &Path, inputs: &Inputs) -> Option<Result<Vec<Fr>,
     }
 }
 
+/// Decodes one signal of the script's output, a little-endian field element.
 fn element(bytes: &[u8; 32]) -> Result<Fr, WitnessError> {
     let mut bytes = *bytes;
     bytes.reverse();

@@ -1,5 +1,7 @@
-//! Verifies the last part of a path to an account. A *path* is a Merkle proof from a proven root.
-//! This part shows the account in its shard's state, or shows that the account is absent.
+//! Verifies an account's balance, or the account's absence, for the light client.
+//!
+//! This is the last part of a *path*, the Merkle proof that starts at a proven global cut. The
+//! caller has already followed the path to the roots of the shard's state.
 //!
 //! The bytes are, in this order:
 //!
@@ -9,8 +11,9 @@
 //!
 //! Both proofs are in the encoding of smt-trie-proof.
 //!
-//! The sums keep a committee from showing more money than its shard has. However many clients the
-//! committee serves, the balances that they verify add up to at most the supply in its header.
+//! Each node of the trie holds the sum of the balances below it, and the root's sum is the shard's
+//! *supply*. Checking these sums keeps a dishonest committee from proving more money than its shard
+//! has: all balances that clients verify under one header add up to at most that header's supply.
 
 use crate::path_error::PathError;
 use crate::read::{Malformed, Rest};
@@ -30,6 +33,9 @@ pub struct Account {
 }
 
 impl Account {
+    /// Decodes an address and its two proofs from `rest`, and verifies them against the shard's
+    /// `state`. The address must belong to this shard, because any other shard could prove it
+    /// absent.
     pub(crate) fn verify(state: &State, mut rest: Rest<'_>) -> Result<Account, PathError> {
         let address: [u8; 32] = rest.array()?;
         if !state.contains(&address) {
@@ -45,6 +51,7 @@ impl Account {
                 let mut value = Rest(value);
                 let entry = (value.u64()?, value.u64()?);
                 value.end()?;
+                // The balance must be the amount that the leaf contributes to the trie's sums.
                 if entry.0 != sum {
                     return Err(Malformed("the leaf is no account").into());
                 }

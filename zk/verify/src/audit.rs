@@ -1,12 +1,15 @@
 //! Checks that an account's balance in one proven state follows from its balance in an earlier one.
 //!
-//! An account's seq counts its payments. So two states tell how many payments it has made between
-//! them, and each of these can be proven. Incoming payments are not numbered. Their sum follows
-//! from the balances, and must not be negative.
+//! The light client gets one proof *file* for each of the two states, and one for each payment in
+//! between. Verifying a file yields a `Path`, which holds the proven account or payment.
 //!
-//! All files must belong to one history of the shard. So the later state needs a
-//! [link](mod@crate::link) to the earlier one, and each payment's file needs a link to the later
-//! state.
+//! An account's seq counts its payments. So the two states tell exactly which outgoing payments
+//! must be present. Incoming payments are not numbered. Their sum follows from the balances, and
+//! must not be negative.
+//!
+//! The files must not come from different forks of the shard. A [link](mod@crate::link) in a file
+//! proves that its state continues an earlier state. So the account's later file needs a link to
+//! its earlier file, and each payment's file needs a link to the account's later file.
 
 use crate::{Account, LinkError, Path, Payment, Shown};
 use alloc::vec::Vec;
@@ -101,6 +104,7 @@ fn turnover(
     if before.entry.is_some() && after.entry.is_none() {
         return Err(AuditError::Gone);
     }
+    // An account's entry is its balance and its next seq. Both are 0 for an absent account.
     let [(start, first), (end, next)] =
         [before, after].map(|account| account.entry.unwrap_or_default());
     if next < first {
@@ -110,10 +114,11 @@ fn turnover(
     let mut paid = 0;
     for seq in first..next {
         let epochs = before.epoch + 1..=after.epoch;
-        let is_it = |payment: &&Payment| {
+        let is_expected = |payment: &&Payment| {
             payment.payer == after.address && payment.seq == seq && epochs.contains(&payment.epoch)
         };
-        paid += u128::from(given.next().filter(is_it).ok_or(AuditError::Payment(seq))?.amount);
+        paid +=
+            u128::from(given.next().filter(is_expected).ok_or(AuditError::Payment(seq))?.amount);
     }
     if let Some(payment) = given.next() {
         return Err(AuditError::Foreign(payment.seq));

@@ -1,4 +1,5 @@
-//! The circuits with which a network can be proven, and their built-in development keys.
+//! Lists the circuits with which a network can be proven, and embeds the verifying keys that
+//! development networks use. So the light client needs no key file for such a network.
 //!
 //! `scripts/generate circuits --keys` writes the files `keys/NAME.vk`. Each holds a verifying key
 //! in ark-groth16's compressed form, followed by the key's 32-byte hash.
@@ -19,6 +20,7 @@ pub struct Circuit {
     pub vk_hash: [u8; 32],
 }
 
+/// Splits the contents of an embedded `.vk` file into the verifying key and its hash.
 const fn circuit_of(name: &'static str, file: &'static [u8; KEY_BYTES + 32]) -> Circuit {
     let (Some(key), Some(vk_hash)) = (file.first_chunk(), file.last_chunk()) else {
         panic!("both are shorter")
@@ -36,7 +38,8 @@ pub static JOIN: Circuit = circuit_of("join", include_bytes!("../keys/join.vk"))
 /// All circuits.
 pub static CIRCUITS: &[Circuit] = &[STEP_OF_THREE, STEP_OF_FOUR, STEP_OF_NINE, JOIN];
 
-/// Returns the `Step` circuit for committees of `replicas` members, if there is one.
+/// Returns the `Step` circuit for committees of `replicas` members, or `None` for an unsupported
+/// size.
 #[must_use]
 pub fn step_circuit(replicas: usize) -> Option<&'static Circuit> {
     match replicas {
@@ -48,8 +51,10 @@ pub fn step_circuit(replicas: usize) -> Option<&'static Circuit> {
 }
 
 /// Returns the circuit that makes a development network's global proof: `Join`, or `Step` if one
-/// `Step` covers the network. `keys` is the hash of the network's verifying keys. Returns `None` if
-/// those are not built-in keys.
+/// `Step` covers the network.
+///
+/// `keys` is the hash over the hashes of the network's two verifying keys, with 0 for a missing
+/// `Join` key. This tries every combination of built-in keys, and returns `None` if none matches.
 #[must_use]
 pub fn top_circuit(keys: &[u8; 32]) -> Option<&'static Circuit> {
     let (keys, mut poseidon) = (element(keys).ok()?, Poseidon::default());

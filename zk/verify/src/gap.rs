@@ -1,10 +1,11 @@
-//! Limits how far apart the two dates of a proof file may be.
+//! The light client's limit on how far apart the two dates of a proof file may be.
 //!
-//! A proof covers one header of each shard, and the file's Merkle path leads through one of these
-//! headers. The first date is the time of that header. The second is the time of the oldest header
-//! in the proof.
+//! The file holds a proof that covers one header of each shard. It also holds a Merkle *path*
+//! through one of these headers, for example to an account. The first date is the time of the
+//! header in the path. The second is the time of the oldest header in the proof.
 
-/// The most by which the header in a file's path may be newer than the proof's oldest header.
+/// The maximum time by which the header in a file's path may be newer than the proof's oldest
+/// header.
 ///
 /// A prover may keep an old header of any shard, so the proof's sums of money are only as recent as
 /// its oldest header. Without a limit, a dishonest committee could pay another shard and later take
@@ -14,8 +15,9 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MaxGap {
     /// The default limit, which is one minute for networks of up to nine shards. Larger networks
-    /// get 30 minutes, because their triangles may be proven at different times, and idle ones only
-    /// every ten minutes. In both cases the limit is at least ten epochs.
+    /// get 30 minutes, because their triangles may be proven at different times, and idle triangles
+    /// only every ten minutes. If ten epochs last longer than this limit, it is raised to ten
+    /// epochs.
     Usual {
         /// The length of the network's epochs in milliseconds, or 0 if the caller does not know it.
         epoch_ms: u32,
@@ -30,7 +32,7 @@ impl MaxGap {
     /// No limit. The caller must then check both dates itself.
     pub const ANY: MaxGap = MaxGap::Micros(u64::MAX);
 
-    /// The limit in microseconds, for a network of 3^`level` shards.
+    /// Returns the limit in microseconds, for a network of 3^`level` shards.
     pub(crate) fn micros(self, level: u8) -> u64 {
         let usual_ms = if level <= 2 { 60_000 } else { 30 * 60_000 };
         match self {

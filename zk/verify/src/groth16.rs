@@ -1,4 +1,5 @@
-//! Verifies Groth16 proofs on BN254 with one public input.
+//! Verifies Groth16 proofs on BN254 with one public input. Both the light client and the node use
+//! this for the proofs of the network's state. The points are named as in Groth's paper.
 
 use alloc::vec::Vec;
 use ark_bn254::{Bn254, Fr, G1Affine, G1Projective, G2Affine};
@@ -19,7 +20,9 @@ pub struct VerifyingKey {
     alpha: G1Affine,
     beta: G2Affine,
     delta: G2Affine,
+    /// The point IC0. A public input h enters the pairing equation as `constant + h * factor`.
     constant: G1Affine,
+    /// The point IC1.
     factor: G1Affine,
 }
 
@@ -44,6 +47,7 @@ pub enum KeyError {
     Delta,
 }
 
+/// Decodes a compressed value from the front of `rest`, and advances `rest` past it.
 fn next<T: CanonicalDeserialize>(rest: &mut &[u8], validate: Validate) -> Result<T, KeyError> {
     T::deserialize_with_mode(rest, Compress::Yes, validate).map_err(|_| KeyError::Malformed)
 }
@@ -64,11 +68,14 @@ impl VerifyingKey {
         VerifyingKey::read_with(bytes, Validate::No)
     }
 
+    /// Decodes a key, and rejects it if it has any of the faults in `KeyError`. `validate` selects
+    /// whether to also check that each point is in its group.
     fn read_with(bytes: &[u8], validate: Validate) -> Result<VerifyingKey, KeyError> {
         let rest = &mut { bytes };
         let alpha: G1Affine = next(rest, validate)?;
         let [beta, gamma, delta] =
             [next::<G2Affine>(rest, validate)?, next(rest, validate)?, next(rest, validate)?];
+        // A list follows with one constant point, and one point for each public input.
         let values: u64 = next(rest, validate)?;
         if values != 2 {
             return Err(KeyError::PublicInputs(values.saturating_sub(1)));

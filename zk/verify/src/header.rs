@@ -1,13 +1,15 @@
-//! Decodes a shard's snapshot header, and computes its leaf in the Merkle tree of a global cut.
+//! Decodes a shard's snapshot header for the light client, and computes the header's leaf in the
+//! Merkle tree of a global cut.
 //!
-//! The bytes are, in this order:
+//! The bytes are, in this order, with sizes in bytes:
 //!
 //! - the network (u32), the shard (level u8, index u32) and the epoch (u64);
 //! - the predecessor's digest (32), the state root S (32) and the supply (u64);
 //! - the vector clock (32), the Lamport clock (u64) and the dense time (u64, u32, u8, u32);
 //! - the committee (32), the next committee (32), the rules (u16) and the reserved field `more`
 //!   (32);
-//! - the number of levels (u32), and two entries for each level (u128, u128, u64 each);
+//! - the number of levels (u32), and for each level one entry for each of the two sibling
+//!   triangles: money sent (u128), money received (u128), and a u64 that the light client ignores;
 //! - the digest of the epoch's changes to links between shards (32).
 //!
 //! Numbers are little endian. The two committees and `more` are field elements, which are big
@@ -21,7 +23,7 @@ use ark_ff::AdditiveGroup as _;
 
 /// The BLAKE3 derive-key context for a header's digest.
 const CONTEXT: &str = "smt 2026-11-20 snapshot header";
-/// The most levels that a hierarchy of shards can have.
+/// The maximum number of levels in a hierarchy of shards.
 const LEVEL_MAX: u8 = 9;
 /// The domain tag that precedes the fields in a leaf's hash.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0smt header");
@@ -43,7 +45,9 @@ pub struct Header {
     pub epoch: u64,
     /// The time of the cut in microseconds since the Unix epoch, or 0 at genesis.
     pub time_us: u64,
+    /// The shard's state root.
     pub(crate) state: [u8; 32],
+    /// The sum of all balances in the shard.
     pub(crate) supply: u64,
     pub(crate) sent: Flows,
     pub(crate) received: Flows,
@@ -73,6 +77,8 @@ impl Header {
         digest: [0; 32],
     };
 
+    /// Decodes a header from the front of `rest`, and computes its digest. Fields that the light
+    /// client does not use are skipped, but the digest covers them. No signature is verified.
     pub(crate) fn read(rest: &mut Rest<'_>) -> Result<Header, Malformed> {
         let start = *rest;
         let network = rest.u32()?;
@@ -143,7 +149,7 @@ impl Header {
         ])
     }
 
-    /// Whether both headers name the same network and shard.
+    /// Returns whether both headers name the same network and shard.
     #[must_use]
     pub fn is_of_same_shard(&self, other: &Header) -> bool {
         (self.network, self.level, self.index) == (other.network, other.level, other.index)

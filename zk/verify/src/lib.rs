@@ -1,37 +1,44 @@
 //! The light client. Given only a genesis hash, it verifies a network's state, and an account, a
 //! payment or a shared object in that state.
 //!
-//! A **file** is a [`ProofFile`] (326 bytes: version, state, proof, opening). It may be followed by
-//! a **path**, the Merkle proof of an account, a payment or a value in a shared object's state. The
-//! module [`path`] documents its bytes.
+//! Its input is a **file** that begins with a [`ProofFile`] of 326 bytes. This holds a version, a
+//! summary of the network's state, the Groth16 proof of that state, and the *opening*: the values
+//! needed to recompute the genesis hash. A **path** may follow, which is the Merkle proof of an
+//! account, a payment or a value in a shared object's state. The module [`path`] documents its
+//! bytes.
 //!
-//! [`verify_under`] checks that the genesis hash commits to the verifying keys and that the proof
-//! is valid under them, and then follows the path from the proven root. So the keys may come from
-//! an untrusted source. [`Path::follows`] checks that a file continues an earlier one, and
-//! [`audit()`] compares several files about one account.
+//! [`verify_under`] receives a verifying key and the hash of the network's keys. It checks that the
+//! genesis hash commits to that hash and that the proof is valid, and then follows the path from
+//! the proven root. So the keys may come from an untrusted source, provided that the caller
+//! computes their hash itself.
+//!
+//! [`Path::follows`] checks that a file continues an earlier one, and [`audit()`] compares several
+//! files about one account.
 //!
 //! **Development networks** are proven under built-in keys, see [`verify_development`]. Anybody can
 //! repeat their setup and prove anything, so these proofs protect nobody.
 //!
-//! The global proof shows that each shard's committee has signed its state, and that the totals
-//! which the committees declare add up. It does not prove individual payments or calls. Genesis
-//! names the first committees, and each header names the next one. An account's path also shows
-//! that the balances along it add up to the shard's supply. So the accounts that are shown under
-//! one proof never hold more money together than exists.
+//! The global proof shows that each shard's committee has signed its state, and that the totals of
+//! money which the committees declare add up. Genesis names the first committees, and each header
+//! names the committee that signs the next header. The proof does not cover individual payments or
+//! calls.
+//!
+//! An account's path also shows that the balances along it add up to the shard's declared total. So
+//! all accounts that are verified under one proof never hold more money together than exists.
 //!
 //! A file with a path has **two dates**: that of its shard's header, and that of the proof's oldest
 //! header. The totals are only as recent as the second date, so a file is refused if its dates are
 //! further apart than a [`MaxGap`].
 //!
-//! A file has two limits:
+//! There are three things that a file does not prove:
 //!
-//! - It does not show that the state is recent, or that it is the only one. Anybody can start a
-//!   proof from any earlier proof, and keep the old header of any shard. So a higher sum of epochs
-//!   means nothing, and a file is only as recent as its dates. A committee that signs two histories
-//!   can have both proven, and in a committee of three, one replica that signs both is enough. A
-//!   client that keeps its files detects such a fork with a [link].
-//! - It does not show that payers have signed their payments, for which the committees vouch. Only
-//!   a payment's path shows the signature of that one payment.
+//! - That the state is recent. Anybody can start a proof from any earlier proof, and keep the old
+//!   header of any shard. So judge a file's age only by its dates, and not by `State::epochs`.
+//! - That the shard has not forked. A committee that signs two histories can have both proven. In a
+//!   committee of three, one replica that signs both is enough. A client detects a fork by keeping
+//!   its last file, and requiring a [link]: evidence that the next file continues that history.
+//! - That payers have signed their payments. The committees are trusted to check this. Only a
+//!   payment's path includes the signature of that one payment.
 //!
 //! This crate shares only the trie's format (smt-trie-proof) with the node, so it is an independent
 //! implementation. It needs an allocator but not std, so it also compiles to WebAssembly.
@@ -81,8 +88,8 @@ pub use state::{
 use poseidon::Poseidon;
 use read::Rest;
 
-/// The size limit for a file, in bytes. It fits the deepest path with the longest value, and a link
-/// over all hand-overs that a shard of nine replicas can have.
+/// The size limit for a file, in bytes. It leaves room for the deepest path with the longest value,
+/// and for a link with the maximum number of hand-overs of a shard with nine replicas.
 pub const FILE_BYTES_MAX: usize = 1 << 20;
 
 /// What a valid file proves.

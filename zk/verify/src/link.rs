@@ -1,23 +1,25 @@
 //! Verifies *links*, which are evidence that a shard's state continues an earlier one.
 //!
-//! A recursive proof cannot show this, because anybody can start a proof from any earlier proof. So
-//! a client keeps a proof file, and requires the next file to have a link to it. A shard's
-//! *history* is a Merkle log with one entry per epoch. A link shows two things:
+//! A recursive proof cannot show this, because anybody can start a proof from any earlier proof,
+//! and so prove both sides of a fork. So a light client keeps its last proof file, and requires the
+//! next file to have a link to it. A link shows two things:
 //!
-//! - The later history begins with the earlier one, so no payment or operation of the earlier state
-//!   is missing. Payments from other shards are recorded in their payers' histories. For those, the
-//!   headers show only that no total of money sent or received has decreased.
-//! - The later committee descends from the earlier one through signed hand-overs. So keys that were
-//!   replaced before the earlier state are useless to an attacker, even though headers signed with
-//!   them can have a valid proof.
+//! - The shard's later *history*, a Merkle log with one entry per epoch, begins with its earlier
+//!   history. So no payment or operation of the earlier state is missing.
+//! - The later committee descends from the earlier committee through signed hand-overs. This stops
+//!   an attacker who has keys that were replaced before the earlier state. Such keys could still
+//!   sign a fork that has a valid recursive proof.
+//!
+//! Payments from other shards are recorded only in their payers' histories. For money that moves
+//! between shards, the client checks only that no total in the headers has decreased.
 //!
 //! A link's bytes are the root hash of the earlier history (32), that of the later history (32),
-//! the consistency proof (length u16, then the proof in the encoding of smt-trie-proof), and up to
-//! the end the hand-overs, oldest first.
+//! and the consistency proof (length u16, then the proof in the encoding of smt-trie-proof). All
+//! remaining bytes are hand-overs, oldest first.
 //!
 //! A hand-over's bytes are:
 //!
-//! - the closing header;
+//! - the *closing header*, which is a committee's last header and names its successor;
 //! - the first epoch of the committee that it closes (u64);
 //! - the number of members (u32), and each member's record (192), which begins with its ed25519
 //!   key;
@@ -38,9 +40,9 @@ use smt_trie_proof::{ConsistencyProof, HistoryRoot};
 const COMMITTEE: &str = "smt 2026-11-20 committee";
 /// The size of a committee member's record, in bytes.
 const MEMBER_BYTES: usize = 192;
-/// The most members that a committee can have.
+/// The maximum number of members in a committee.
 const MEMBERS_MAX: usize = 27;
-/// The most hand-overs that a shard can have in its lifetime.
+/// The maximum number of hand-overs in a shard's lifetime.
 const HAND_OVERS_MAX: usize = 256;
 
 /// Why a file does not continue an earlier one.
@@ -101,8 +103,11 @@ pub(crate) struct Link {
 }
 
 impl Link {
-    /// Verifies that the link in `rest` ends at `header`, and returns the state from which it
-    /// starts. `history` is the commitment to the history in that header's state.
+    /// Verifies that the link in `rest` ends at `header`. `history` is the commitment to the
+    /// history in that header's state.
+    ///
+    /// Returns the state from which the link starts. `Path::follows` later compares that state with
+    /// the client's earlier file.
     pub(crate) fn verify(
         mut rest: Rest<'_>,
         header: &Header,
@@ -168,6 +173,7 @@ fn closing_header(rest: &mut Rest<'_>, poseidon: &mut Poseidon) -> Result<Header
     for _ in 0..quorum {
         let (signer, signature) = (rest.u8()?, rest.array()?);
         let key = members.get(usize::from(signer)).and_then(|member| member.first_chunk());
+        // Signers must be in strictly ascending order, so that no member counts twice.
         if previous >= Some(signer)
             || !key.is_some_and(|key| is_signed(key, &header.digest, &signature))
         {

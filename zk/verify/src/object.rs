@@ -1,5 +1,8 @@
-//! Verifies the last part of a path to a value in a shared object's state. A *path* is a Merkle
-//! proof from a proven root. This part shows the value, or shows that it is absent.
+//! Verifies a value in a shared object's state, or the value's absence, for the light client.
+//!
+//! This is the last part of a *path*, the Merkle proof that starts at a proven global cut. The
+//! caller has already followed the path to the root of the *object trie*, which covers the state of
+//! all objects in the shard.
 //!
 //! The bytes are, in this order:
 //!
@@ -34,6 +37,9 @@ pub struct ObjectEntry {
 }
 
 impl ObjectEntry {
+    /// Decodes an object's address, a key and the claimed value from `rest`, and verifies their
+    /// proof against the shard's `state`. The trie maps the hash of the address and the key to the
+    /// hash of the value.
     pub(crate) fn verify(state: &State, mut rest: Rest<'_>) -> Result<ObjectEntry, PathError> {
         let object: [u8; 32] = rest.array()?;
         if !state.contains(&object) {

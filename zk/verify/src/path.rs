@@ -1,5 +1,6 @@
-//! Verifies *paths*. A path is a Merkle proof that leads from a proven global root to a shard's
-//! header, from there to the shard's state, and on to an account, a payment or a shared object.
+//! Verifies *paths* for the light client. A path is a Merkle proof that starts at the proven root
+//! of a global cut. It leads to a shard's header, from there to the shard's state, and on to an
+//! account, a payment or a value in a shared object.
 //!
 //! The bytes are, in this order:
 //!
@@ -12,8 +13,9 @@
 //!   out, because it is the header's supply;
 //! - the bytes that are specific to the kind.
 //!
-//! A [link](mod@crate::link) to an earlier state may precede the path. It is encoded as the byte 5,
-//! its length (u32) and its bytes.
+//! A [link](mod@crate::link) may precede the path. It proves that the shard's history and committee
+//! continue those of an earlier state, so that a client can detect a fork. It is encoded as the
+//! byte 5, its length (u32) and its bytes.
 
 use crate::account::Account;
 use crate::header::Header;
@@ -39,6 +41,7 @@ pub struct Path {
     pub shown: Shown,
     /// The commitment to the shard's history in this state.
     history: [u8; 32],
+    /// The earlier state that this state is proven to continue, if the path came with a link.
     link: Option<Link>,
 }
 
@@ -80,6 +83,7 @@ impl Path {
         if new.sent.iter().flatten().zip(old.sent.iter().flatten()).any(|(new, old)| new < old) {
             return Err(LinkError::Debits(old.epoch));
         }
+        // The link's hand-overs must start at the committee that the earlier header has appointed.
         if link.next != old.next {
             return Err(LinkError::Committee);
         }

@@ -1,5 +1,8 @@
-//! The errors of verifying a *path*, the Merkle proof from a proven global root to an account, a
-//! payment or an object's value.
+//! The light client's errors for a *path*, the Merkle proof from a proven global root to an
+//! account, a payment or an object's value.
+//!
+//! A path may come with a *link*, which proves that the shard's state continues an earlier state. A
+//! shard's *supply* is the sum of its balances, as its header declares it.
 
 use crate::read::Malformed;
 

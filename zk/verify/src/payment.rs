@@ -1,4 +1,7 @@
-//! Verifies the last part of a path to a payment. A *path* is a Merkle proof from a proven root.
+//! Verifies for the light client that a shard has executed a payment.
+//!
+//! This is the last part of a *path*, the Merkle proof that starts at a proven global cut. The
+//! caller has already followed the path to the roots of the shard's state.
 //!
 //! The payer must have signed the payment, and the payment must be in the trie of an epoch's
 //! transactions. That trie's root must be in the shard's *history*, a Merkle log with one entry per
@@ -61,6 +64,9 @@ fn is_object(address: &[u8; 32]) -> bool {
 }
 
 impl Payment {
+    /// Decodes a signed payment and its proofs from `rest`, and verifies them against the `state`
+    /// of the payer's shard. Checks that the payment is well-formed and signed by its payer, that
+    /// the epoch's trie is in the shard's history, and that this trie has the payment in its slot.
     pub(crate) fn verify(state: &State, mut rest: Rest<'_>) -> Result<Payment, PathError> {
         let start = rest;
         let (network, key) = (rest.u32()?, rest.array()?);
@@ -70,6 +76,7 @@ impl Payment {
         if memo.len() > MEMO_MAX && !(memo.starts_with(&[0xff]) && is_object(&payee)) {
             return Err(Malformed("a memo is too long").into());
         }
+        // Skip the field `after`. It is needed here only as part of the signed bytes.
         rest.u64()?;
         let id = hash(PAYMENT, &[rest.since(start)]);
         if network != state.header.network || !is_signed(&key, &id, &rest.array()?) {
@@ -90,18 +97,18 @@ impl Payment {
         let entry =
             hash(EPOCH_TRANSACTIONS, &[&epoch.to_le_bytes(), &transactions, &count.to_le_bytes()]);
         // The history has one entry for each epoch, and epoch 1 is at index 0.
-        let is_its_place =
+        let position_matches =
             history.index().checked_add(1) == Some(epoch) && history.size() == state.header.epoch;
-        if !is_its_place || history_commitment(&history.root(&entry)) != state.history {
+        if !position_matches || history_commitment(&history.root(&entry)) != state.history {
             return Err(PathError::History);
         }
         let slot = hash(TRANSACTION_KEY, &[&payer, &seq.to_le_bytes()]);
         let proof = Proof::decode(rest.0).map_err(|_| Malformed("no trie proof"))?;
         let root = Root { hash: transactions, sum: 0 };
-        let kept = proof.verify(&root, &slot).map_err(|_| PathError::History)?;
+        let proven = proof.verify(&root, &slot).map_err(|_| PathError::History)?;
         // A slot with a payment holds the byte 0 followed by the payment's id. A void slot holds
         // only the byte 1.
-        if kept.value().and_then(|value| value.strip_prefix(&[0])) != Some(&id) {
+        if proven.value().and_then(|value| value.strip_prefix(&[0])) != Some(&id) {
             return Err(PathError::History);
         }
         Ok(Payment { id, payer, seq, payee, amount, epoch })

@@ -1,5 +1,5 @@
-//! Poseidon over the scalar field of BN254 with circom's parameters, implemented directly from its
-//! definition.
+//! The Poseidon hash over the scalar field of BN254, with circom's parameters. The light client
+//! uses it to recompute the circuits' hashes, such as those of headers and claims.
 //!
 //! The S-box is x^5. There are 8 full rounds, and the number of partial rounds depends on the
 //! state's width. The round constants and the matrix are generated with the Grain LFSR, so this
@@ -15,7 +15,7 @@ use ark_ff::{
 const FULL: usize = 8;
 /// The number of partial rounds for a state of 2, 3, … elements.
 const PARTIAL: [usize; 12] = [56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65];
-/// The most elements that one hash takes.
+/// The maximum number of inputs of one hash.
 const INPUTS_MAX: usize = 12;
 /// The size in bits of a number that is drawn from the LFSR.
 const BITS: u32 = 254;
@@ -50,7 +50,11 @@ struct Grain {
 }
 
 impl Grain {
+    /// Seeds the register for a state of `width` elements and `partial` partial rounds, and
+    /// discards the first 160 bits, as the paper specifies.
     fn new(width: u64, partial: u64) -> Grain {
+        // Pairs of a value and its size in bits: the kind of field, the kind of S-box, the field's
+        // bits, the width, the full rounds, the partial rounds, and a padding of ones.
         let fields = [
             (1, 2),
             (0, 4),
@@ -109,6 +113,7 @@ impl Grain {
 /// The Poseidon permutation for one width, with its constants. Generating them takes a fraction of
 /// a millisecond.
 struct Permutation {
+    /// The number of partial rounds, which apply the S-box only to the first element.
     partial: usize,
     /// The round constants, one for each element of the state in each round.
     constants: Vec<Fr>,
@@ -117,6 +122,7 @@ struct Permutation {
 }
 
 impl Permutation {
+    /// Generates the round constants and the matrix for a state of `width` elements, from 2 to 13.
     fn new(width: usize) -> Permutation {
         let partial = PARTIAL[width - 2];
         let mut grain = Grain::new(width as u64, partial as u64);
@@ -125,8 +131,8 @@ impl Permutation {
             // Skip a number that is not below the modulus.
             constants.extend(Fr::from_bigint(grain.number()));
         }
-        // The paper draws again if these numbers collide. For our widths the x_i and y_j are
-        // distinct, so the first draw is used.
+        // Draw the numbers x_i and y_j for the matrix. The paper draws again if two of them are
+        // equal, but that does not happen for our widths.
         let drawn: Vec<Fr> = (0..2 * width).map(|_| reduced(grain.number())).collect();
         let (x, y) = drawn.split_at(width);
         // The matrix has the entries 1 / (x_i + y_j), which one batch inversion computes.
@@ -162,6 +168,7 @@ impl Permutation {
     }
 }
 
+/// Reduces a number from the LFSR modulo the field's order.
 fn reduced(number: BigInt<4>) -> Fr {
     // The number is below 2^254, which is less than twice the modulus, so one subtraction is
     // enough.

@@ -1,9 +1,9 @@
-//! Helpers for decoding canonical bytes and for hashing them.
+//! Helpers with which the light client decodes and hashes the untrusted bytes of a proof file.
 
 use ark_bn254::Fr;
 use ark_ff::{BigInt, PrimeField as _};
 
-/// The error that bytes are not a valid encoding.
+/// The error for bytes that are not a valid encoding. It holds a description of the fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("malformed: {0}")]
 pub struct Malformed(pub(crate) &'static str);
@@ -13,6 +13,7 @@ pub struct Malformed(pub(crate) &'static str);
 pub(crate) struct Rest<'a>(pub(crate) &'a [u8]);
 
 impl<'a> Rest<'a> {
+    /// Consumes and returns the next `count` bytes. Fails if fewer are left.
     pub(crate) fn take(&mut self, count: usize) -> Result<&'a [u8], Malformed> {
         let (taken, rest) = self.0.split_at_checked(count).ok_or(Malformed("it ends early"))?;
         self.0 = rest;
@@ -43,11 +44,12 @@ impl<'a> Rest<'a> {
         Ok(u128::from_le_bytes(self.array()?))
     }
 
-    /// The bytes that have been read since `start`.
+    /// Returns the bytes that have been read since `start`, an earlier copy of this cursor.
     pub(crate) fn since(&self, start: Rest<'a>) -> &'a [u8] {
         &start.0[..start.0.len() - self.0.len()]
     }
 
+    /// Checks that all bytes have been read.
     pub(crate) fn end(&self) -> Result<(), Malformed> {
         if self.0.is_empty() { Ok(()) } else { Err(Malformed("bytes after the end")) }
     }
@@ -71,7 +73,8 @@ pub(crate) fn element(bytes: &[u8; 32]) -> Result<Fr, Malformed> {
     Fr::from_bigint(BigInt::new(limbs)).ok_or(Malformed("a field element is not below the modulus"))
 }
 
-/// Splits 32 bytes into two field elements of 16 bytes each, big endian.
+/// Splits a 32-byte digest, which may be too large for one field element, into two elements of 16
+/// bytes each, big endian.
 pub(crate) fn halves(bytes: &[u8; 32]) -> [Fr; 2] {
     let whole = u128::from_be_bytes;
     let (high, low) = bytes.as_chunks::<16>().0.split_at(1);

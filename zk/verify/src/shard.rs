@@ -1,5 +1,6 @@
-//! Verifies the first part of every Merkle path: from the proven global root to a shard's header,
-//! and from there to the roots of the shard's state.
+//! Verifies the part that all of the light client's Merkle proofs have in common. It leads from the
+//! proven root of a global cut to a shard's header, and from there to the roots of the shard's
+//! state. The proof of an account, a payment or an object's value continues from these roots.
 
 use crate::header::Header;
 use crate::path_error::PathError;
@@ -8,7 +9,7 @@ use crate::read::{Malformed, Rest, element, hash};
 use ark_bn254::Fr;
 use smt_trie_proof::{HistoryRoot, leading_trits};
 
-/// The BLAKE3 derive-key contexts for a shard's state root S and for the commitment to its history.
+/// The BLAKE3 derive-key contexts for a shard's state root and for the commitment to its history.
 const STATE_CONTEXT: &str = "smt 2026-11-20 shard state";
 const HISTORY_CONTEXT: &str = "smt 2026-11-20 history root";
 /// The number of trits that [`leading_trits`] returns.
@@ -40,12 +41,14 @@ impl State {
         poseidon: &mut Poseidon,
     ) -> Result<State, PathError> {
         let header = Header::read(rest)?;
-        if climb(header.leaf(poseidon), header.level, header.index, rest, poseidon)?
+        if root_from_leaf(header.leaf(poseidon), header.level, header.index, rest, poseidon)?
             != element(global_root)?
         {
             return Err(PathError::Root);
         }
         let accounts: [u8; 32] = rest.array()?;
+        // `links` holds the roots of the outbox and the cursors, and `log` holds the last log
+        // point. Both are needed only to recompute the state root.
         let links = rest.take(2 * 32)?;
         let history: [u8; 32] = rest.array()?;
         let objects: [u8; 32] = rest.array()?;
@@ -59,7 +62,8 @@ impl State {
         Ok(State { header, accounts, history, objects })
     }
 
-    /// Whether an address lives in this shard.
+    /// Returns whether an address belongs to this shard, which is the case if its first `level`
+    /// trits spell the shard's index.
     pub(crate) fn contains(&self, address: &[u8; 32]) -> bool {
         leading_trits(address) / 3u64.pow(LEADING - u32::from(self.header.level))
             == u64::from(self.header.index)
@@ -68,7 +72,7 @@ impl State {
 
 /// Computes the root of a ternary Merkle tree from the leaf at `index`, reading two siblings per
 /// level from `rest`.
-fn climb(
+fn root_from_leaf(
     leaf: Fr,
     level: u8,
     mut index: u32,

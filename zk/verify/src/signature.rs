@@ -1,5 +1,7 @@
-//! Verifies ed25519 signatures under the rules of [ZIP-215](https://zips.z.cash/zip-0215). In
-//! addition, it rejects keys of small order, because anybody can sign for those.
+//! Verifies the ed25519 signatures on payments and hand-overs for the light client.
+//!
+//! It follows the rules of [ZIP-215](https://zips.z.cash/zip-0215). In addition, it rejects keys of
+//! small order, because anybody can sign for such a key.
 
 use curve25519_dalek::edwards::{CompressedEdwardsY, EdwardsPoint};
 use curve25519_dalek::scalar::Scalar;

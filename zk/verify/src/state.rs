@@ -1,8 +1,9 @@
-//! The proof file, which holds a network's state, the Groth16 proof of that state, and an
-//! *opening*.
+//! Encodes and decodes the *proof file*, with which a light client verifies a network's state. The
+//! file holds a summary of that state, its Groth16 proof, and an *opening*.
 //!
-//! The opening has the remaining inputs of the genesis hash, so that a client that knows only this
-//! hash can check the keys, the supply and the first root against it.
+//! The client trusts only the genesis hash. The opening holds the inputs of this hash that are not
+//! in the state. So the client can recompute the hash, which authenticates the verifying keys, the
+//! money supply and the Merkle root at genesis.
 
 use crate::groth16::PROOF_BYTES;
 use crate::header::Header;
@@ -50,6 +51,7 @@ pub struct State {
 }
 
 impl State {
+    /// Decodes a state from the front of `rest`, without validating it.
     fn read(rest: &mut Rest<'_>) -> Result<State, Malformed> {
         Ok(State {
             keys: rest.array()?,
@@ -83,14 +85,17 @@ pub struct Opening {
 ///
 /// The genesis hash does not commit to the padding, and does not need to. Any other padding would
 /// put the genesis headers at a depth where the circuits have no headers, so no proof would exist.
-/// The file does not state the network's height, because all heights above a `Step` look alike to
-/// the verifier.
+///
+/// A network that fills at least one `Step` has the padding 0, and its proof is verified in the
+/// same way whatever its size. So the file does not have to state the number of levels.
 #[must_use]
 pub fn padding(level: u8, span: u8) -> u8 {
     (level..span.min(SPAN_MAX)).map(|height| 1 << height).sum()
 }
 
 impl Opening {
+    /// Decodes an opening from the front of `rest`. Rejects a padding that would make the tree
+    /// taller than the largest `Step`.
     fn read(rest: &mut Rest<'_>) -> Result<Opening, Malformed> {
         let opening = Opening {
             network: rest.u32()?,
@@ -119,8 +124,8 @@ impl Opening {
         Ok(hash == element(&state.genesis)?)
     }
 
-    /// Extends both roots with empty subtrees according to `padding`, which gives the roots that
-    /// the circuits use.
+    /// Extends `roots`, the Merkle roots at genesis and now, with empty subtrees according to
+    /// `padding`. Returns the roots that the circuits use.
     fn padded(&self, mut roots: [Fr; 2], poseidon: &mut Poseidon) -> [Fr; 2] {
         if self.padding == 0 {
             return roots;
@@ -145,12 +150,13 @@ pub struct ProofFile {
     pub state: State,
     /// The Groth16 proof, which consists of the compressed points A, B and C.
     pub proof: [u8; PROOF_BYTES],
-    /// The values that show that the genesis hash commits to the keys, the supply and the first
-    /// root.
+    /// The remaining inputs of the genesis hash.
     pub opening: Opening,
 }
 
 impl ProofFile {
+    /// Decodes a proof file from the front of `rest`, without verifying it. Any further bytes, such
+    /// as the Merkle proof of an account, stay in `rest`.
     pub(crate) fn read(rest: &mut Rest<'_>) -> Result<ProofFile, Malformed> {
         if rest.array()? != [PROOF_FILE_VERSION] {
             return Err(Malformed("another version"));
@@ -173,7 +179,7 @@ impl ProofFile {
         Ok(file)
     }
 
-    /// The file's bytes.
+    /// Encodes the file.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let ProofFile { state, proof, opening } = self;
@@ -207,6 +213,8 @@ impl ProofFile {
         self.claim_with(&mut Poseidon::default())
     }
 
+    /// Computes the public input like `claim`, but reuses the caller's hasher, which caches
+    /// Poseidon's constants.
     pub(crate) fn claim_with(&self, poseidon: &mut Poseidon) -> Result<Fr, Malformed> {
         let ProofFile { state, opening, .. } = self;
         let [origin, root] = opening

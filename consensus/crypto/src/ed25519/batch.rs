@@ -8,19 +8,21 @@
 //! many as the others.
 //!
 //! **Why we do not use the library's batch verification.** `ed25519-zebra` evaluates the same
-//! equation with `curve25519-dalek`, which works on one point at a time. Decompressing A and R
-//! takes two square roots, which are then more than half of a signature's cost. The point additions
-//! use only half of the processor's multiplier.
+//! equation with `curve25519-dalek`, which works on one point at a time. It spends more than half
+//! of its time on the two square roots that decompress each A and R. And its point additions use
+//! only half of the capacity of the processor's multiplier.
 //!
-//! With eight points side by side ([`super::lanes`]), a batch of 1,024 takes a quarter of the time
-//! with AVX-512 IFMA, and half with plain AVX-512. The same code gains too little with AVX2. So
-//! without AVX-512 dalek computes the sum, and each key found in a [`KeyCache`] saves one square
-//! root. `benches/signatures.rs` compares all variants.
+//! Our own engine ([`super::lanes`]) works on eight points at once, one in each lane of an AVX-512
+//! vector. For a batch of 1,024 it needs half of dalek's time, or a quarter if the processor also
+//! has IFMA, the 52-bit multiply-add. With AVX2 this approach gains too little. So without AVX-512
+//! dalek computes the sum, and each key found in a [`KeyCache`] saves one square root.
+//! `benches/signatures.rs` compares all variants.
 //!
 //! **Why it is sound.** Let Eᵢ = 8·(Sᵢ·B − kᵢ·Aᵢ − Rᵢ). The factor 8 puts Eᵢ into the group of
 //! prime order ℓ, whatever small-order components A and R have. If every Eᵢ is 0, so is the sum. If
 //! some Eᵢ is not 0, then with the other coefficients fixed, at most one zᵢ mod ℓ makes the sum 0.
-//! But zᵢ takes 2¹²⁸ values, which all differ mod ℓ.
+//! There are 2¹²⁸ possible values of zᵢ, all different mod ℓ, so the chance of drawing that value
+//! is at most 2⁻¹²⁸.
 //!
 //! The protocol's state machines have no source of randomness, so the zᵢ come from ChaCha20, keyed
 //! by a hash of all keys, digests and signatures (Fiat–Shamir). Each invalid batch that an attacker
@@ -43,7 +45,8 @@ use super::lanes;
 pub(super) enum Engine {
     /// `curve25519-dalek`, with whichever backend it selects for this processor.
     Portable,
-    /// Our AVX-512 implementation, with the given window width of 4 or 8 bits.
+    /// Our AVX-512 implementation of Pippenger's method. The field is the window width, which is
+    /// the size of the digits that coefficients are split into: 4 or 8 bits.
     #[cfg(target_arch = "x86_64")]
     Lanes(u32),
 }
@@ -73,8 +76,12 @@ impl Engine {
         Engine::Portable
     }
 
-    /// Returns the bias that is subtracted from 128 random bits to give a coefficient z. The
-    /// AVX-512 engine needs a bias because it reads coefficients as signed digits.
+    /// Returns the *bias*, a constant that is subtracted from 128 random bits to give a coefficient
+    /// z.
+    ///
+    /// The AVX-512 engine reads each digit d of the random bits as the signed digit d −
+    /// 2^(width−1). So it effectively multiplies R by the bits minus the bias, and the terms for A
+    /// and B must use that same z.
     fn bias(self) -> u128 {
         match self {
             Engine::Portable => 0,
@@ -92,7 +99,8 @@ pub(super) fn challenge(r: &[u8; 32], key: &PublicKey, message: &[u8]) -> Scalar
     Scalar::from_bytes_mod_order_wide(&hash.into())
 }
 
-/// The terms of the batch equation. The batch is valid if their sum has small order.
+/// The terms of the batch equation, with all signs flipped. The batch is valid if their sum has
+/// small order, which means that 8 times the sum is 0.
 struct Sum {
     /// The coefficient of the base point.
     base: Scalar,
@@ -177,8 +185,8 @@ impl Sum {
     }
 }
 
-/// Whether all of `items` are valid.
-pub(super) fn holds(engine: Engine, items: &[Item], cache: Option<&KeyCache>) -> bool {
+/// Returns whether all of `items` are valid.
+pub(super) fn all_valid(engine: Engine, items: &[Item], cache: Option<&KeyCache>) -> bool {
     let Some(sum) = Sum::of(items, engine.bias()) else { return false };
     match engine {
         Engine::Portable => sum.is_small_portable(cache),

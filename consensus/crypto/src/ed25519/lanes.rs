@@ -1,7 +1,12 @@
 //! Evaluates the ed25519 verification equations with AVX-512, on eight points at a time: one in
 //! each *lane* of a vector.
 //!
-//! This file is the safe entry to the submodules, which may only run on a processor with AVX-512.
+//! `ed25519.rs` calls this module for single signatures of committee members, and `batch.rs` for
+//! batches. Both equations hold if a sum of multiples of points has *small* order, which means that
+//! 8 times the sum is the neutral point.
+//!
+//! The submodules must run only on a processor with AVX-512. This file wraps them in safe
+//! functions.
 #![allow(
     clippy::indexing_slicing,
     clippy::arithmetic_side_effects,
@@ -22,13 +27,13 @@ pub(super) use field::has_ifma;
 pub(super) use fixed::Table;
 pub(super) use sum::{Term, bias};
 
-/// Whether this processor has AVX-512.
+/// Returns whether this processor has AVX-512.
 pub(super) fn available() -> bool {
     is_x86_feature_detected!("avx512f")
 }
 
-/// Whether this processor has AVX-512, for tests that need it. If not, prints the line that the
-/// test report counts as a skip.
+/// Returns whether this processor has AVX-512, for tests that need it. If not, prints the line that
+/// the test report counts as a skip.
 #[cfg(test)]
 pub(super) fn available_or_skip() -> bool {
     if !available() {
@@ -37,8 +42,9 @@ pub(super) fn available_or_skip() -> bool {
     available()
 }
 
-/// Whether 8 times the sum of all terms is the neutral point. The `long` terms have coefficients of
-/// 256 bits and the `short` ones of 128 bits. `width` is the window width in bits.
+/// Returns whether 8 times the sum of all terms is the neutral point. A term is a point times a
+/// coefficient, which has 256 bits in `long` and 128 bits in `short`. `width` is the window width
+/// of Pippenger's method, 4 or 8 bits.
 #[allow(
     unsafe_code,
     reason = "a function compiled for more than the baseline may only run where that exists"
@@ -51,8 +57,11 @@ pub(super) fn is_small(width: u32, long: &[Term<4>], short: &[Term<2>]) -> bool 
     }
 }
 
-/// Precomputes the multiples of `point` for [`is_small_fixed`], which takes about 2 ms. Returns
-/// `None` without IFMA, where a table would gain little.
+/// Precomputes the table that [`is_small_fixed`] needs for `point`: m·16ⁱ·`point`, for all i < 64
+/// and m ≤ 8. Building it takes about 2 ms.
+///
+/// Returns `None` if the processor lacks IFMA, the 52-bit multiply-add of AVX-512, because a table
+/// would then gain little.
 #[allow(
     unsafe_code,
     reason = "a function compiled for more than the baseline may only run where that exists"
@@ -74,7 +83,9 @@ pub(super) fn table(mut point: EdwardsPoint) -> Option<Table> {
     unsafe { fixed::table(|digit, times| multiples[digit][times]) }
 }
 
-/// Whether 8·(Σ scalar·point − R) is the neutral point.
+/// Checks the equation of a single signature: returns whether 8·(Σ scalar·point − R) is the neutral
+/// point. `terms` has the tables of the key and of the base point, each with its scalar. `r` is the
+/// encoding of the signature's point R.
 #[allow(
     unsafe_code,
     reason = "a function compiled for more than the baseline may only run where that exists"
@@ -90,9 +101,12 @@ pub(super) fn words(bits: u128) -> [u64; 2] {
     [bits as u64, (bits >> 64) as u64]
 }
 
-/// Splits `scalar` into four words and adds [`bias`] to each, with carries. The bias lets the sum
-/// read the scalar as signed digits of `width` bits. The scalar is below 2²⁵³, so the last word
-/// cannot overflow.
+/// Converts `scalar` to the form that the submodules expect: four 64-bit words with [`bias`] added
+/// to each.
+///
+/// The submodules split a scalar into digits of `width` bits, and subtract 2^(width−1) from each
+/// digit to make it signed. The bias adds the same amount in advance, so the value stays the same.
+/// The scalar is below 2²⁵³, so the last word cannot overflow.
 pub(super) fn biased(scalar: &[u8; 32], width: u32) -> [u64; 4] {
     let mut words = [0; 4];
     let mut carry = 0;

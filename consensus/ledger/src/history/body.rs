@@ -1,4 +1,8 @@
-//! The body of a cut: everything that the history and the log of a shard commit to for one epoch.
+//! The *body* of a cut: the payments, credits and log entries of one epoch, in full.
+//!
+//! A shard's history holds only the root of a Merkle trie over each epoch's transactions. The
+//! archive keeps the bodies, so that it can rebuild that *transaction trie* and prove a transaction
+//! after the replicas have pruned the epoch.
 
 use super::{Entry, Fate, Transactions};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -14,7 +18,7 @@ use smt_types::{Digest, Epoch, SignedPayment, Slot};
 /// The lists have a fixed order, so all replicas of a shard read the same body from their stores.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Body {
-    /// The payments of this shard's keys, ascending by slot.
+    /// The signed payments whose payers live in this shard, ascending by slot.
     pub payments: Vec<SignedPayment>,
     /// The void slots, which the cut has skipped without a payment, in ascending order.
     pub voids: Vec<Slot>,
@@ -37,6 +41,7 @@ pub struct RanEntry {
 }
 
 impl RanEntry {
+    /// Combines a log entry with the outcomes and events that the store holds for its items.
     fn stored(entry: log::Entry, reader: &dyn Reader) -> RanEntry {
         let ran = |(id, ordinal, outcome)| {
             RanOperation::new(id, ordinal, &outcome, &stored::notes(reader, &id).events)
@@ -45,7 +50,7 @@ impl RanEntry {
         RanEntry { header: entry.signed.header, items: entry.items.into_inner(), outcomes }
     }
 
-    /// The item that an outcome belongs to, or `None` if its ordinal is not in this entry.
+    /// Returns the item that an outcome belongs to, or `None` if its ordinal is not in this entry.
     #[must_use]
     pub fn item_of(&self, ran: &RanOperation) -> Option<&Item> {
         let (position, index) = position_of(ran.ordinal);
@@ -54,8 +59,8 @@ impl RanEntry {
 }
 
 impl Body {
-    /// Reads the body of a cut that this store has executed. Returns `None` if the cut has been
-    /// deleted.
+    /// Reads the body of a cut that this replica has executed from its store. Returns `None` if the
+    /// cut has been pruned.
     ///
     /// Cost: it reads all batches and entries of the cut.
     #[must_use]
@@ -65,20 +70,20 @@ impl Body {
         let entries = stored::entries_of(reader, epoch)
             .map(|entry| RanEntry::stored(entry, reader))
             .collect();
-        // Read the cut's decision last. Pruning makes the decision unreadable before it deletes any
-        // other row of the epoch. So if the decision is still there, the lists that were read above
-        // are complete.
+        // Pruning can run concurrently, so read the cut's decision last. Pruning makes the decision
+        // unreadable before it deletes any other data of the epoch. So if the decision is still
+        // there, the lists that were read above are complete.
         let voids = stored::decision(reader, epoch)?.value.voids.into_inner();
         Some(Body { payments, voids, credits, entries })
     }
 
-    /// The outcomes of all entries, ascending by ordinal.
+    /// Returns the outcomes of all entries, ascending by ordinal.
     pub fn outcomes(&self) -> impl Iterator<Item = &RanOperation> {
         self.entries.iter().flat_map(|entry| &entry.outcomes)
     }
 
-    /// The signed payment, the credit or the operation with this id. Cost: one hash for each signed
-    /// payment.
+    /// Returns the signed payment, the credit or the operation with this id. Cost: one hash for
+    /// each signed payment.
     #[must_use]
     pub fn record(&self, id: &Digest) -> Option<Record> {
         let credit =
@@ -99,14 +104,14 @@ impl Body {
     /// slot occurs twice.
     #[must_use]
     pub fn transactions(&self, epoch: Epoch) -> Option<Transactions> {
-        let kept = |signed: &SignedPayment| Entry {
+        let paid = |signed: &SignedPayment| Entry {
             slot: signed.payment.slot(),
             fate: Fate::Payment(signed.payment.id()),
         };
-        let passed = self.voids.iter().map(|slot| Entry { slot: *slot, fate: Fate::Void });
+        let voided = self.voids.iter().map(|slot| Entry { slot: *slot, fate: Fate::Void });
         let mut transactions = Transactions::new(
             epoch,
-            &Vec::from_iter(self.payments.iter().map(kept).chain(passed)),
+            &Vec::from_iter(self.payments.iter().map(paid).chain(voided)),
         )?;
         let credits = self.credits.iter().cloned().map(Record::Credit);
         let records = self.outcomes().cloned().map(Record::Operation).chain(credits);

@@ -1,10 +1,13 @@
-//! An itemized record of what a call has spent its fuel on.
+//! The *bill* of a call: an itemized record of what a program has spent its fuel on.
 //!
-//! The bill determines how much the call takes from the shard's fuel budget, and the text of an
-//! `out_of_fuel` failure. All replicas must agree on both.
+//! Host functions charge their fuel through the bill, which keeps one line for each kind of work,
+//! such as reads or writes. The rest of the used fuel went into WebAssembly instructions.
+//!
+//! The bill has two uses. It determines how much the call takes from the shard's fuel budget, and
+//! it provides the text of an `out_of_fuel` failure. All replicas must agree on both.
 
-/// The largest program memory that stays in the CPU cache, in bytes. In a larger memory, a chain of
-/// dependent loads can take 25 ns per unit of fuel.
+/// The maximum size of a program's memory that is assumed to fit the CPU cache, in bytes. With a
+/// larger memory, cache misses can slow a program down to 25 ns per unit of fuel.
 const CACHED_BYTES: usize = 512 << 10;
 
 /// The surcharge for a call whose memory exceeds `CACHED_BYTES`. The fuel of its instructions is
@@ -19,7 +22,7 @@ pub(super) enum Expense {
     Start,
     Read,
     Write,
-    /// An event, a payment, a message, or a change of the schedule.
+    /// Emitting an event, sending a payment or a message, or scheduling or cancelling a call.
     Effect,
     /// A hash, or the verification of a signature or a proof.
     Proof,
@@ -29,7 +32,7 @@ pub(super) enum Expense {
 
 /// The texts for each `Expense`: its name in the singular, its name in the plural, and the advice
 /// for a call that has spent most of its fuel on this expense.
-const WORDS: [[&str; 3]; 6] = [
+const EXPENSE_TEXTS: [[&str; 3]; 6] = [
     ["start", "starts", "Call fewer objects, or send them messages"],
     ["read", "reads", "Read fewer or smaller entries: use an index, a range or pages"],
     ["write", "writes", "Write fewer or smaller entries, and schedule a call for the rest"],
@@ -46,6 +49,7 @@ const WORDS: [[&str; 3]; 6] = [
     ["other host call", "other host calls", "Move calls such as `now()` and `log!` out of loops"],
 ];
 
+/// The advice for a call that has spent most of its fuel on instructions.
 const COMPUTE_LESS: &str =
     "Look for an endless loop, decode less, or split the work over several calls";
 
@@ -59,9 +63,12 @@ struct Line {
 /// The expenses of a call, including those of its nested calls.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Bill {
-    lines: [Line; WORDS.len()],
+    /// One line for each `Expense`, in the order of the variants.
+    lines: [Line; EXPENSE_TEXTS.len()],
+    /// The kind of the most recent expense.
     current: Expense,
-    /// The step that ran out of fuel, as its kind, its price and the fuel that was left.
+    /// The charge at which the fuel ran out, if any: its kind, its price, and the fuel that was
+    /// left.
     unpaid: Option<(Expense, u64, u64)>,
     /// The largest memory of any program that ran in this call, in bytes.
     memory_bytes: usize,
@@ -75,10 +82,12 @@ impl Line {
 }
 
 impl Bill {
-    /// Subtracts `fuel` from `left` and returns the remainder, or `None` if `left` is too small.
+    /// Records a charge of `fuel` for a call that has `left` fuel. Returns the fuel that remains,
+    /// or `None` if `left` is too small.
     ///
-    /// If `new` names an expense, the fuel is billed as one more occurrence (a *step*) of that
-    /// expense. If `new` is `None`, the fuel is added to the previous step.
+    /// If `new` names an expense, the charge counts as one more occurrence of that expense. If
+    /// `new` is `None`, the fuel is added to the most recent occurrence. For example, a read pays
+    /// for the bytes of its value only after it has found the value.
     pub(super) fn charge(&mut self, new: Option<Expense>, fuel: u64, left: u64) -> Option<u64> {
         self.current = new.unwrap_or(self.current);
         let rest = left.checked_sub(fuel);
@@ -99,6 +108,7 @@ impl Bill {
         self.note_memory(inner.memory_bytes);
     }
 
+    /// Records that a program in this call has used a memory of `bytes` bytes.
     pub(super) fn note_memory(&mut self, bytes: usize) {
         self.memory_bytes = self.memory_bytes.max(bytes);
     }
@@ -116,12 +126,16 @@ impl Bill {
         self.lines.iter().map(|line| line.fuel).fold(used, u64::saturating_sub)
     }
 
-    /// Explains to the developer why the call ran out of its `given` fuel. `allowed` is the most
-    /// fuel that it could have been given.
+    /// Returns a text that tells the developer why the call ran out of its `given` fuel, with the
+    /// largest expenses first.
+    ///
+    /// `allowed` is the maximum fuel that the call could have been given. If it was given less, the
+    /// text points that out. Otherwise, the text advises how to reduce the largest expense.
     pub(super) fn explain(&self, given: u64, allowed: u64) -> String {
         let used = given.saturating_sub(self.unpaid.map_or(0, |(.., left)| left));
         let mut parts = vec![(self.instructions(used), "instructions".to_owned(), COMPUTE_LESS)];
-        for (Line { count, fuel }, [one, many, advice]) in self.lines.into_iter().zip(WORDS) {
+        for (Line { count, fuel }, [one, many, advice]) in self.lines.into_iter().zip(EXPENSE_TEXTS)
+        {
             parts.push((
                 fuel,
                 format!("{} {}", grouped(count), if count == 1 { one } else { many }),
@@ -142,7 +156,7 @@ impl Bill {
             parts.iter().map(|(fuel, what, _)| format!("{} for {what}", grouped(*fuel))).collect();
         let parts = if parts.is_empty() { "none".to_owned() } else { parts.join("; ") };
         let step = self.unpaid.and_then(|(expense, price, left)| {
-            let [one, ..] = WORDS.get(expense as usize)?;
+            let [one, ..] = EXPENSE_TEXTS.get(expense as usize)?;
             Some(format!(
                 "The last {one} needed {} more, with {} left",
                 grouped(price),

@@ -1,4 +1,9 @@
-//! Read-only listings of the live state: its objects, and their entries and scheduled calls.
+//! Read-only listings of a shard's objects in the live state, with which the RPC server lets
+//! clients inspect objects without calling them.
+//!
+//! In this file, an *entry* is a key and its value that an object's program has stored. The entries
+//! of all objects are in one ordered map, where the *full key* is the object's address followed by
+//! the program's key.
 
 use super::description::Description;
 use super::instance::Instance;
@@ -18,7 +23,7 @@ pub struct Selection<'a> {
     pub after: &'a [u8],
     /// Whether the greatest key comes first.
     pub is_descending: bool,
-    /// The largest number of entries to return.
+    /// The maximum number of entries to return.
     pub count: usize,
     /// The approximate size limit of the page, in bytes. The last entry may exceed it.
     pub bytes: usize,
@@ -27,7 +32,7 @@ pub struct Selection<'a> {
 /// A call that an object has scheduled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScheduledCall {
-    /// The number that `schedule` has returned.
+    /// The call's id, which the program received when it scheduled the call.
     pub call: u64,
     /// The id of the method to call.
     pub method: u32,
@@ -42,14 +47,16 @@ pub struct ScheduledCall {
 }
 
 impl LiveObjects {
-    /// Returns the [`instance`](Self::instance) of each object, in the order of addresses.
+    /// Iterates over the objects that the registry has created, in the order of their addresses.
+    /// Each comes with its [`instance`](Self::instance), the record of its program and owner.
     pub fn instances(&self) -> impl Iterator<Item = (Address, Instance)> {
         let rows = self.states.with_prefix(full_key(&self.registry, &records::key("object", &[])));
         rows.filter_map(|(key, value)| Some((Address(*key.last_chunk()?), decode(value)?)))
     }
 
-    /// Passes an object's description to `read`, which avoids copying the long description. Returns
-    /// `None` if there is no such object.
+    /// Passes the description of an object's fields, methods and events to `read`. The callback
+    /// avoids a copy of the description, which can be large. Returns `None` if there is no such
+    /// object.
     pub fn with_description<T>(
         &self,
         object: &Address,
@@ -57,12 +64,12 @@ impl LiveObjects {
     ) -> Option<T> {
         match self.instance(object).filter(|instance| !instance.is_removed()) {
             Some(instance) => Some(read(&self.module(&instance.program)?.description)),
+            // A built-in object has no compiled module, so parse its description from JSON.
             None => Some(read(&serde_json::from_str(&self.description(object)?).ok()?)),
         }
     }
 
-    /// Returns the entries of an object's own state that follow the key `after`, up to about
-    /// `bytes` bytes.
+    /// Returns an object's entries that follow the key `after`, up to about `bytes` bytes.
     #[must_use]
     pub fn entries(&self, object: &Address, after: &[u8], bytes: usize) -> Vec<StateEntry> {
         self.select(
@@ -71,10 +78,13 @@ impl LiveObjects {
         )
     }
 
-    /// A page of an object's own state.
+    /// Returns the page of an object's entries that `selection` describes. The returned keys do not
+    /// include the object's address.
     #[must_use]
     pub fn select(&self, object: &Address, selection: Selection<'_>) -> Vec<StateEntry> {
         let prefix = full_key(object, selection.prefix);
+        // Compute the range of full keys. Appending a zero byte gives the next possible key. The
+        // keys up to `before_own` hold the ledger's bookkeeping for the object, and are left out.
         let successor = |key: Vec<u8>| [key, vec![0]].concat();
         let mut range = successor(before_own(&object.0)).max(prefix.clone())..after_all(&prefix);
         match selection.after {
@@ -99,12 +109,13 @@ impl LiveObjects {
         entries
     }
 
-    /// An object's pending messages with their numbers, oldest first.
+    /// Iterates over the messages that an object has sent and whose replies it has not processed
+    /// yet. They come with their numbers, oldest first.
     pub fn pending_messages(&self, object: &Address) -> impl Iterator<Item = (Seq, Pending)> {
         pending::all(&self.states, object)
     }
 
-    /// An object's scheduled calls, soonest first.
+    /// Returns an object's scheduled calls, soonest first.
     pub fn scheduled_calls(&self, object: &Address) -> impl Iterator<Item = ScheduledCall> {
         queue::scheduled(&self.states, object).filter_map(
             |Queued { head: Head { time_us, call, .. }, source }| match source {

@@ -1,12 +1,14 @@
 //! Stores the shard's budgets, which are the fuel and bytes that all its objects may use per
 //! second.
 //!
-//! The genesis sets the initial budgets. Once the node operators change them, they are kept in a
-//! row under the all-zero address, with the key `r`.
+//! The genesis sets the initial budgets. If the node operators change them, the new budgets are
+//! stored in `States`, the key-value map with the state of all objects. Their key is the all-zero
+//! address, which is reserved for the ledger's own data, followed by `r`.
 
 use super::state::{Bytes, States, decode, ledger_key};
 use smt_types::{Budgets, Limits};
 
+/// Returns the key under which changed budgets are stored.
 pub(super) fn key() -> Bytes {
     ledger_key(b'r', &[])
 }

@@ -1,4 +1,5 @@
-//! Decodes arguments and encodes answers in CBOR, for the built-in programs.
+//! Decodes arguments and encodes answers in CBOR for the built-in programs, such as the registry.
+//! These programs are part of the ledger instead of being WebAssembly modules.
 
 use super::failure::{invalid_arguments, refuse};
 use ciborium::Value;
@@ -6,12 +7,15 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use smt_types::operation::{Failure, Outcome};
 
-/// The CBOR head byte of an array. A length of up to 23 goes into its low bits.
+/// The first byte of an empty CBOR array. For up to 23 items, the length is in this byte's low
+/// bits.
 const ARRAY: usize = 0x80;
 
-/// Decodes a CBOR array of exactly `count` items, none of which is an array or map. Any other input
-/// is refused before it is decoded, because decoding thousands of tiny items would take more time
-/// than the fuel for their bytes covers.
+/// Decodes a method's arguments, which must be a CBOR array of exactly `count` items. No item may
+/// be an array or a map. `usage` describes the expected arguments in the error.
+///
+/// The length and the nesting are limited up front. Otherwise a caller could send thousands of tiny
+/// items, and decoding them would take more time than the fuel for their bytes covers.
 pub(super) fn read<T: DeserializeOwned>(
     mut arguments: &[u8],
     count: usize,
@@ -25,12 +29,14 @@ pub(super) fn read<T: DeserializeOwned>(
     read.ok_or_else(|| invalid_arguments(format!("{usage}, as a CBOR array")))
 }
 
+/// Encodes a method's return value as CBOR.
 pub(super) fn answer<T: Serialize + ?Sized>(value: &T) -> Outcome {
     let mut bytes = Vec::new();
     ciborium::into_writer(value, &mut bytes).map_err(unwritten)?;
     Ok(bytes)
 }
 
+/// Converts an error of the CBOR encoder into a failure of the call.
 pub(super) fn unwritten(error: ciborium::ser::Error<std::io::Error>) -> Failure {
     refuse("unwritten", error.to_string())
 }

@@ -1,12 +1,18 @@
-//! One call of a method: its context, its reads and writes, and the fuel that they cost.
+//! One call of an object's method: its context, its reads and writes, and the fuel that they cost.
 //!
-//! A call can read only what is identical on all replicas, so equal logs produce equal states. In
-//! this file, an *entry* is a key and its value in an object's state. A *query* is a read-only call
-//! that one replica runs for a client, outside the log.
+//! A program reaches the ledger only through a `Call`. The call buffers all changes, and the ledger
+//! applies them only if the call succeeds. A call can read only what is identical on all replicas,
+//! so equal logs produce equal states.
 //!
-//! Storing a byte costs more fuel than reading one. This keeps a single call from using up several
-//! seconds of the shard's byte budget. A separate limit on bytes would do that too, but it would
-//! surprise programs that check only their remaining fuel.
+//! This file uses these terms:
+//!
+//! - An *entry* is a key and its value in an object's state.
+//! - A *full key* is the object's address followed by the program's key. The entries of all objects
+//!   are in one map, `States`, under their full keys.
+//! - A *query* is a read-only call that one replica runs for a client, outside the shard's log.
+//! - The *bill* is the record of what the call has spent its fuel on, by kind of expense.
+//! - The *notes* are the call's outputs besides its answer: events, debug log, outgoing payments
+//!   and messages, and the list of the objects that it has called.
 
 use super::bill::{Bill, Expense};
 use super::failure::{out_of_fuel, read_only, refuse};
@@ -23,25 +29,32 @@ use std::cmp::Ordering;
 use std::fmt::Debug;
 use std::ops::Bound;
 
-/// The size limits of a call's log and of all its events together, in bytes.
+/// The size limit of a call's debug log, in bytes.
 pub(super) const MAX_LOG_BYTES: usize = 4 << 10;
+/// The size limit of all events of a call together, in bytes.
 pub(super) const MAX_EVENT_BYTES: usize = 64 << 10;
 
-/// The base fuel of a call, of reading an entry and of writing one. Each byte that is copied costs
-/// another [`BYTE_FUEL`].
+/// The base fuel of a call.
 pub(super) const CALL_FUEL: u64 = 10_000;
+/// The base fuel of reading an entry.
 pub(super) const READ_FUEL: u64 = 2_000;
+/// The base fuel of writing an entry.
 pub(super) const WRITE_FUEL: u64 = 5_000;
+/// The fuel for each byte that is copied, in addition to the base fuel.
 pub(crate) const BYTE_FUEL: u64 = 2;
 
-/// The fuel for each byte that replicas must store. At this price, a single call cannot use up half
-/// a second of a public shard's byte budget.
+/// The fuel for each byte that replicas must store.
+///
+/// It is higher than `BYTE_FUEL`, so that a single call cannot use up several seconds of the
+/// shard's byte budget. On a public network, a call runs out of fuel before it has used half a
+/// second's worth. A separate limit on bytes would have the same effect, but it would surprise
+/// programs that check only their remaining fuel.
 pub(super) const STORED_BYTE_FUEL: u64 = 10;
 
 /// The fuel for skipping, during a search, an entry that this call has removed.
 const SKIP_FUEL: u64 = 16;
 
-/// The most fuel that a call may have, regardless of how much its caller allows.
+/// The maximum fuel that a call may have, regardless of how much its caller allows.
 pub const MAX_FUEL: u64 = 10_000_000;
 
 /// The kind of refusal that a query gets if the method asks for its caller and the client has not
@@ -63,8 +76,9 @@ pub struct Context {
     /// or a reply, it is the address that caused the call to be scheduled or the message to be
     /// sent.
     ///
-    /// If this call schedules further calls, their gas counts against the rate of this address.
-    /// Programs cannot see the address.
+    /// An object that sponsors gas limits how much each caller may use per second. If this call
+    /// schedules further calls, their gas counts against the limit for this address. Programs
+    /// cannot see the address.
     pub behalf: Address,
     /// The operation's number in the shard's log. A query sees the number of the newest operation.
     pub ordinal: u64,
@@ -73,8 +87,8 @@ pub struct Context {
     pub time_us: u64,
     /// When the operation expires, microseconds since 1970. 0 if no operation has made the call.
     pub expires_us: u64,
-    /// 32 bytes that differ for each call, or zeros in a query. The sequencer can choose among many
-    /// seeds, so a lottery must not rely on them.
+    /// The seed of the program's random numbers. It differs for each call, and is zero in a query.
+    /// The sequencer can choose among many seeds, so a lottery must not rely on the seed.
     pub seed: Digest,
     /// The money that has come with the message or reply. The object's balance includes it.
     pub amount: Amount,
@@ -98,10 +112,10 @@ impl Context {
 /// The key ranges that a call has read, each as its first and last key.
 pub(crate) type Reads = Vec<(Vec<u8>, Vec<u8>)>;
 
-/// What a call needs from the shard in which it runs. Calls nest: the shard runs a program, which
-/// calls another object of the shard.
+/// The interface through which a call makes nested calls to other objects of its shard. The live
+/// state, `LiveObjects`, implements it.
 pub(super) trait Shard: Debug + Send + Sync {
-    /// Whether a program lets others call this method.
+    /// Returns whether clients and other objects are allowed to call this method of a program.
     fn offers(&self, program: &Digest, method: u32) -> bool;
 
     /// Returns whether this method of a program handles replies to messages.
@@ -123,6 +137,7 @@ pub struct Call {
     pub(super) is_query: bool,
     /// The object's address, which is the prefix of all keys of its state.
     pub(super) base: Vec<u8>,
+    /// The state of all objects, without the uncommitted `changes`.
     pub(super) states: States,
     /// The shard through which this call reaches other objects, or `None` during an upgrade.
     pub(super) objects: Option<Box<dyn Shard>>,
@@ -130,15 +145,19 @@ pub struct Call {
     pub(super) chain: Vec<Address>,
     /// The uncommitted changes of this call and of the calls in `chain`.
     pub(super) changes: Changes,
+    /// The changes to objects' queues, such as scheduling a call, that the ledger makes if this
+    /// call succeeds.
     pub(super) requests: Vec<(Address, Request)>,
     pub(super) reads: Reads,
+    /// Whether the program has asked for its caller, so that its answer can depend on the caller.
     pub(super) has_read_caller: bool,
+    /// The fuel that is left.
     pub(super) fuel: u64,
     pub(super) bill: Bill,
     /// Whether the object is removed if this call succeeds.
     pub(super) is_last: bool,
-    /// The payee of the call's latest payment or message. If the ledger tracks it as awaiting a
-    /// reply (`pending.rs`), the second element is its number there.
+    /// The recipient of the call's latest payment or message. The second element is the number of
+    /// that message, if the ledger has recorded it as awaiting a reply (`pending.rs`).
     pub(super) latest: Option<(Address, Option<Seq>)>,
     /// The money that goes to the caller with the answer. Only the registry makes refunds.
     pub(super) refund: Amount,
@@ -167,7 +186,7 @@ pub(crate) struct Called {
 
 impl Called {
     /// Turns a finished call into a failed one. Its effects are dropped, but its fuel stays spent
-    /// and its log is kept.
+    /// and its debug log is kept.
     pub(super) fn fail(self, failure: Failure) -> Called {
         let notes = Notes { log: self.notes.log, ..Notes::default() };
         Called {
@@ -201,6 +220,7 @@ impl Called {
     }
 }
 
+/// Returns the failure for a key that programs are not allowed to use.
 fn bad_key() -> Failure {
     refuse(
         "bad_key",
@@ -220,8 +240,8 @@ impl Call {
         }
     }
 
-    /// Ends a call that began with `fuel`. If it has failed, its changes, events and payments are
-    /// dropped.
+    /// Completes a call that began with `fuel`, given the program's `answer`. If the call has
+    /// failed, its changes, events and payments are dropped.
     pub(super) fn finish(self, fuel: u64, answer: Outcome) -> Called {
         let outcome = answer.and_then(|answer| match answer.len() {
             0..=MAX_ANSWER_BYTES => Ok(answer),
@@ -242,6 +262,7 @@ impl Call {
         let fuel = fuel.saturating_sub(left).max(CALL_FUEL);
         match outcome {
             Ok(answer) => {
+                // Drop the changes that leave a value as it was.
                 changes.retain(|key, value| states.get(key) != value.as_deref());
                 Called {
                     outcome: Ok(answer),
@@ -260,13 +281,15 @@ impl Call {
                 truncate(&mut failure.text, MAX_FAILURE_BYTES);
                 notes.events.clear();
                 notes.calls.clear();
+                // Drop all payments and messages. `planted` is true only in tests that inject this
+                // bug.
                 notes.sent.retain(|_| planted(Bug::PayDespiteFailure));
                 Called { reads, has_read_caller, fuel, bill, notes, ..Called::failed(failure) }
             }
         }
     }
 
-    /// The state that the call began with.
+    /// Returns the state that the call began with.
     pub(crate) fn states(&self) -> &States {
         &self.states
     }
@@ -281,8 +304,7 @@ impl Call {
         self.fuel = fuel;
     }
 
-    /// Charges `price` plus the fuel for copying `bytes` bytes. The bill records this as a new step
-    /// of the kind `expense`.
+    /// Charges `price` plus the fuel for copying `bytes` bytes, as a new `expense` on the bill.
     pub(super) fn spend(
         &mut self,
         expense: Expense,
@@ -292,8 +314,7 @@ impl Call {
         self.charge(Some(expense), price, bytes, BYTE_FUEL)
     }
 
-    /// Charges `price` plus the fuel for storing `bytes` bytes. The bill records this as a new step
-    /// of the kind `expense`.
+    /// Charges `price` plus the fuel for storing `bytes` bytes, as a new `expense` on the bill.
     pub(super) fn store(
         &mut self,
         expense: Expense,
@@ -303,11 +324,15 @@ impl Call {
         self.charge(Some(expense), price, bytes, STORED_BYTE_FUEL)
     }
 
-    /// Adds `price` and the fuel for copying `bytes` bytes to the most recent step on the bill.
+    /// Charges `price` plus the fuel for copying `bytes` bytes, as part of the most recent expense
+    /// on the bill.
     pub(super) fn pay(&mut self, price: u64, bytes: usize) -> Result<(), Failure> {
         self.charge(None, price, bytes, BYTE_FUEL)
     }
 
+    /// Deducts `price` plus `byte_fuel` per byte from the call's fuel. The bill records this as the
+    /// expense `new`, or else as part of the most recent expense. If too little fuel is left, sets
+    /// the fuel to 0 and fails.
     fn charge(
         &mut self,
         new: Option<Expense>,
@@ -324,8 +349,8 @@ impl Call {
         left.map(|_| ()).ok_or_else(out_of_fuel)
     }
 
-    /// Returns the caller, and notes that the program has asked for it. A query without a login has
-    /// no caller, so it fails.
+    /// Returns the caller, and records that the program has asked for it. Fails in a query without
+    /// a login, which has no caller.
     pub(super) fn caller(&mut self) -> Result<Address, Failure> {
         self.has_read_caller = true;
         if self.is_query && self.context.caller == Address::default() {
@@ -350,8 +375,9 @@ impl Call {
 
     /// Returns the context, for a program that asks for the time or the ordinal.
     ///
-    /// Both values change even if nothing is written. So a query that reads them is marked as
-    /// *volatile*: its result may change although the keys that it has read stay the same.
+    /// A watched query is normally run again only when a key that it has read changes. But the time
+    /// and the ordinal change even if nothing is written. So the marker `VOLATILE` is added to the
+    /// query's reads, which signals that its result can change at any time.
     pub(super) fn volatile_context(&mut self) -> &Context {
         if self.is_query && self.reads.last() != Some(&VOLATILE) {
             self.reads.push(VOLATILE);
@@ -359,12 +385,15 @@ impl Call {
         &self.context
     }
 
+    /// Returns the full key for a program's `key`. Fails if the key is empty or too long, or if its
+    /// first byte is reserved for the ledger.
     fn full_key(&self, key: &[u8]) -> Result<Vec<u8>, Failure> {
         let is_good =
             key.len() <= MAX_KEY_BYTES && key.first().is_some_and(|first| *first >= FIRST_KEY_BYTE);
         if is_good { Ok([&self.base, key].concat()) } else { Err(bad_key()) }
     }
 
+    /// Returns the value at a full key, including the uncommitted changes. Charges no fuel.
     pub(super) fn get(&self, full: &[u8]) -> Option<&[u8]> {
         self.changes.get(full).map_or_else(|| self.states.get(full), Option::as_deref)
     }
@@ -392,10 +421,12 @@ impl Call {
         let prefix = self.begin_search(key, prefix)?;
         let changes =
             self.changes.range::<[u8], _>((Bound::Excluded(&first[..]), Bound::Unbounded));
-        let (found, skipped) =
-            nearest(self.states.behind(&first), changes, Ordering::Less, |key| {
-                key.starts_with(&prefix)
-            });
+        // `nearest` merges the stored entries with the uncommitted changes, and counts the removed
+        // entries that it skips.
+        let (found, skipped) = nearest(self.states.after(&first), changes, Ordering::Less, |key| {
+            key.starts_with(&prefix)
+        });
+        // The result depends on the whole range that was searched, so record that range as read.
         self.reads.push((
             first,
             found.as_ref().map_or_else(|| after_all(&prefix), |(key, _)| key.clone()),
@@ -411,7 +442,7 @@ impl Call {
     pub fn previous(&mut self, key: &[u8], prefix: usize) -> Result<Option<StateEntry>, Failure> {
         let last = if key.is_empty() { after_all(&self.base) } else { self.full_key(key)? };
         // An upgrade keeps copies of the old state under keys that sort before the program's own
-        // keys. The program must not see them, so stop the backward search before it reaches them.
+        // keys. The program must not see these copies, so the search ends at `FIRST_KEY_BYTE`.
         let first =
             self.begin_search(key, prefix)?.max([&self.base[..], &[FIRST_KEY_BYTE]].concat());
         let changes =
@@ -422,16 +453,16 @@ impl Call {
         self.end_search(found, skipped)
     }
 
-    /// Charges the base fuel of a search, and returns its prefix with the object's address in
-    /// front.
+    /// Charges the base fuel for a search by `next` or `previous`. Returns the first `prefix` bytes
+    /// of `key` as a full key.
     fn begin_search(&mut self, key: &[u8], prefix: usize) -> Result<Vec<u8>, Failure> {
         let prefix = [&self.base, key.get(..prefix).ok_or_else(bad_key)?].concat();
         self.spend(Expense::Read, READ_FUEL, 0)?;
         Ok(prefix)
     }
 
-    /// Charges for the entries that a search has skipped and for the one it has found. Returns that
-    /// entry without the object's address in its key.
+    /// Charges for the removed entries that a search has skipped, and for the bytes of the entry
+    /// that it has found. Returns the found entry without the object's address in its key.
     fn end_search(
         &mut self,
         found: Option<StateEntry>,
@@ -480,8 +511,8 @@ impl Call {
         })
     }
 
-    /// Appends events, log lines, nested calls and payments to this call's notes. Fails if the
-    /// events become too long.
+    /// Appends events, log lines, nested calls and payments to this call's notes. Only the first
+    /// nested call to each object is listed. Fails if the events become too long.
     pub(super) fn add_notes(&mut self, notes: Notes) -> Result<(), Failure> {
         self.notes.log.push_str(&notes.log);
         truncate(&mut self.notes.log, MAX_LOG_BYTES);
@@ -503,8 +534,8 @@ impl Call {
         Ok(())
     }
 
-    /// Appends a human-readable line to the call's log, which is truncated at its size limit. This
-    /// function charges no fuel, so its caller must.
+    /// Appends a human-readable line to the call's debug log, which is truncated at its size limit.
+    /// This function charges no fuel, so its caller must.
     pub(super) fn note(&mut self, line: &str) {
         self.notes.log.push_str(line);
         self.notes.log.push('\n');
@@ -512,6 +543,7 @@ impl Call {
     }
 }
 
+/// Shortens `text` to at most `max` bytes, without splitting a character.
 fn truncate(text: &mut String, max: usize) {
     text.truncate(text.floor_char_boundary(max));
 }

@@ -1,12 +1,16 @@
 //! Accounts for the storage that objects and keys use, and fails calls that exceed a quota.
 //!
-//! Each stored row is charged to its *holder*, the key or object whose storage quota pays for it. A
+//! The state of all objects is one map, whose key-value pairs are called *rows*. A row's key
+//! (`full` in the code) begins with the address of its object. The all-zero address holds the
+//! ledger's own rows, such as scheduled calls.
+//!
+//! Each row is charged to its *holder*, the user or object whose storage quota pays for it. A
 //! holder's *usage* is the total size of its rows, as [`charge`] defines it. Usage depends on
-//! nothing but the rows. So code that writes a row need not handle quotas, and `audit` can
+//! nothing but the rows. So code that writes a row need not handle quotas, and an audit can
 //! recompute every usage.
 //!
-//! The ledger also counts each program's *users*, the objects that refer to it. A program is
-//! deleted once it has no users and no *publisher*, which is a key that pays for storing it.
+//! The ledger also counts the objects that refer to each program, in `Users`. A program is deleted
+//! once no object refers to it and no publisher pays for storing it.
 
 use super::call::Called;
 use super::failure::refuse;
@@ -20,8 +24,9 @@ use smt_types::operation::Failure;
 use smt_types::{Address, Digest};
 use std::collections::BTreeMap;
 
-/// Returns the holder that pays for a row, and how much. Returns `None` for rows that have limits
-/// of their own, such as lanes and waiting messages.
+/// Returns the holder that pays for a row, and the bytes that the row adds to its usage. Returns
+/// `None` for rows that count against no quota because they are limited in another way, such as
+/// lanes and queued messages.
 pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Charge> {
     let (object, key) = full.split_first_chunk().map(|(object, key)| (Address(*object), key))?;
     if object == Address::default() {
@@ -30,6 +35,7 @@ pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Cha
     if object == storage.registry {
         return records::charge(key, value, row_cost(full.len(), value.len()));
     }
+    // These rows track the gas that the object's members have used.
     if key.starts_with(MEMBERS) {
         return Some((
             object,
@@ -44,7 +50,7 @@ pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Cha
     (*own.first()? >= FIRST_KEY_BYTE).then_some((object, Usage { state, ..Usage::default() }))
 }
 
-/// Computes how `changes` would change the usage of their rows' holders.
+/// Computes the usage of each affected holder before and after `changes`, without applying them.
 fn tally(storage: &Storage, states: &States, changes: &Changes) -> Tally {
     let mut tally = Tally::default();
     for (full, value) in changes {
@@ -55,8 +61,8 @@ fn tally(storage: &Storage, states: &States, changes: &Changes) -> Tally {
     tally
 }
 
-/// Applies `changes` to `states` together with their consequences. It updates the holders' usage
-/// and the programs' user counts, and deletes programs that have neither a publisher nor a user.
+/// Applies `changes` to `states`, and keeps the accounting up to date. It updates the holders'
+/// usage and the programs' reference counts, and deletes the programs that are no longer needed.
 /// Returns the keys of all rows written.
 pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes) -> Vec<Bytes> {
     changes.extend(program_rows(storage, states, &changes));
@@ -77,8 +83,9 @@ pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes
     keys
 }
 
-/// Returns the rows that update the programs' user counts and delete abandoned programs. No holder
-/// pays for these rows.
+/// Returns the further changes that follow from `changes` to the registry's records of objects.
+/// They update the programs' reference counts, and delete the programs that have neither a
+/// reference nor a publisher. No holder pays for these rows.
 fn program_rows(storage: &Storage, states: &States, changes: &Changes) -> Changes {
     let mut users: BTreeMap<Digest, Users> = BTreeMap::new();
     for (full, value) in changes.iter().filter(|(full, _)| full.starts_with(&storage.registry.0)) {
@@ -96,6 +103,7 @@ fn program_rows(storage: &Storage, states: &States, changes: &Changes) -> Change
     let mut rows = Changes::new();
     for (program, users) in users {
         let (key, row) = (users_key(&program), size::row(&users));
+        // A count of zero is not stored, so `None` means that the last reference is gone.
         if row.is_none() {
             rows.extend(
                 records::abandoned(&storage.registry, states, &program)
@@ -110,8 +118,8 @@ fn program_rows(storage: &Storage, states: &States, changes: &Changes) -> Change
     rows
 }
 
-/// Computes how `changes`, and the calls that `requests` schedule, would change their holders'
-/// usage.
+/// Computes the usage of each affected holder before and after a call. It counts the call's
+/// `changes`, and the storage for the calls that its `requests` schedule.
 pub(super) fn with_requests(
     storage: &Storage,
     states: &States,
@@ -130,8 +138,8 @@ pub(super) fn with_requests(
     tally
 }
 
-/// Refuses a call that makes a holder's usage grow beyond its capacity. A call that shrinks the
-/// usage is always allowed.
+/// Refuses a call that makes a holder's usage grow beyond its quota. A call that does not increase
+/// the usage is allowed even if the holder is over its quota.
 fn check(
     storage: &Storage,
     states: &States,
@@ -160,6 +168,8 @@ pub(super) fn admit(storage: &Storage, states: &States, called: Called) -> Calle
     }
 }
 
+/// Builds the failure for a holder that would need `bytes` bytes but has only `capacity`. The text
+/// explains how to free storage or, where possible, how to buy more.
 fn state_full(storage: &Storage, holder: &Address, bytes: u64, capacity: u64) -> Failure {
     let (whose, shrink) = if holder.is_object() {
         ("the object's", "Delete entries, wait for the replies to its messages")

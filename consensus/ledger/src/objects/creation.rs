@@ -1,11 +1,18 @@
-//! Creates an object for a key or for another object, and runs the new object's `init` method.
+//! The steps by which the registry creates an object: choosing its address, recording it, and
+//! running its `init` method. The creator is a user's key or another object. The registry's record
+//! of an object's program and owner is an `Instance`.
 //!
-//! The new object's storage comes from the quota of its direct creator. If the creator is an
-//! object, strangers may be able to make it create many objects. They can then use up that object's
-//! quota, but nothing else that belongs to its owner.
+//! The new object's storage comes from the quota of its direct creator. This limits the damage if
+//! strangers can make an object create many other objects. They can use up that object's quota, but
+//! nothing else that belongs to its owner.
 //!
-//! A *family* is a range of addresses that always share a shard. A *sealed* object cannot be
-//! upgraded. A *founded* object is sealed from the start, and has no owner.
+//! This file uses these terms:
+//!
+//! - A *family* is one of 3⁹ equal ranges of addresses, named by nine trits. A shard's address has
+//!   at most nine trits, so a family is never split between shards.
+//! - A *sealed* object cannot be upgraded.
+//! - A *founded* object is sealed from the start, and has no owner. Its address is derived from its
+//!   program and arguments, so anybody can check how it was created.
 
 use super::bill::Expense;
 use super::call::Call;
@@ -38,9 +45,9 @@ fn address_in(family: ShardAddress, mut hash: [u8; 32]) -> Address {
     Address::of_object(hash)
 }
 
-/// Returns the family in `shard` that corresponds to the family of `creator`. Its address is that
-/// of `shard`, followed by the remaining trits of the creator's family. If the creator lives in
-/// `shard`, this is the creator's own family.
+/// Chooses a family for a new object in `shard`. The family's trits are those of `shard`, followed
+/// by the remaining trits of the family of `creator`. If the creator lives in `shard`, the result
+/// is the creator's own family.
 fn family_of(creator: &Address, shard: ShardAddress) -> ShardAddress {
     let trits = (shard.level()..ShardAddress::MAX_LEVEL).filter_map(|at| creator.family().trit(at));
     trits.fold(shard, |word, trit| word.child(trit).unwrap_or(word))
@@ -52,8 +59,8 @@ pub(super) fn no_owner() -> Address {
     Address(hash::hash(Domain::Address, b"no owner").0)
 }
 
-/// Returns the address that the registry of `shard` gives to an object founded with this program,
-/// these arguments and this rate for guests.
+/// Returns the address that the registry of `shard` gives to an object founded with this program
+/// and these arguments. `guests` is the gas per second that the object sponsors for its guests.
 #[must_use]
 pub fn founded_address(
     shard: ShardAddress,
@@ -96,6 +103,7 @@ impl Call {
             ));
         }
         let (caller, ordinal) = (self.context.caller, self.context.ordinal);
+        // `origin` is a unique value from which the new address is derived.
         let (origin, instance) = if caller.is_object() {
             // The new object's storage units come from the caller and later return to it, so the
             // two must always share a shard.
@@ -111,12 +119,16 @@ impl Call {
             // upgrade the new object and take the money and storage that the sealed creator passes
             // on to it.
             let Instance { owner, is_sealed, .. } = creator;
-            // An object normally does not pay for a program that its owner has published. But a
-            // stranger may have transferred the creator to the program's publisher, and new objects
-            // must not then tie up that publisher's storage deposit. So if the creator pays for its
-            // program, the objects that it creates pay too.
+            // A program's bytes count against an object's quota, unless the object's owner has
+            // published the program. In that case the publisher's storage deposit covers them, and
+            // stays tied up while the object uses the program.
+            //
+            // A stranger could abuse this by transferring an object to the publisher and letting it
+            // create further objects. So if the creator pays for its own program, the objects that
+            // it creates pay too.
             let program_bytes =
                 self.program_bytes(&program, (creator.program_bytes == 0).then_some(owner))?;
+            // The new object's calls are paid from the same gas balance as its creator's.
             let ancestor = Some(self.gas_holder(&caller));
             let instance = Instance {
                 creator: Some(caller),
@@ -140,8 +152,8 @@ impl Call {
         self.write(&object_key(&object), Some(&instance.to_bytes())).map(|()| object)
     }
 
-    /// Runs the `init` of a new object, if it has one, and moves the storage units that the object
-    /// needs from the caller's quota.
+    /// Runs a new object's `init` method, if its program has one. On a network with prices, it then
+    /// moves as many storage units as the object needs from the caller's quota to the object's.
     pub(super) fn initialise(
         &mut self,
         storage: &Storage,

@@ -1,8 +1,9 @@
-//! SHA-256 and signature verification for programs. Each function charges its fuel before it does
-//! any work, whether or not the input is valid.
+//! The host functions by which programs compute SHA-256 and verify signatures. Each function
+//! charges its fuel before it does any work, whether or not the input is valid.
 
-// The ledger and the SDK share this file. It lives in the SDK, because the SDK is copied into
-// developers' projects. Changing it changes the network's rules.
+// The ledger and the SDK share `algorithms.rs`. That file lives in the SDK, because the SDK is
+// copied into developers' projects. All replicas must get the same results, so changing that file
+// changes the network's rules.
 #[path = "../../../../sdk/object/src/crypto/algorithms.rs"]
 mod algorithms;
 
@@ -10,12 +11,14 @@ use super::bill::Expense;
 use super::call::Call;
 use smt_types::operation::Failure;
 
-/// Fuel of a SHA-256 hash, and of verifying an Ed25519 and a P-256 signature.
+/// The base fuel of a SHA-256 hash.
 pub(super) const SHA256_FUEL: u64 = 500;
+/// The base fuel of verifying an Ed25519 signature.
 pub(super) const ED25519_FUEL: u64 = 50_000;
+/// The base fuel of verifying a P-256 signature.
 pub(super) const P256_FUEL: u64 = 100_000;
 
-/// Fuel of hashing a byte, on top of the fuel for moving it.
+/// The fuel for hashing a byte, in addition to the fuel for copying it from the program's memory.
 pub(super) const HASHED_BYTE_FUEL: u64 = 2;
 
 /// A signature scheme.
@@ -26,6 +29,7 @@ pub(super) enum Scheme {
 }
 
 impl Call {
+    /// Charges the call for hashing `bytes`, and returns their SHA-256 hash.
     pub(super) fn sha256(&mut self, bytes: &[u8]) -> Result<[u8; 32], Failure> {
         self.pay_for_hashing(SHA256_FUEL, &[bytes])?;
         Ok(algorithms::sha256(bytes))
@@ -52,6 +56,7 @@ impl Call {
         }
     }
 
+    /// Charges the base fuel `price`, plus the fuel for copying and hashing all `inputs`.
     fn pay_for_hashing(&mut self, price: u64, inputs: &[&[u8]]) -> Result<(), Failure> {
         let bytes: usize = inputs.iter().map(|input| input.len()).sum();
         self.spend(

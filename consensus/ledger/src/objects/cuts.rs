@@ -1,14 +1,22 @@
-//! The objects' state at each epoch cut, with the trie that commits to it. The trie maps
-//! H(ObjectKey, object ‖ key) to H(ObjectValue, value).
+//! Keeps the state of a shard's objects at each epoch cut, with the Merkle trie that commits to it.
+//! `ShardLedger` reaches the objects through this file.
 //!
-//! The live state runs ahead of the cuts, so [`Objects`] keeps each log entry's changes until a cut
-//! includes that entry. It also keeps recent cuts, for proofs, replays and state sync.
+//! The state of all objects is one copy-on-write map, `States`, which consists of *pages*. Its
+//! key-value pairs are called *rows*. The trie maps the hash of each row's key, which includes the
+//! object's address, to the hash of its value.
+//!
+//! Log entries change the live state first, so [`Objects`] keeps each entry's changes until a cut
+//! includes that entry. A cut is then executed in three steps:
+//!
+//! 1. `settle` collects the cut's changes in a `Settlement`.
+//! 2. `enter` is called repeatedly. Each call *enters* some changes, which means that it writes
+//!    them into the cut's map and into the trie.
+//! 3. `finish` makes the result the newest cut.
 //!
 //! *Arrivals* are the payments and messages that a cut delivers to objects. Unlike other changes,
 //! they appear in a cut first, and are then copied into the live state.
 //!
-//! The states are copy-on-write maps. To save memory, the live state is *rebased* after a cut: it
-//! is rebuilt from the cut and the later log entries, so that the two states share their pages.
+//! Recent cuts stay in memory, for proofs, replays and state sync.
 
 use super::budgets;
 use super::live::LiveObjects;
@@ -36,17 +44,17 @@ use std::sync::Arc;
 /// The memory limit for earlier cuts, which serve proofs and replays, in bytes.
 const PAST_BYTES_MAX: u64 = 256 << 20;
 
-/// The extra memory that changing a row takes while the previous cut is kept, in bytes, not
-/// counting the row's old value. It covers the copies of the row's page and of the nodes above it
-/// in the map and the trie.
+/// An estimate of the bytes that copy-on-write duplicates when a row changes while the previous cut
+/// is kept. It covers the row's page, and the nodes above the row in the map and in the trie. The
+/// row's old value is counted separately.
 const PATH_BYTES: u64 = PAGE_BYTES as u64 + (1 << 10);
 
-/// The ratio that limits the cost of rebasing. A rebase must apply again all changes that are in no
-/// cut yet. It is done only if the cuts since the last rebase have included at least this many
-/// times as many changes.
+/// Limits how often `Objects::rebase` rebuilds the live state. Rebuilding must reapply every change
+/// that is in no cut yet. If there are n such changes, it waits until cuts have included at least
+/// `REBASE_RATIO` · n changes since the last rebuild.
 const REBASE_RATIO: usize = 8;
 
-/// The largest number of cuts that are kept in memory.
+/// The maximum number of cuts that are kept in memory.
 const PAST_CUTS_MAX: usize = 4_096;
 
 /// The work of writing a changed row into a cut's state and trie. The unit of work is the time that
@@ -62,20 +70,23 @@ type Row = (Vec<u8>, Option<Vec<u8>>);
 /// The changes that a cut makes to the objects, and the progress of entering them into the trie.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Settlement {
+    /// The last log entry that the cut includes.
     end: LogPoint,
     pub(crate) time_us: u64,
     /// The states of the previous cut, plus the changes that have been entered so far.
     states: States,
-    /// The changes that are not entered yet. Some may only restore the previous cut's value.
-    open: Changes,
+    /// The changes that are not entered yet. Some of them can turn out to equal the previous cut's
+    /// value.
+    remaining: Changes,
     /// The entered rows that differ from the previous cut, and so must be written to the store.
     changed: Vec<Row>,
-    /// See [`Cut::replaced`].
+    /// The extra memory needed to keep the previous cut as well as this cut, in bytes.
     replaced: u64,
     /// The rows of the payments and messages that the cut delivers to objects. These are the only
     /// changes that the live state does not have yet.
     arrivals: Changes,
-    /// The history keys of the records of the cut's operations.
+    /// One hash for each of the cut's operations. It is the key under which the shard's history
+    /// records the operation and its outcome.
     pub(crate) operations: Vec<Key>,
 }
 
@@ -88,14 +99,14 @@ impl Settlement {
     /// Adds a change of the shard's budgets. Call it before any row is entered. Like an arrival,
     /// the change reaches the live state when the cut is finished.
     pub(crate) fn change_budgets(&mut self, new: Budgets) {
-        for changes in [&mut self.open, &mut self.arrivals] {
+        for changes in [&mut self.remaining, &mut self.arrivals] {
             changes.insert(budgets::key(), Some(new.to_bytes().into()));
         }
     }
 
     /// Returns whether all changes have been entered into the trie.
     pub(crate) fn is_entered(&self) -> bool {
-        self.open.is_empty()
+        self.remaining.is_empty()
     }
 }
 
@@ -112,17 +123,17 @@ struct Cut {
     replaced: u64,
 }
 
-/// A shard's objects.
+/// A shard's objects, in the live state and at recent cuts.
 #[derive(Clone, Debug)]
 pub(crate) struct Objects {
     live: LiveObjects,
-    /// The arrivals that cuts have delivered since the live state was lent out, and that the lent
-    /// copy therefore lacks. It is `None` while no copy is lent out.
+    /// The arrivals that wait to be applied to the live state, because another thread is running
+    /// log entries on a copy of it (see `lend`). It is `None` while no copy is lent out.
     lent: Option<Changes>,
     /// The results of the log entries that have run but are in no cut yet.
     ahead: VecDeque<Run>,
-    /// The number of changes that cuts have absorbed since [`Objects::rebase`] last rebuilt the
-    /// live state.
+    /// The number of changes that cuts have included since [`Objects::rebase`] last rebuilt the
+    /// live state. It estimates how many pages the two states no longer share.
     unshared: usize,
     /// Whether a cut has finished since `rebase` last considered rebuilding the live state.
     is_rebase_due: bool,
@@ -134,7 +145,7 @@ pub(crate) struct Objects {
     end: LogPoint,
     /// The recent cuts that changed any object, oldest first. The trie retains their versions.
     cuts: VecDeque<Cut>,
-    /// See [`past::age_us_max`].
+    /// How long a cut is kept after the next cut has replaced it, in microseconds.
     past_us_max: u64,
     /// The trie version of the cut that is being served for state sync. It is retained however old
     /// it gets.
@@ -145,12 +156,15 @@ pub(crate) struct Objects {
     budgets: Budgets,
 }
 
+/// Returns the trie's leaf for a row with this value. Its sum is 0, because only accounts hold
+/// money.
 fn leaf(value: &[u8]) -> Leaf<[u8; 32]> {
     Leaf { value: value_digest(value).0, sum: 0 }
 }
 
 impl Objects {
-    /// Builds the objects and their trie from the states at the cut of `epoch`.
+    /// Builds the objects and their trie from their `states` at the cut of `epoch`. `end` is the
+    /// last log entry in that cut.
     pub(crate) fn new(
         shard: ShardAddress,
         limits: Limits,
@@ -193,12 +207,13 @@ impl Objects {
         self
     }
 
-    /// Root of the object trie, and end of the log, at the newest cut.
+    /// Returns the objects' two components of the state root at the newest cut: the trie's root,
+    /// and the last log entry that the cut includes.
     pub(crate) fn parts(&self) -> (Digest, LogPoint) {
         (self.root, self.end)
     }
 
-    /// The network's rules.
+    /// Returns the network's rules.
     pub(crate) fn rules(&self) -> Rules {
         self.rules
     }
@@ -214,7 +229,7 @@ impl Objects {
         self.live.change_rules(rules);
     }
 
-    /// The live state.
+    /// Returns the live state.
     pub(crate) fn live(&self) -> &LiveObjects {
         &self.live
     }
@@ -239,11 +254,13 @@ impl Objects {
         self.rebase();
     }
 
-    /// Rebuilds the live state from the newest cut and the later entries, if that is due and cheap
-    /// enough. The content does not change.
+    /// Saves memory by rebuilding the live state from the newest cut and the later log entries. The
+    /// content does not change.
     ///
-    /// The live state and the cuts apply each change to their own copy-on-write map. Without
-    /// rebasing, they would end up with two copies of every page.
+    /// The live state and the cuts apply each change to their own copy-on-write map, so over time
+    /// they would hold two copies of every page. After the rebuild they share their pages again. It
+    /// is skipped while a copy is lent out, if no cut has finished, or if it would cost too much
+    /// (`REBASE_RATIO`).
     fn rebase(&mut self) {
         if self.lent.is_some() || !take(&mut self.is_rebase_due) {
             return;
@@ -273,13 +290,14 @@ impl Objects {
         self.ahead.iter().take_while(move |run| run.position <= end.position)
     }
 
-    /// The payments and messages that objects send with a cut whose log ends at `end`.
+    /// Returns the payments and messages that objects send with a cut whose log ends at `end`.
     pub(crate) fn sent(&self, end: LogPoint) -> Vec<Credit> {
         self.runs(end).flat_map(|run| run.sent.clone()).collect()
     }
 
-    /// Returns the fees for spent gas that the registry pays to the fee account in a cut whose log
-    /// ends at `end`.
+    /// Returns the price of the gas spent in a cut whose log ends at `end`. The registry holds the
+    /// money that was paid for gas, and the cut moves this amount to the account that collects the
+    /// fees.
     pub(crate) fn gas_fees(&self, end: LogPoint) -> Amount {
         self.runs(end)
             .try_fold(Amount::ZERO, |sum, run| sum.checked_add(run.gas_fees))
@@ -296,19 +314,20 @@ impl Objects {
     /// Collects the changes of a cut whose log ends at `end`. `arrivals` has the rows of the
     /// payments and messages that the cut delivers to objects.
     pub(crate) fn settle(&self, end: LogPoint, arrivals: Changes) -> Settlement {
+        // `planted` is true only in tests that inject this bug on purpose.
         let last = if planted(Bug::LiveObjectState) {
             LogPoint { position: u64::MAX, ..end }
         } else {
             end
         };
-        let mut open = arrivals.clone();
+        let mut remaining = arrivals.clone();
         let changes = self.runs(last).flat_map(|run| &run.changes);
-        open.extend(changes.map(|(key, value)| (key.clone(), value.clone())));
+        remaining.extend(changes.map(|(key, value)| (key.clone(), value.clone())));
         let operations = self.runs(end).flat_map(|run| run.operations.iter().copied()).collect();
         Settlement {
             end,
             states: self.newest().clone(),
-            open,
+            remaining,
             arrivals,
             operations,
             ..Settlement::default()
@@ -322,7 +341,7 @@ impl Objects {
         live.saturating_sub(cut)
     }
 
-    /// The states at the newest cut.
+    /// Returns the states at the newest cut.
     fn newest(&self) -> &States {
         self.cuts.back().map_or(&self.live.states, |cut| &cut.states)
     }
@@ -330,10 +349,10 @@ impl Objects {
     /// Writes the next changes of a cut into the cut's state and into the trie. One call handles
     /// about `count` small rows, or fewer large ones.
     pub(crate) fn enter(&mut self, settlement: &mut Settlement, count: usize) {
-        let Settlement { states, open, changed, replaced, .. } = settlement;
+        let Settlement { states, remaining, changed, replaced, .. } = settlement;
         let (mut leaves, mut work) = (Vec::new(), count.saturating_mul(ROW_WORK));
         while work > 0
-            && let Some((key, value)) = open.pop_first()
+            && let Some((key, value)) = remaining.pop_first()
         {
             let old = states.get(&key);
             if old == value.as_deref() {
@@ -370,14 +389,14 @@ impl Objects {
         self.trie.retain(epoch.0);
         self.budgets = budgets::get(&states, &self.live.limits);
         self.cuts.push_back(Cut { epoch, time_us, end: end.position, states, replaced });
-        self.forget();
+        self.drop_old_cuts();
         self.is_rebase_due = true;
         self.rebase();
         changed
     }
 
     /// Drops the oldest cuts until the limits on memory, number and age hold.
-    fn forget(&mut self) {
+    fn drop_old_cuts(&mut self) {
         let mut replaced: u64 = self.cuts.iter().skip(1).map(|cut| cut.replaced).sum();
         let since_us =
             self.cuts.back().map_or(0, |newest| newest.time_us.saturating_sub(self.past_us_max));
@@ -397,7 +416,7 @@ impl Objects {
     #[cfg(all(test, target_os = "linux"))]
     pub(super) fn forget_past(&mut self) {
         self.cuts.drain(..self.cuts.len().saturating_sub(1));
-        self.forget();
+        self.drop_old_cuts();
     }
 
     /// Returns the trie and the states at the cut of `epoch`, or `None` if that cut is no longer in
@@ -436,12 +455,13 @@ impl Objects {
         Pinned::new(cut.epoch.0, cut.states.clone())
     }
 
+    /// Releases the cut that `pin` has kept for state sync.
     pub(crate) fn unpin(&mut self) {
         self.pinned = None;
-        self.forget();
+        self.drop_old_cuts();
     }
 
-    /// The trie at the pinned cut.
+    /// Returns the trie at the pinned cut.
     pub(crate) fn view(&self, pinned: &Pinned) -> Option<View<'_>> {
         self.trie.view(pinned.version)
     }

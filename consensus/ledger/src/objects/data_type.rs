@@ -1,12 +1,18 @@
-//! The types that a program's description uses for arguments, answers and stored values.
-//! `docs/reference/data-types.md` specifies their JSON and binary forms.
+//! The data types of a program's arguments, answers and stored values.
+//!
+//! Each program carries a *description*, a JSON text that declares its state and methods. This file
+//! parses the types in that text. A primitive type is a string such as `"u64"`, and any other type
+//! is a JSON object such as `{"list": "u64"}` or `{"array": "u64", "len": 4}`.
+//!
+//! The ledger compares types to check upgrades, and clients use them to encode values.
+//! `docs/reference/data-types.md` specifies the JSON and binary forms of values.
 
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error, IntoDeserializer, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use std::fmt;
 
-/// An argument, or a field of a record.
+/// A name with a type: an argument of a method, or a field of a struct or variant.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Named {
@@ -103,7 +109,7 @@ pub enum Type {
     },
 }
 
-/// A variant of an enum. One without fields is described by its name alone.
+/// A variant of an enum. In JSON, a variant without fields is just a string with its name.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(remote = "Self", deny_unknown_fields)]
 pub struct Case {
@@ -133,6 +139,7 @@ impl<'de> Deserialize<'de> for Case {
     }
 }
 
+/// Parses a variant from a string with its name, or from a JSON object with its name and fields.
 struct CaseVisitor;
 
 impl<'de> Visitor<'de> for CaseVisitor {
@@ -161,6 +168,7 @@ impl<'de> Deserialize<'de> for Type {
     }
 }
 
+/// Parses a type from the name of a primitive type, or from a JSON object.
 struct TypeVisitor;
 
 impl<'de> Visitor<'de> for TypeVisitor {
@@ -174,12 +182,15 @@ impl<'de> Visitor<'de> for TypeVisitor {
         Plain::deserialize(name.into_deserializer()).map(Type::Plain)
     }
 
+    /// Parses a compound type from a JSON object with one or two members, which can come in either
+    /// order.
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Type, A::Error> {
         let mut members = [Member::next(&mut map)?, None];
         if let [Some(_), second] = &mut members {
             *second = Member::next(&mut map)?;
         }
         let is_too_long = matches!(members, [_, Some(_)]) && Member::next(&mut map)?.is_some();
+        // Put the member that names the kind of type first, such as `array` before `len`.
         if let [Some(Member::Len(_) | Member::Key(_) | Member::Fields(_) | Member::Cases(_)), _] =
             members
         {
@@ -201,12 +212,14 @@ impl<'de> Visitor<'de> for TypeVisitor {
     }
 }
 
+/// The error text for a JSON object whose members do not form a type.
 const KINDS_OF_TYPES: &str = "a type is one of option, list, set, tuple, bytes, array with len, \
                               map with key, record with fields, and choice with cases";
 
 /// One member of the JSON object that describes a type. Lists are boxed slices, so that they keep
 /// no spare capacity.
 enum Member {
+    /// A member that describes a type on its own, such as `list`. All other variants come in pairs.
     Whole(Type),
     Array(Box<Type>),
     Len(usize),
@@ -219,6 +232,7 @@ enum Member {
 }
 
 impl Member {
+    /// Parses the next member of the JSON object. Returns `None` at the object's end.
     fn next<'de, A: MapAccess<'de>>(map: &mut A) -> Result<Option<Member>, A::Error> {
         let Some(key) = map.next_key()? else { return Ok(None) };
         Ok(Some(match key {
@@ -248,8 +262,9 @@ impl Type {
         self.max_over_parts(Type::depth).saturating_add(1)
     }
 
-    /// Returns the most items that any fixed-length array in this type holds. The lengths of nested
-    /// arrays are multiplied, so an array of 3 arrays of 4 items counts as 12.
+    /// Returns the number of items in the largest fixed-length array within this type, and at least
+    /// 1. The lengths of nested arrays are multiplied, so an array of 3 arrays of 4 items counts as
+    /// 12. Descriptions are refused if this number is too high.
     pub(super) fn array_items(&self) -> usize {
         let own =
             if let Type::Bytes { bytes: len } | Type::Array { len, .. } = self { *len } else { 1 };
@@ -261,7 +276,7 @@ impl Type {
         self.parts().into_iter().map(measure).max().unwrap_or(0)
     }
 
-    /// The types that lie directly in this one.
+    /// Returns the types that this type directly contains, such as the types of a struct's fields.
     #[must_use]
     pub fn parts(&self) -> Vec<&Type> {
         match self {

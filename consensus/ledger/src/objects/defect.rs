@@ -1,4 +1,6 @@
-//! Why a module cannot be published.
+//! The error for a WebAssembly module that fails validation, and so cannot be published as a
+//! program. The registry reports it to the publisher, and developer tools report it before
+//! publishing.
 
 use super::call::Call;
 use super::failure::refuse;
@@ -26,7 +28,7 @@ impl Defect {
     }
 
     /// Returns the failure for a call that tries to publish the module. The library's message goes
-    /// only into the call's log.
+    /// only into the call's debug log, on which replicas need not agree.
     pub(super) fn refusal(self, call: &mut Call) -> Failure {
         self.detail.iter().for_each(|detail| call.note(detail));
         refuse("bad_module", self.text)

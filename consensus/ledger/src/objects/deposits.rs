@@ -1,7 +1,10 @@
 //! How the registry sells storage units, moves them between holders, and buys them back.
 //!
-//! A *holder* is a key or an object. Its *quota* is its units together with the *deposit*, the
-//! money that was paid for them. The deposits are part of the registry's balance.
+//! A *holder* is a user's key or an object. Its *quota* is its units together with the *deposit*,
+//! the money that was paid for them. The deposits are part of the registry's balance.
+//!
+//! Each quota is stored as a *row*, a key-value pair in the state of the shard's objects. Another
+//! row, at `units_key`, counts the units that the shard has sold, on which the price depends.
 //!
 //! When units are moved or released, a proportional share of the deposit goes with them. A holder
 //! thus gets back what was paid, not the current price, and cannot profit from a change of the
@@ -16,10 +19,11 @@ use super::state::{Bytes, Changes, States};
 use smt_types::operation::Failure;
 use smt_types::{Address, Amount, Canonical, Prices};
 
-/// The memo of the payment that returns the change after a purchase of units.
+/// The memo of the payment that returns the leftover money after a purchase of units.
 const CHANGE: &str = "storage: change";
 
 impl Quota {
+    /// Adds the units and the deposits of two quotas. Returns `None` on overflow.
     fn plus(self, more: Quota) -> Option<Quota> {
         Some(Quota {
             units: self.units.checked_add(more.units)?,
@@ -28,7 +32,7 @@ impl Quota {
     }
 
     /// Splits off `units` units with their share of the deposit. Returns that part and the
-    /// remainder.
+    /// remainder, or `None` if the quota is empty or has too few units.
     fn split(self, units: u32) -> Option<(Quota, Quota)> {
         let share =
             u128::from(self.deposit.0).checked_mul(units.into())?.checked_div(self.units.into())?;
@@ -48,8 +52,8 @@ fn overflow() -> Failure {
 }
 
 impl Call {
-    /// Reads one of the accounting rows that `size.rs` defines, and charges fuel for it. A missing
-    /// row reads as the default value.
+    /// Reads one of the ledger's accounting rows, such as a quota, and charges fuel for it. A
+    /// missing row reads as the default value.
     pub(super) fn read_accounting_row<T: Canonical + Default>(
         &mut self,
         key: &Bytes,
@@ -98,13 +102,14 @@ impl Call {
             });
         }
         let rest = amount.checked_sub(cost).ok_or_else(overflow)?;
-        // If the change does not exceed the fee for paying it back, it is added to the deposit.
+        // If the leftover money does not exceed the fee for paying it back, it is added to the
+        // deposit.
         let is_refunded = self.pay_out(prices, rest, CHANGE)? != Amount::ZERO;
         self.give(holder, Quota { units, deposit: if is_refunded { cost } else { amount } })?;
         self.set_row(units_key(), size::row(&in_use.checked_add(units).ok_or_else(overflow)?))
     }
 
-    /// Moves free units from the caller's quota to an object's.
+    /// Moves unused units from the caller's quota to an object's.
     pub(super) fn assign(&mut self, object: &Address, units: u32) -> Result<(), Failure> {
         let caller = self.context.caller;
         let moved = self.take(&caller, units)?;
@@ -159,6 +164,7 @@ impl Call {
         self.set_row(quota_key(holder), size::row(&rest)).map(|()| taken)
     }
 
+    /// Adds units and their deposit to a holder's quota.
     fn give(&mut self, holder: &Address, more: Quota) -> Result<(), Failure> {
         let quota = self
             .read_accounting_row::<Quota>(&quota_key(holder))?

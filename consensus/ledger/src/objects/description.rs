@@ -1,5 +1,9 @@
-//! A program's description: the JSON text in its module that declares its state, methods and
-//! events.
+//! Parses and validates a program's *description*: the JSON text in its WebAssembly module that
+//! declares its state, methods and events.
+//!
+//! The SDK generates the description. The ledger uses it to decide who may call a method and
+//! whether an upgrade is compatible, and tools generate typed clients from it. Modules are
+//! untrusted, so every part of a description has a size limit.
 
 use super::data_type::{Named, Type};
 use super::defect::Defect;
@@ -11,9 +15,10 @@ use std::fmt;
 /// The version of the interface between node and module. Only one version exists.
 const ABI: u32 = 1;
 
-/// Longest description, in bytes.
+/// The maximum length of a description, in bytes.
 const MAX_BYTES: usize = 32 << 10;
 
+// The maximum numbers of state fields, indexes, methods and events in a program.
 const FIELDS_MAX: usize = 64;
 const INDEXES_MAX: usize = 64;
 const METHODS_MAX: usize = 256;
@@ -22,18 +27,20 @@ const EVENTS_MAX: usize = 64;
 /// The deepest allowed nesting of types.
 const NESTING_MAX: usize = 16;
 
-/// The most items in a fixed-length array. For nested arrays, the limit applies to the product of
-/// their lengths. It exists because a Rust client holds all the items on its stack.
+/// The maximum number of items in a fixed-length array. For nested arrays, the limit applies to the
+/// product of their lengths. The limit exists because a Rust client holds all the items on its
+/// stack.
 const ARRAY_ITEMS_MAX: usize = 64 << 10;
 
-/// Longest name of a field of the state or of an event, in bytes.
+/// The maximum length of the name of a state field, an index or an event, in bytes.
 const MAX_NAME_BYTES: usize = 64;
 
-/// The limit on the bytes needed to list all fields and indexes. An upgrade stores such a list in
-/// the object's registry record, and the object pays for that space in advance.
+/// The maximum size of a list of the key prefixes of all fields and indexes, in bytes. During an
+/// upgrade, the registry's record of the object holds such a list. The object pays for that space
+/// in advance, so the size must be bounded.
 const PREFIX_BYTES_MAX: usize = FIELDS_MAX * (MAX_NAME_BYTES + 5);
 
-/// The method that converts the state for a new version. Clients cannot call it.
+/// The id of the method that converts the state for a new version. Clients cannot call it.
 pub const UPGRADE: u32 = 0;
 
 /// The id of the method that runs when an object is created. This id and all higher ones are
@@ -46,7 +53,7 @@ pub const INIT: u32 = 0xFFFF_FF00;
 pub struct Description {
     /// Version of the interface between node and module.
     pub abi: u32,
-    /// Name of the type.
+    /// The name of the struct that defines the object in the program's source.
     pub name: String,
     /// The program's documentation.
     pub text: String,
@@ -79,8 +86,8 @@ pub struct Event {
     pub of: Type,
 }
 
-/// How a field is stored. `Plain` and `Value` fields take one entry, while lists and tables take
-/// one entry per item.
+/// How a field is stored. `Plain` and `Value` fields occupy one key of the object's state, while
+/// lists and tables occupy one key per item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum FieldKind {
@@ -167,7 +174,7 @@ pub struct Method {
     pub arguments: Vec<Named>,
     /// The type of the method's answer.
     pub returns: Type,
-    /// Whether a message that calls it may carry money.
+    /// Whether a message that calls this method is allowed to carry money.
     #[serde(default)]
     pub payable: bool,
 }
@@ -181,6 +188,9 @@ impl Description {
         Description::parse(text).map_err(|defect| defect.to_string())
     }
 
+    /// Parses a description, and checks its interface version, its size limits, its methods' ids
+    /// and its names. Unlike `read`, it returns a `Defect`, which keeps our error text apart from
+    /// the JSON parser's.
     pub(super) fn parse(text: &str) -> Result<Description, Defect> {
         at_most(
             text.len(),
@@ -249,8 +259,9 @@ impl Description {
         }
     }
 
-    /// Returns the most bytes that an upgrade stores to list all fields and indexes. It counts
-    /// their names, the separators, and 4 bytes for each length.
+    /// Returns the size that `PREFIX_BYTES_MAX` limits. A field's prefix has its name and one
+    /// separator byte. An index's prefix has the field's name, the index's name and three separator
+    /// bytes. Each prefix needs 4 more bytes for its length.
     fn prefix_bytes(&self) -> usize {
         let of_field = |field: &Field| -> usize {
             let indexes =
@@ -260,10 +271,13 @@ impl Description {
         self.state.iter().map(of_field).sum()
     }
 
+    /// Iterates over the indexes of all tables.
     fn indexes(&self) -> impl Iterator<Item = &Index> {
         self.state.iter().flat_map(|field| &field.indexes)
     }
 
+    /// Checks that the events' names are distinct, and consist of 1 to 64 ASCII letters, digits and
+    /// `_`.
     fn check_event_names(&self) -> Result<(), Defect> {
         let mut names = BTreeSet::new();
         for Event { name, .. } in &self.events {
@@ -281,7 +295,7 @@ impl Description {
         Ok(())
     }
 
-    /// The types of all fields, arguments, answers and events.
+    /// Returns the types of all fields, arguments, answers and events.
     fn types(&self) -> impl Iterator<Item = &Type> {
         let stored = self.state.iter().flat_map(|field| field.key.iter().chain([&field.of]));
         let stored = stored.chain(self.indexes().map(|index| &index.key));
@@ -291,19 +305,19 @@ impl Description {
         stored.chain(arguments).chain(answers).chain(self.events.iter().map(|event| &event.of))
     }
 
-    /// A declared event by its name.
+    /// Returns the declared event with this name.
     #[must_use]
     pub fn event(&self, name: &str) -> Option<&Event> {
         self.events.iter().find(|event| event.name == name)
     }
 
-    /// The method that runs when an object is created.
+    /// Returns the method that runs when an object is created.
     #[must_use]
     pub fn init(&self) -> Option<&Method> {
         self.method(INIT)
     }
 
-    /// A method by its id.
+    /// Returns the method with this id.
     #[must_use]
     pub fn method(&self, id: u32) -> Option<&Method> {
         self.methods.iter().find(|method| method.id == id)
@@ -325,6 +339,7 @@ impl Method {
     }
 }
 
+/// Describes a field's kind and type for error messages, such as `a list of Message`.
 impl fmt::Display for Field {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (&self.key, self.kind) {

@@ -1,5 +1,8 @@
-//! One call of a module on the state of a unit test, for `Local::dry_run` of the SDK. Request and
-//! reply are CBOR:
+//! Lets a program's unit test measure the fuel of a call.
+//!
+//! Unit tests run a program as native code, which uses no fuel. So the SDK's `Local::dry_run` sends
+//! the object's state and a call to the `smt-node` command. This file runs that call with the real
+//! WebAssembly module, on a temporary shard. The request and the reply are CBOR:
 //!
 //! ```text
 //! request  [[object, owner, balance, [[key, value], …]], [caller, time in milliseconds, ordinal, method, arguments]]
@@ -20,14 +23,16 @@ use ciborium::Value;
 use smt_types::operation::{MAX_ARGUMENT_BYTES, Outcome};
 use smt_types::{Address, Amount, Canonical as _, Digest};
 
+/// The object in a request: its address, owner, balance and key-value pairs.
 type Object = ([u8; 32], [u8; 32], u64, Vec<(Vec<u8>, Vec<u8>)>);
+/// The object and the call, with the fields that the module header lists.
 type Request = (Object, ([u8; 32], u64, u64, u32, Vec<u8>));
 
 /// Runs the call that `request` describes, and returns the encoded reply.
 ///
 /// # Errors
-/// Fails if the module is refused or the request is malformed. A failed call is no error, but is
-/// reported in the reply.
+/// Fails if the module is refused or the request is malformed. If the call itself fails, that is
+/// reported in the reply instead.
 pub fn dry_run(module: &[u8], request: &[u8]) -> Outcome {
     let ((object, owner, balance, state), (caller, time_ms, ordinal, method, arguments)): Request =
         ciborium::from_reader(request).map_err(|error| {
@@ -38,6 +43,8 @@ pub fn dry_run(module: &[u8], request: &[u8]) -> Outcome {
             "arguments have at most {MAX_ARGUMENT_BYTES} bytes"
         )));
     }
+    // Set up a temporary shard (`Trial`) with the program, the object's state, the registry's
+    // record of the object (`Instance`), and the object's balance.
     let ([object, owner, caller], mut trial) =
         ([object, owner, caller].map(Address), Trial::default());
     let program = trial.publish(module)?;
@@ -51,6 +58,7 @@ pub fn dry_run(module: &[u8], request: &[u8]) -> Outcome {
 
     let is_query =
         describe(module)?.method(method).is_some_and(|method| method.kind == MethodKind::Getter);
+    // A getter has no random seed. For other methods, the program's hash serves as a fixed seed.
     let (time_us, seed) =
         (time_ms.saturating_mul(1_000), if is_query { Digest::ZERO } else { program });
     let context = Context { object, caller, ordinal, time_us, seed, ..Context::default() };

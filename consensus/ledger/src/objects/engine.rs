@@ -1,9 +1,13 @@
-//! Compiles WebAssembly modules and runs them as programs. `host.rs` has the functions that they
-//! import.
+//! Compiles WebAssembly modules and runs them as the programs of shared objects. The *engine* is
+//! the interpreter `wasmi`. `host.rs` has the functions that modules import.
 //!
-//! A module exports `memory` and `call(method, length) -> i32`, which returns 0 for an answer and 1
-//! for a refusal. Every call gets a new or reset instance (`sandbox.rs`), so nothing is left over
-//! for the next one.
+//! A module exports `memory` and `call(method, length) -> i32`, where `length` is the size of the
+//! arguments. `call` returns 0 if it has produced an answer, and 1 for a *refusal*, which is an
+//! error that the program itself reports. A module also carries a *description*, a JSON text that
+//! declares its state and methods.
+//!
+//! Every call gets a new or reset instance of the module (a `Sandbox`), so no data is left over
+//! from an earlier call.
 //!
 //! Fuel, limits and the engine's exact version are part of the network's rules, because a call must
 //! fail in the same way on every replica. For the same reason, an outcome never depends on the
@@ -54,8 +58,8 @@ const REFUSAL_WEIGHT: usize = 8;
 /// A module whose only function is invalid. Compiling it frees the compiler's buffers.
 ///
 /// After a successful compilation, the engine keeps its buffers for reuse, and they can be several
-/// times as large as the code. It drops them only when a compilation fails. So this module is
-/// compiled after each real one.
+/// times as large as the code. It drops them only when a compilation fails. So this invalid module
+/// is compiled after each real module.
 const INVALID: &[u8] =
     b"\0asm\x01\0\0\0\x01\x04\x01\x60\0\0\x03\x02\x01\0\x0a\x05\x01\x03\0\x1a\x0b";
 
@@ -66,7 +70,10 @@ const NO_MEMORY: &str = "out of system memory";
 pub(crate) struct Module {
     module: wasmi::Module,
     linker: Linker<Run>,
+    /// The JSON text of `description`.
     text: String,
+    /// Whether an instance can be reset and reused, instead of starting a new instance for each
+    /// call.
     is_resettable: bool,
     /// Fuel of starting an instance.
     pub(super) start_fuel: u64,
@@ -121,9 +128,10 @@ fn instruction_fuel() -> OperatorCost {
         2: loop_ i64_const f32_const f64_const;
         3: local_tee select typed_select;
         8: call;
-        // Each of these instructions can follow another directly, with no instruction in between to
-        // supply operands and pay fuel. If a program mixes them in a random order, the CPU
-        // mispredicts the interpreter's jump to each one.
+        // Most instructions need others to supply their operands, which cost fuel too. The
+        // following instructions can be chained without that. If a program mixes them in a random
+        // order, the CPU mispredicts each of the interpreter's jumps, which a price of 1 would not
+        // cover.
         2: global_get global_set if_ i32_eqz i64_eqz i32_clz i32_ctz i32_popcnt i64_clz i64_ctz i64_popcnt i32_wrap_i64 i64_extend_i32_s
             i32_extend8_s i32_extend16_s i64_extend8_s i64_extend16_s i64_extend32_s ref_is_null
             f32_abs f32_neg f64_abs f64_neg i32_reinterpret_f32 i64_reinterpret_f64 f32_reinterpret_i32 f64_reinterpret_i64
@@ -156,6 +164,7 @@ impl Module {
         let text = str::from_utf8(text).map_err(|_| Defect::new("the description is not UTF-8"))?;
         let description = Description::parse(text)?;
         let linker = linker();
+        // If possible, compile a rewritten module whose instances can be reset between calls.
         let resettable = if prevents_reset { None } else { resettable(bytes) };
         let compile = |bytes| catch_engine_panic(|| wasmi::Module::new(linker.engine(), bytes));
         let module = compile(resettable.as_deref().unwrap_or(bytes))?.map_err(|error| {
@@ -195,9 +204,9 @@ impl Module {
     }
 }
 
-/// Runs `act`, in which the engine processes an untrusted module, and turns a panic into a defect.
-/// All replicas get the same modules, so a panic would otherwise stop them all. A panic for lack of
-/// memory is passed on.
+/// Runs `act`, in which the engine processes an untrusted module, and turns a panic into an error
+/// that rejects the module. All replicas get the same modules, so a panic would otherwise stop them
+/// all. A panic for lack of memory is propagated.
 fn catch_engine_panic<T>(act: impl FnOnce() -> T) -> Result<T, Defect> {
     catch_unwind(AssertUnwindSafe(act)).map_err(|panic| {
         if panic.downcast_ref::<String>().is_some_and(|text| text.ends_with(NO_MEMORY)) {
@@ -208,12 +217,12 @@ fn catch_engine_panic<T>(act: impl FnOnce() -> T) -> Result<T, Defect> {
 }
 
 /// Stops the replica if an allocation has failed. Other replicas may have had enough memory, so
-/// recording a failed call would make this one diverge.
+/// recording a failed call would make this replica diverge.
 fn panic_if_out_of_memory(is_exhausted: bool) {
     assert!(!is_exhausted, "this machine has no memory left for a program");
 }
 
-/// Compiles and starts a module as a network does.
+/// Compiles a module and checks that it can be instantiated, as the registry does on publication.
 fn checked(bytes: &[u8]) -> Result<Module, Defect> {
     let module = Module::new(bytes)?;
     module.try_start().map(|()| module)
@@ -238,13 +247,18 @@ pub fn describe(bytes: &[u8]) -> Result<Description, Failure> {
 }
 
 impl Program for Module {
+    /// Runs a method in a clean instance of the module, and charges its fuel to `call`. Returns the
+    /// program's answer, or a failure if the program refuses, traps or runs out of fuel.
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
         call.pay(self.start_fuel, 0)?;
         let mut is_exhausted = false;
+        // Reuse an instance that this thread has kept from an earlier call, or else start a new
+        // instance.
         let sandbox =
             Sandbox::spare(self.linker.engine()).map_or_else(|| self.start(&mut is_exhausted), Ok);
         panic_if_out_of_memory(is_exhausted);
         let mut sandbox = sandbox.map_err(engine_failure).inspect_err(|_| call.set_fuel(0))?;
+        // The host functions need `call`, so move it into the instance while the method runs.
         let result = sandbox.enter(
             Run { call: take(call), arguments: arguments.to_vec(), ..Run::default() },
             method,
@@ -253,6 +267,7 @@ impl Program for Module {
         let Run { call: back, answer, limiter, .. } = take(sandbox.store.data_mut());
         panic_if_out_of_memory(limiter.is_exhausted);
         *call = back;
+        // A call with a large memory takes more from the shard's budget, so record the size.
         call.bill.note_memory(sandbox.memory_bytes());
         if result.is_ok() {
             sandbox.keep();
@@ -275,18 +290,22 @@ impl Program for Module {
         }
     }
 
+    /// Returns the JSON text of the program's description.
     fn description(&self) -> &str {
         &self.text
     }
 
+    /// Returns whether clients and other objects are allowed to call this method.
     fn offers(&self, method: u32) -> bool {
         self.description.method(method).is_some_and(Method::is_callable)
     }
 
+    /// Returns whether a message that calls this method is allowed to carry money.
     fn is_payable(&self, method: u32) -> bool {
         self.description.method(method).is_some_and(|method| method.payable)
     }
 
+    /// Returns the id of the method that handles plain payments to the object, if there is one.
     fn receiver(&self) -> Option<u32> {
         self.description
             .methods
@@ -296,8 +315,9 @@ impl Program for Module {
     }
 }
 
-/// Decodes a program's refusal. The SDK's kinds `unknown_method` and `invalid_arguments` map to the
-/// ledger's own causes.
+/// Decodes a program's refusal, which is a CBOR pair of a kind and a text. The SDK's kinds
+/// `unknown_method` and `invalid_arguments` become the same failures that the ledger itself raises
+/// in these cases.
 fn refusal(method: u32, answer: &[u8]) -> Failure {
     let (kind, text): (String, String) = ciborium::from_reader(answer).unwrap_or_default();
     match kind.as_str() {
@@ -311,6 +331,7 @@ fn refusal(method: u32, answer: &[u8]) -> Failure {
 fn engine_failure(error: Error) -> Failure {
     let code = error.as_trap_code();
     panic_if_out_of_memory(code == Some(TrapCode::OutOfSystemMemory));
+    // A host function has aborted the call, and has already chosen the failure.
     if let Some(Stopped(failure)) = error.downcast() {
         return failure;
     }

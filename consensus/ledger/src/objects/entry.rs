@@ -1,8 +1,13 @@
-//! Runs a log entry on the live state, and replays past operations.
+//! Runs a final log entry on the objects' live state, as every replica does. Also replays past
+//! operations for clients that want to inspect them.
 //!
 //! An entry's *items* are clients' operations and the ledger's own tasks. They run in order, as far
-//! as the shard's budget allows. The budget consists of token *buckets* for fuel and bytes. On a
-//! network with prices, each item is also charged in gas to its *payer*.
+//! as the shard's budget allows. The budget consists of two token *buckets*, for fuel and for
+//! bytes. The results of the items accumulate in a `Done`.
+//!
+//! On a network with prices, each item also costs gas. Its *payer* is the caller or a sponsoring
+//! object. While an item runs, a `Tab` holds the payer's gas balance (its *purse*) and its
+//! *allowance*, which is the maximum gas that the item may cost.
 
 use super::call::{Call, Called, Context, Shard};
 use super::lanes;
@@ -30,20 +35,21 @@ pub struct Replay {
     pub outcome: Outcome,
     /// The fuel that the operation used.
     pub fuel: u64,
-    /// The entries of the object's state that the operation read or changed, up to 1,000.
+    /// The keys of the object's state that the operation read or changed, up to 1,000.
     pub touched: Vec<Touched>,
 }
 
-/// The largest number of state entries that a replay reports.
+/// The maximum number of keys that a replay reports.
 const TOUCHED_MAX: usize = 1_000;
 
 impl LiveObjects {
-    /// Runs the next log entry.
+    /// Runs the next log entry, and returns the outcomes and costs of its items and the changed
+    /// keys.
     ///
     /// An item is skipped in any of these cases:
     ///
     /// - Its object is unknown or being upgraded.
-    /// - It is out of turn, too early or too late.
+    /// - It is not the next in its lane or queue, its time has not come yet, or it has expired.
     /// - Its payer has no gas, one of the shard's buckets is empty, or the entry has used up its
     ///   fuel.
     ///
@@ -52,12 +58,15 @@ impl LiveObjects {
         let (mut done, _) = self.run_items(entry, usize::MAX);
         let mut budget = done.budget;
         budget.spend(Cost { fuel: 0, bytes: ENTRY_BYTES }, &self.budgets());
+        // Convert the spent gas into fees, and store the new levels of the buckets.
         self.collect(&mut done);
         self.queues(&mut done).end(&budget);
         self.ran = entry.signed.header.position;
-        // The calls of a log entry often change the same rows, so remove the duplicate keys.
+        // The calls of a log entry often change the same keys, so remove the duplicates.
         done.changed.sort_unstable();
         done.changed.dedup();
+        // Record the changed keys and the called objects in the journal, from which subscriptions
+        // learn what to refresh.
         let nested = done.ran.iter().flat_map(|ran| &ran.notes.calls).map(|call| call.object);
         let objects: BTreeSet<_> =
             entry.items.iter().filter_map(Item::object).chain(nested).collect();
@@ -67,8 +76,9 @@ impl LiveObjects {
         done
     }
 
-    /// Runs the first `count` items of an entry. Also returns a function that gives the context
-    /// (ordinal, time and seed) of the item at any index.
+    /// Runs the first `count` items of an entry. Returns their results, and a function that gives
+    /// the context (ordinal, time and random seed) of the item at any index. A replay uses that
+    /// function to run the next item itself.
     fn run_items(
         &mut self,
         entry: &Entry,
@@ -76,9 +86,10 @@ impl LiveObjects {
     ) -> (Done, impl Fn(u16) -> Context + use<>) {
         let (mut done, header) = (Done::default(), &entry.signed.header);
         let (position, seed) = (header.position, header.seed());
+        // Advance the log's time, refill the buckets up to that time, and delete expired lanes.
         let time_us = self.queues(&mut done).begin(header.dense.time_us);
         done.budget = self.budget().at(time_us);
-        done.changed.extend(self.apply(lanes::ended(&self.states, time_us)));
+        done.changed.extend(self.apply(lanes::delete_expired(&self.states, time_us)));
         let context = move |index| {
             let seed = hash::hash_of(Domain::OperationSeed, &(seed, index));
             Context { ordinal: ordinal(position, index), time_us, seed, ..Context::default() }
@@ -95,9 +106,11 @@ impl LiveObjects {
         (done, context)
     }
 
-    /// Runs an item, unless a bucket is empty or the entry has used up its fuel, and charges its
-    /// cost to the buckets and its payer. Returns the item's call, if it made one. The object,
-    /// owner and caller in `context` are not set yet.
+    /// Runs an item, unless a bucket is empty or the entry has used up its fuel. Charges the item's
+    /// cost to the buckets and to its payer. Returns the id and the result of the item's call, if
+    /// it made a call.
+    ///
+    /// The object, owner and caller in `context` are not set yet.
     fn run_item(
         &mut self,
         item: &Item,
@@ -105,42 +118,52 @@ impl LiveObjects {
         budgets: &Budgets,
         done: &mut Done,
     ) -> Option<(OperationId, Called)> {
-        let (fuel, gas, changes, rows) =
+        let (fuel_before, gas_before, changes_before, rows_before) =
             (done.fuel, done.gas, done.changed.len(), self.states.len());
         let share = Share::of(item, self.limits.prices.is_some(), |lane| self.share(lane));
         let may_run = done.budget.level_ns() > 0 && done.fuel < ENTRY_FUEL;
         let mut called = if may_run { self.execute_item(item, context, done) } else { None };
-        let changed = done.changed.get(changes..).unwrap_or_default();
+        let changed = done.changed.get(changes_before..).unwrap_or_default();
+        // An item has run if it has changed any key. Even a skipped item costs the bytes that it
+        // occupies in the log.
         let (has_run, mut cost) = (!changed.is_empty(), Cost::of_listing(item));
-        cost.fuel = done.fuel.saturating_sub(fuel);
+        cost.fuel = done.fuel.saturating_sub(fuel_before);
         if has_run {
+            // Add the bytes of the call's output and of the changed state. Operations also have a
+            // minimum charge.
             let of_call = called.as_ref().map_or(0, |(_, called)| usage::of_call(called));
             let bytes = cost.bytes.saturating_add(of_call).saturating_add(usage::of_rows(
                 &self.states,
                 changed,
-                rows,
+                rows_before,
             ));
-            cost.bytes = bytes.max(usage::least(item, context.time_us));
+            cost.bytes = bytes.max(usage::minimum(item, context.time_us));
         }
         if let Some(tab) = done.tab.take().filter(|_| has_run) {
+            // Postage is the gas that a call pays in advance for its messages and their replies.
             let gas =
                 cost.gas().saturating_add(called.as_ref().map_or(0, |(_, called)| postage(called)));
             self.charge(&tab, gas, done);
             if let Some((_, called)) = &mut called {
                 called.notes.gas = gas;
             }
-            // The item came from an object's queue of waiting calls. The charge may have used up a
-            // gas rate, so recompute when the next call of that queue may run.
+            // If the item came from an object's queue of waiting calls, recompute when that queue's
+            // next call can run. The charge may have exhausted the gas that the object sponsors per
+            // second.
             if let Share::Queue(object) = share {
                 self.queues(done).refresh_turn(&object);
             }
         }
         done.budget.spend(cost, budgets);
-        done.used.push(Used { share, cost, has_run, gas: done.gas.saturating_sub(gas) });
+        done.used.push(Used { share, cost, has_run, gas: done.gas.saturating_sub(gas_before) });
         called
     }
 
-    /// Executes an item according to its kind, and commits its changes.
+    /// Executes an item and commits its changes. An item is an operation, a step of an upgrade, a
+    /// queued call that is due, or the delivery of the payments and messages from a cut.
+    ///
+    /// Returns the id and the result of the call, or `None` if the item was skipped or has no
+    /// outcome to record.
     fn execute_item(
         &mut self,
         item: &Item,
@@ -170,18 +193,21 @@ impl LiveObjects {
         done.changed.extend(self.apply(take(&mut called.changes)));
         for (object, request) in &called.requests {
             self.queues(done).apply_request(object, request);
+            // The object has new gas or new rates, so resume the scheduled calls that it could not
+            // pay for.
             if let Request::Wake(refill) = request {
                 self.wake(object, *refill, done);
             }
         }
     }
 
-    /// Calls an operation's method. Returns `None` if the operation may not run now.
+    /// Calls an operation's method, and marks its seq as used even if the call fails. Returns
+    /// `None` if the operation must be skipped (see `run`).
     ///
-    /// A payer's *allowance* is the gas that it may spend now. The sequencer puts an operation into
-    /// an entry only if the allowance covers the most expensive call. Here, any allowance above
-    /// zero is enough. Otherwise, a payer's first operations in an entry could lower the allowance
-    /// so far that its later ones are skipped.
+    /// The sequencer puts an operation into an entry only if the payer's allowance covers the most
+    /// expensive call. The check here is deliberately weaker: any allowance above zero is enough. A
+    /// payer's first operations in an entry lower its allowance, so the strict check could skip its
+    /// later operations. The call still fails if it costs more than the allowance.
     fn run_operation(
         &self,
         operation: &Operation,
@@ -206,7 +232,8 @@ impl LiveObjects {
         Some(called)
     }
 
-    /// Calls a method that an operation names.
+    /// Calls the method that an operation names. The ledger itself provides the method `RETRY` for
+    /// every object. It redelivers a reply that the program has failed to handle.
     pub(super) fn run_method(&self, call: Call, method: u32, arguments: &[u8]) -> Called {
         if method == RETRY {
             self.retry(call, arguments)
@@ -227,6 +254,7 @@ impl LiveObjects {
         ordinal: u64,
         object: Address,
     ) -> Option<Replay> {
+        // This past state can contain programs that have been removed since, so compile them again.
         self = self.with_removed_programs()?;
         let (position, index) = position_of(ordinal);
         for entry in entries {
@@ -248,6 +276,8 @@ impl LiveObjects {
             };
             let keys: BTreeSet<Bytes> = reads.iter().flat_map(read).chain(done.changed).collect();
             let value = |states: &States, key: &Bytes| states.get(key).map(|value| value.to_vec());
+            // Report only the program's own keys in `object`, without the address that precedes
+            // them.
             let touched = keys.iter().filter_map(|key| {
                 let own = key
                     .strip_prefix(&object.0[..])

@@ -1,13 +1,15 @@
-//! Constructors for the ways in which a call fails.
+//! Constructors for `Failure`, the error that a client receives when its call of an object's method
+//! fails.
 
 use smt_types::operation::{Cause, Failure};
 
-/// Creates a failure that the ledger raises itself, as opposed to a program's refusal.
+/// Creates a failure that has a `Cause` of its own, such as a trap, and so needs no `kind`.
 pub(crate) fn failure(cause: Cause, text: impl Into<String>) -> Failure {
     Failure { cause, kind: String::new(), text: text.into() }
 }
 
-/// Creates a refusal. `kind` is a machine-readable word, and `text` is the explanation for people.
+/// Creates a refusal, by which a program or the ledger rejects a call. `kind` is a machine-readable
+/// error code, and `text` is the explanation for people.
 pub fn refuse(kind: &str, text: impl Into<String>) -> Failure {
     Failure { cause: Cause::Refused, kind: kind.to_owned(), text: text.into() }
 }
@@ -23,16 +25,18 @@ pub fn invalid_arguments(text: impl Into<String>) -> Failure {
     failure(Cause::InvalidArguments, text)
 }
 
-/// Creates the failure for a call that has run out of fuel. Its text is filled in from the call's
-/// bill when the call ends.
+/// Creates the failure for a call that has run out of fuel. The text is empty here. When the call
+/// ends, it is replaced with a breakdown of what the fuel was spent on.
 pub(crate) fn out_of_fuel() -> Failure {
     failure(Cause::OutOfFuel, "")
 }
 
+/// Creates the failure for a read-only call that tries to change the state.
 pub(super) fn read_only() -> Failure {
     refuse("read_only", "this method changes the object: call it by an operation")
 }
 
+/// Creates the failure for an address at which no object exists.
 pub(super) fn unknown_object() -> Failure {
     refuse("unknown_object", "there is no such object")
 }

@@ -1,22 +1,28 @@
-//! Checks whether a new version of a program *fits* the old one: it must be able to read the stored
-//! data, and old clients' calls must keep their meaning.
+//! Checks whether a new version of a program is compatible with the old version. The registry runs
+//! this check before it upgrades an object, and the command line runs it to preview an upgrade.
 //!
-//! Encoded data identifies fields by position, not by name. So a name that moves to another
-//! position is refused, even if all types still match. Renaming an argument or a method is
-//! harmless, and only produces a remark.
+//! The check compares the two `Description`s, which declare a program's stored fields, methods and
+//! events. The new version must be able to read the stored data, and old clients' calls must keep
+//! their meaning. A change that breaks either rule is a *misfit*.
+//!
+//! Encoded data identifies fields and arguments by position, not by name. So moving a name to
+//! another position is a misfit, even if all types still match. Renaming an argument or a method is
+//! harmless, and only produces a *remark*, a warning for the developer.
+//!
+//! Variables named `was` belong to the old version, and those named `now` to the new version.
 
 use super::data_type::{Case, Named, Plain, Type};
 use super::description::{Description, Event, Field, FieldKind, Method, MethodKind, UPGRADE};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Which version reads the bytes that the other one writes.
+/// The party that must decode data that the other version has encoded.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reader {
     /// The new program reads stored data and arguments. It must know every field of the old
     /// version, because the data in an unknown field would be lost.
     NewProgram,
     /// An old client reads answers and events. Clients ignore unknown fields at the end of a
-    /// struct, and have a case for unknown variants.
+    /// struct, and can represent unknown variants of an enum.
     OldClient,
     /// A new client reads events from before the upgrade.
     NewClient,
@@ -30,7 +36,7 @@ impl Reader {
     }
 }
 
-/// Why a new version does not fit.
+/// An incompatibility between two versions, with its explanation for the developer.
 enum Misfit {
     /// An incompatible change. The remedy depends on where it occurs, so the location is added to
     /// the text.
@@ -201,12 +207,14 @@ fn misfit(old: &Type, new: &Type, reader: Reader) -> Option<Misfit> {
             None
         }
         (Type::Option { option: was }, Type::Option { option: now }) => misfit(was, now, reader),
+        // A present `Option` is encoded like the bare value. So the reader's type can be optional
+        // where the writer's is not.
         (Type::Option { option: was }, _) if is_old_client => misfit(was, new, reader),
         (_, Type::Option { option: now }) if !is_old_client => misfit(old, now, reader),
         (
             Type::List { list: was } | Type::Set { set: was } | Type::Array { array: was, .. },
             Type::List { list: now } | Type::Set { set: now } | Type::Array { array: now, .. },
-        ) if takes_items(reader.order(old, new)) => misfit(was, now, reader),
+        ) if accepts_collection(reader.order(old, new)) => misfit(was, now, reader),
         (Type::Map { key: old_key, map: was }, Type::Map { key, map: now }) => {
             misfit(old_key, key, reader).or_else(|| misfit(was, now, reader))
         }
@@ -226,6 +234,9 @@ fn misfit(old: &Type, new: &Type, reader: Reader) -> Option<Misfit> {
     }
 }
 
+/// Returns the first incompatible change in the enum named `choice`. Variants must keep their names
+/// and positions, but new variants can be appended. The last variants can be removed only if the
+/// reader is an old client, which then simply never receives them.
 fn choice_misfit(choice: &str, old: &[Case], new: &[Case], reader: Reader) -> Option<Misfit> {
     let [was, now] =
         [old, new].map(|cases| cases.iter().map(|case| case.name.as_str()).collect::<Vec<_>>());
@@ -253,6 +264,10 @@ fn choice_misfit(choice: &str, old: &[Case], new: &[Case], reader: Reader) -> Op
 
 /// Returns the first incompatible change among the fields of a struct or variant. `whole` names
 /// that struct or variant in the text.
+///
+/// Fields must keep their names and positions. If the reader has additional fields at the end, they
+/// must be optional. If the writer has additional fields, a client ignores them, but the new
+/// program would lose their data.
 fn fields_misfit(
     whole: std::fmt::Arguments<'_>,
     old: &[Named],
@@ -261,6 +276,8 @@ fn fields_misfit(
 ) -> Option<Misfit> {
     let (reads, writes) = reader.order(old, new);
     let is_optional = |field: &Named| matches!(field.of, Type::Option { .. });
+    // This is `None` if the writer has more fields than the reader. Otherwise it holds the first
+    // required field that the writer lacks, if any.
     let missing =
         reads.get(writes.len()..).map(|rest| rest.iter().find(|field| !is_optional(field)));
     let is_renamed = old.iter().zip(new).any(|(was, now)| was.name != now.name);
@@ -336,7 +353,7 @@ fn is_wider(types: (&Type, &Type)) -> bool {
         | (Type::Plain(Plain::Bytes), Type::Bytes { .. }) => true,
         (Type::Plain(reader), Type::Plain(writer)) => {
             let both = reader.integers().zip(writer.integers());
-            both.is_some_and(|((least, most), (from, to))| least <= from && to <= most)
+            both.is_some_and(|((min, max), (from, to))| min <= from && to <= max)
         }
         _ => false,
     }
@@ -345,7 +362,7 @@ fn is_wider(types: (&Type, &Type)) -> bool {
 /// Returns whether the reader's collection accepts whatever the writer's can hold. A list accepts
 /// any collection, a set only a set, and an array only an array of the same length. `types` is
 /// (reader, writer).
-fn takes_items(types: (&Type, &Type)) -> bool {
+fn accepts_collection(types: (&Type, &Type)) -> bool {
     match types {
         (Type::List { .. }, _) | (Type::Set { .. }, Type::Set { .. }) => true,
         (Type::Array { len: read, .. }, Type::Array { len: written, .. }) => read == written,

@@ -1,18 +1,21 @@
 //! Gas balances, and how much of a balance a call may spend (`docs/internals/protocol.md`, 9.9).
-//! Only networks with prices use gas.
+//! Only networks with prices use gas. Before a call, the ledger finds the `Purse` that pays for it
+//! and checks how much that purse allows. After the call, it charges the purse.
 //!
 //! An object can *sponsor* its callers by paying for their calls. A *rate* limits how much gas per
 //! second they may use:
 //!
-//! - The object's owner has no limit.
+//! - The object's owner has no limit, unless the object is *sealed* (closed to upgrades).
 //! - Each *member*, a caller that the program has named, has a rate of its own.
 //! - All other callers are *guests* and share one rate.
 //!
 //! A rate is a leaky bucket: the gas that a caller has used is a [`Debt`], which shrinks at that
-//! rate.
+//! rate. A call's cost is not known in advance, so a call is admitted only if both the balance and
+//! the rate leave room for `CALL_GAS`, the cost of the most expensive call.
 //!
-//! The data is stored in these rows of the objects' state. Each key is the concatenation of the
-//! listed parts, and a *holder* is a key or an object that has gas.
+//! The data is stored in the following *rows*, which are key-value pairs in the objects' state.
+//! Each key is the concatenation of the listed parts. A *holder* is a user or an object that has
+//! gas.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -38,16 +41,16 @@ pub struct Gas {
     pub kept: u64,
     /// The rates at which an object pays for its members and guests.
     pub rates: Rates,
+    /// The debt of all guests together.
     pub(super) guests: Debt,
 }
 
 impl Gas {
-    /// Returns the row after `gas` is added to the balance, or `None` if the balance would
-    /// overflow.
+    /// Returns a copy with `gas` added to the balance, or `None` if the balance would overflow.
     ///
-    /// The reserve that guests cannot spend is raised to half of the added gas. If the remaining
-    /// reserve is already higher, it stays. Otherwise, a stranger could open the whole balance to
-    /// guests by making a tiny refill.
+    /// The reserve (`kept`) becomes half of the added gas, unless what remains of the old reserve
+    /// is higher. If a refill could lower the reserve, a stranger could open the whole balance to
+    /// guests with a tiny refill.
     pub(super) fn refilled(self, gas: u64) -> Option<Gas> {
         Some(Gas {
             balance: self.balance.checked_add(gas)?,
@@ -82,28 +85,34 @@ impl Debt {
     }
 }
 
+/// Returns the key of the row with a holder's `Gas`.
 pub(super) fn gas_key(holder: &Address) -> Bytes {
     ledger_key(b'g', &[&holder.0])
 }
 
+/// Returns the key of the row with the fraction of a base unit that is still owed to the fee
+/// account.
 pub(super) fn fraction_key() -> Bytes {
     ledger_key(b'g', &[])
 }
 
+/// Returns the key of the row with a member's `Debt`. The row exists as long as the membership.
 pub(super) fn member_key(object: &Address, member: &Address) -> Bytes {
     [&object.0[..], MEMBERS, &member.0].concat().into()
 }
 
+/// Reads a holder's `Gas`, which is all zero if the holder has no row.
 pub(super) fn get(states: &States, holder: &Address) -> Gas {
     size::value(states.get(&gas_key(holder)))
 }
 
-/// Returns the object whose gas pays for calls of `object`, with its registry record.
+/// Returns the object whose gas pays for calls of `object`, with the registry's record of that
+/// sponsor.
 ///
-/// An object that another object has created uses the gas of its *first ancestor*, the object at
-/// the start of its chain of creators. This holds only while both have the same owner, and both or
-/// neither are sealed (closed to upgrades). Without this condition, the owner of one object could
-/// drain or starve the other.
+/// Usually an object pays for itself. But an object that another object has created uses the gas of
+/// its *first ancestor*, the object at the start of its chain of creators. This holds only while
+/// both have the same owner, and both or neither are sealed. Without this condition, the owner of
+/// one object could spend the other object's gas, or leave it without gas.
 pub(super) fn sponsor(
     registry: &Address,
     states: &States,
@@ -132,6 +141,7 @@ pub(super) fn sponsor_among(
 #[derive(Clone, Debug)]
 pub(super) struct Purse {
     pub(super) holder: Address,
+    /// Whether the caller counts as the owner, a member or a guest.
     pub(super) role: Role,
     /// The key of the row with the caller's debt, if the caller is a member.
     member: Option<Bytes>,
@@ -146,7 +156,8 @@ impl Purse {
         Purse { holder, role: Role::Owner, member: None, overdraft: CALL_GAS }
     }
 
-    /// The purse from which `object` pays for work on behalf of `caller`.
+    /// Returns the purse from which `object` pays for work on behalf of `caller`. The caller is a
+    /// member if either the object or its sponsor has named it.
     pub(super) fn of(
         registry: &Address,
         states: &States,
@@ -154,9 +165,9 @@ impl Purse {
         caller: &Address,
     ) -> Purse {
         let (holder, instance) = sponsor(registry, states, object);
-        if *caller == holder
-            || instance.is_some_and(|instance| instance.owner == *caller && !instance.is_sealed)
-        {
+        let is_controlled_by_caller =
+            |instance: Instance| instance.owner == *caller && !instance.is_sealed;
+        if *caller == holder || instance.is_some_and(is_controlled_by_caller) {
             return Purse::own(holder);
         }
         let member = [object, &holder]
@@ -170,8 +181,8 @@ impl Purse {
         }
     }
 
-    /// Adapts the purse for a scheduled call or a reply. These may overdraw the rate further than
-    /// new calls can, so a flood of new calls cannot starve them.
+    /// Adapts the purse for a scheduled call or a reply. Such calls are allowed a higher debt than
+    /// new calls, so a flood of new calls cannot starve them.
     pub(super) fn for_follow_up(self) -> Purse {
         Purse { overdraft: 2 * CALL_GAS, ..self }
     }
@@ -189,7 +200,7 @@ impl Purse {
         }
     }
 
-    /// The most debt that a rate allows.
+    /// Returns the maximum debt that a caller with this rate may have. A rate of 0 allows no debt.
     fn debt_max(&self, rate: u64) -> u64 {
         if rate == 0 {
             0
@@ -198,8 +209,8 @@ impl Purse {
         }
     }
 
-    /// Returns the most gas that a call may cost at `time_us`, and the shortage to report if it
-    /// costs more.
+    /// Returns the *allowance*, which is the maximum gas that a call may cost at `time_us`. Also
+    /// returns the reason to give the client if the call costs more.
     pub(super) fn allowance(&self, states: &States, time_us: u64) -> (u64, Shortage) {
         let (balance, rate) = self.read(states);
         let empty = match self.role {
@@ -209,12 +220,14 @@ impl Purse {
             }
             _ => Shortage::ObjectEmpty,
         };
+        // `planted` is true only in tests that inject this bug on purpose.
         let Some((rate, debt)) = rate.filter(|_| !planted(Bug::IgnoreRates)) else {
             return (balance, empty);
         };
         let left = self.debt_max(rate).saturating_sub(debt.at(rate, time_us));
         match self.role {
             _ if rate == 0 => (0, Shortage::NotSponsored),
+            // Blame the balance if it is the tighter limit, or if it is too low to admit any call.
             _ if balance < CALL_GAS.max(left) => (balance.min(left), empty),
             Role::Member => (left, Shortage::MemberRate),
             _ => (left, Shortage::GuestRate),

@@ -1,7 +1,14 @@
-//! The host functions: everything that a WebAssembly module can import from the module `smt`.
+//! The host functions, through which a WebAssembly program reads its state, makes payments and so
+//! on. A program imports them from the module `smt`, and `engine.rs` links them.
 //!
-//! `docs/reference/host-functions.md` lists them with their parameters and prices. Each one only
-//! copies bytes from and to the module's memory, and leaves the work to a method of [`Call`].
+//! `docs/reference/host-functions.md` lists the functions with their parameters and prices. Each
+//! function only copies bytes from and to the module's memory, and leaves the work to a method of
+//! [`Call`].
+//!
+//! The parameters follow a convention. An input is passed as its offset in the module's memory
+//! (such as `at` or `key`), followed by its length unless that is fixed. For an output, `to` is the
+//! offset of the module's buffer and `capacity` is the buffer's size. A parameter named `caller` is
+//! wasmi's handle on the running instance, not the address that made the call.
 
 use super::bill::Expense;
 use super::built_in::answer;
@@ -26,7 +33,11 @@ pub(super) const HOST_FUEL: u64 = 100;
 #[derive(Default)]
 pub(super) struct Run {
     pub(super) call: Call,
+    /// The bytes that the host function `arguments` will copy to the module. At first these are the
+    /// call's arguments. Later they are the result of `invoke`, or a value that did not fit the
+    /// module's buffer.
     pub(super) arguments: Vec<u8>,
+    /// The bytes that the program has passed to the host function `answer`.
     pub(super) answer: Vec<u8>,
     pub(super) memory: Option<Memory>,
     pub(super) limiter: Limiter,
@@ -44,11 +55,12 @@ impl fmt::Display for Stopped {
 
 impl HostError for Stopped {}
 
+/// Wraps a failure in the engine's error type, which aborts the running program.
 fn stopped(failure: Failure) -> Error {
     Error::host(Stopped(failure))
 }
 
-/// Links all host functions.
+/// Returns a linker that provides all host functions to the modules of `engine`.
 pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
     let mut linker = Linker::new(engine);
     linker
@@ -70,7 +82,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             |mut caller: Caller<'_, Run>, to: u32| -> Result<(), Error> {
                 with_call(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, 0))?;
                 let bytes = take(&mut caller.data_mut().arguments);
-                put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
+                copy_to_module(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
             },
         )?
         .func_wrap(
@@ -80,17 +92,17 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
                 with_call(&mut caller, |call| {
                     call.spend(Expense::Host, HOST_FUEL, length as usize)
                 })?;
-                caller.data_mut().answer = get(&caller, at, length, MAX_ANSWER_BYTES)?;
+                caller.data_mut().answer = copy_from_module(&caller, at, length, MAX_ANSWER_BYTES)?;
                 Ok(())
             },
         )?
         .func_wrap(
             "smt",
             "read",
-            |mut caller: Caller<'_, Run>, key: u32, length: u32, to: u32, room: u32| {
-                let key = get(&caller, key, length, MAX_KEY_BYTES)?;
+            |mut caller: Caller<'_, Run>, key: u32, length: u32, to: u32, capacity: u32| {
+                let key = copy_from_module(&caller, key, length, MAX_KEY_BYTES)?;
                 let value = with_call(&mut caller, |call| call.read(&key))?;
-                put(&mut caller, to, room, value.as_deref())
+                copy_to_module(&mut caller, to, capacity, value.as_deref())
             },
         )?
         .func_wrap("smt", "next", search(Call::next))?
@@ -99,27 +111,27 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             "smt",
             "write",
             |mut caller: Caller<'_, Run>, key: u32, length: u32, at: u32, bytes: u32| {
-                let key = get(&caller, key, length, MAX_KEY_BYTES)?;
-                let value = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
+                let key = copy_from_module(&caller, key, length, MAX_KEY_BYTES)?;
+                let value = copy_from_module(&caller, at, bytes, MAX_VALUE_BYTES)?;
                 with_call(&mut caller, |call| call.write(&key, Some(&value)))
             },
         )?
         .func_wrap("smt", "remove", |mut caller: Caller<'_, Run>, key: u32, length: u32| {
-            let key = get(&caller, key, length, MAX_KEY_BYTES)?;
+            let key = copy_from_module(&caller, key, length, MAX_KEY_BYTES)?;
             with_call(&mut caller, |call| call.write(&key, None))
         })?
         .func_wrap(
             "smt",
             "emit",
             |mut caller: Caller<'_, Run>, name: u32, length: u32, at: u32, bytes: u32| {
-                let name = text(&caller, name, length, MAX_KEY_BYTES)?;
-                let event = get(&caller, at, bytes, MAX_VALUE_BYTES)?;
+                let name = read_text(&caller, name, length, MAX_KEY_BYTES)?;
+                let event = copy_from_module(&caller, at, bytes, MAX_VALUE_BYTES)?;
                 with_call(&mut caller, |call| call.emit(name, event))
             },
         )?
         .func_wrap("smt", "log", |mut caller: Caller<'_, Run>, at: u32, length: u32| {
             with_call(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
-            let line = text(&caller, at, length, MAX_VALUE_BYTES)?;
+            let line = read_text(&caller, at, length, MAX_VALUE_BYTES)?;
             caller.data_mut().call.note(&line);
             Ok::<_, Error>(())
         })?
@@ -130,7 +142,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
                 with_call(&mut caller, |call| {
                     call.spend(Expense::Host, HOST_FUEL, length as usize)
                 })?;
-                let text = text(&caller, at, length, MAX_VALUE_BYTES)?;
+                let text = read_text(&caller, at, length, MAX_VALUE_BYTES)?;
                 Err(stopped(failure(
                     Cause::Panicked,
                     text.lines().take(MAX_FAILURE_BYTES).collect::<Vec<_>>().join(" "),
@@ -144,8 +156,10 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             "smt",
             "pay",
             |mut caller: Caller<'_, Run>, payee: u32, amount: u64, at: u32, length: u32| {
-                let (payee, memo) =
-                    (address(&caller, payee)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
+                let (payee, memo) = (
+                    read_address(&caller, payee)?,
+                    copy_from_module(&caller, at, length, MAX_ARGUMENT_BYTES)?,
+                );
                 with_call(&mut caller, |call| call.transfer(payee, Amount(amount), memo))
             },
         )?
@@ -153,8 +167,10 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             "smt",
             "send",
             |mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32| {
-                let (object, arguments) =
-                    (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
+                let (object, arguments) = (
+                    read_address(&caller, object)?,
+                    copy_from_module(&caller, at, length, MAX_ARGUMENT_BYTES)?,
+                );
                 with_call(&mut caller, |call| call.message(object, method, &arguments))
             },
         )?
@@ -162,7 +178,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             "smt",
             "then",
             |mut caller: Caller<'_, Run>, method: u32, at: u32, length: u32| {
-                let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
+                let arguments = copy_from_module(&caller, at, length, MAX_ARGUMENT_BYTES)?;
                 with_call(&mut caller, |call| call.then(method, arguments))
             },
         )?
@@ -173,7 +189,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             with_call(&mut caller, Call::gas_left)
         })?
         .func_wrap("smt", "sponsor", |mut caller: Caller<'_, Run>, member: u32, is_member: u32| {
-            let member = address(&caller, member)?;
+            let member = read_address(&caller, member)?;
             with_call(&mut caller, |call| call.name_member(&member, is_member != 0))
         })?
         .func_wrap("smt", "amount", number(|call| call.context.amount.0))?
@@ -193,25 +209,29 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
     Ok(linker)
 }
 
-/// Builds the host function `next` or `previous`, which writes the entry next to a key into the
-/// module's memory.
+/// Builds the host function `next` or `previous`, with which a program iterates over its state.
+///
+/// The host function uses `find` to get the key-value pair after or before `key`, among the keys
+/// that share their first `prefix` bytes with `key`. It writes the length of the found key (`u32`,
+/// little endian), that key and its value to the module's buffer. It returns their total length, or
+/// −1 if there is no such pair.
 fn search(
     find: impl Fn(&mut Call, &[u8], usize) -> Result<Option<StateEntry>, Failure>,
 ) -> impl Fn(Caller<'_, Run>, u32, u32, u32, u32, u32) -> Result<i32, Error> {
-    move |mut caller, key, length, prefix, to, room| {
-        let key = get(&caller, key, length, MAX_KEY_BYTES)?;
+    move |mut caller, key, length, prefix, to, capacity| {
+        let key = copy_from_module(&caller, key, length, MAX_KEY_BYTES)?;
         let found = with_call(&mut caller, |call| find(call, &key, prefix as usize))?;
         let entry = found.map(|(key, value)| {
             let length = u32::try_from(key.len()).unwrap_or(u32::MAX);
             [&length.to_le_bytes()[..], &key, &value].concat()
         });
-        put(&mut caller, to, room, entry.as_deref())
+        copy_to_module(&mut caller, to, capacity, entry.as_deref())
     }
 }
 
-/// The host function that calls another object. The result is the byte 0 followed by the answer, or
-/// the byte 1 followed by the failure. Returns the length of the result, which the module then
-/// fetches with the host function `arguments`.
+/// Calls a method of another object, and waits for the result. The result is the byte 0 followed by
+/// the answer, or the byte 1 followed by the failure. Returns the length of the result, which the
+/// module then fetches with the host function `arguments`.
 fn invoke(
     mut caller: Caller<'_, Run>,
     object: u32,
@@ -219,8 +239,10 @@ fn invoke(
     at: u32,
     length: u32,
 ) -> Result<u32, Error> {
-    let (object, arguments) =
-        (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
+    let (object, arguments) = (
+        read_address(&caller, object)?,
+        copy_from_module(&caller, at, length, MAX_ARGUMENT_BYTES)?,
+    );
     let result = match with_call(&mut caller, |call| call.invoke(object, method, &arguments))? {
         Ok(answer) => [vec![0], answer].concat(),
         Err(Failure { kind, text, .. }) => {
@@ -232,6 +254,9 @@ fn invoke(
     Ok(length)
 }
 
+/// Schedules a call of the object's own `method` at `time`, and returns the number by which the
+/// program can cancel the call. `every` is the period, or 0 for a call that runs once. Both `time`
+/// and `every` are in milliseconds.
 fn schedule(
     mut caller: Caller<'_, Run>,
     time: u64,
@@ -240,15 +265,16 @@ fn schedule(
     at: u32,
     length: u32,
 ) -> Result<u64, Error> {
-    let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
+    let arguments = copy_from_module(&caller, at, length, MAX_ARGUMENT_BYTES)?;
     let [time_us, every_us] = [time, every].map(|ms| ms.saturating_mul(1_000));
     with_call(&mut caller, |call| call.schedule(time_us, every_us, method, arguments))
 }
 
+/// Hashes `length` bytes of the module's memory, and writes the 32-byte hash at `to`.
 fn sha256(mut caller: Caller<'_, Run>, at: u32, length: u32, to: u32) -> Result<(), Error> {
-    let bytes = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
+    let bytes = copy_from_module(&caller, at, length, MAX_ARGUMENT_BYTES)?;
     let hash = with_call(&mut caller, |call| call.sha256(&bytes))?;
-    put(&mut caller, to, u32::MAX, Some(&hash)).map(|_| ())
+    copy_to_module(&mut caller, to, u32::MAX, Some(&hash)).map(|_| ())
 }
 
 /// Builds a host function that returns 1 for a valid signature of this scheme, and otherwise 0.
@@ -256,20 +282,23 @@ fn verify_signature(
     scheme: Scheme,
 ) -> impl Fn(Caller<'_, Run>, u32, u32, u32, u32, u32, u32) -> Result<u32, Error> {
     move |mut caller, key, key_length, message, message_length, signature, signature_length| {
-        let key = get(&caller, key, key_length, MAX_ARGUMENT_BYTES)?;
-        let message = get(&caller, message, message_length, MAX_ARGUMENT_BYTES)?;
-        let signature = get(&caller, signature, signature_length, MAX_ARGUMENT_BYTES)?;
+        let key = copy_from_module(&caller, key, key_length, MAX_ARGUMENT_BYTES)?;
+        let message = copy_from_module(&caller, message, message_length, MAX_ARGUMENT_BYTES)?;
+        let signature = copy_from_module(&caller, signature, signature_length, MAX_ARGUMENT_BYTES)?;
         with_call(&mut caller, |call| call.verify_signature(scheme, &key, &message, &signature))
             .map(u32::from)
     }
 }
 
+/// Hashes `count` field elements of 32 bytes each with Poseidon, and writes the hash at `to`.
 fn poseidon(mut caller: Caller<'_, Run>, inputs: u32, count: u32, to: u32) -> Result<(), Error> {
-    let inputs = get(&caller, inputs, count.saturating_mul(32), MAX_ARGUMENT_BYTES)?;
+    let inputs = copy_from_module(&caller, inputs, count.saturating_mul(32), MAX_ARGUMENT_BYTES)?;
     let hash = with_call(&mut caller, |call| call.poseidon(inputs.as_chunks().0))?;
-    put(&mut caller, to, u32::MAX, Some(hash.as_bytes())).map(|_| ())
+    copy_to_module(&mut caller, to, u32::MAX, Some(hash.as_bytes())).map(|_| ())
 }
 
+/// Returns 1 if a Groth16 proof is valid under the verifying key `key`, and otherwise 0. `inputs`
+/// is the offset of `count` public inputs of 32 bytes each.
 fn groth16_verify(
     mut caller: Caller<'_, Run>,
     key: u32,
@@ -279,15 +308,16 @@ fn groth16_verify(
     inputs: u32,
     count: u32,
 ) -> Result<u32, Error> {
-    let key = get(&caller, key, key_length, MAX_ARGUMENT_BYTES)?;
-    let proof = get(&caller, proof, proof_length, MAX_ARGUMENT_BYTES)?;
-    let inputs = get(&caller, inputs, count.saturating_mul(32), MAX_ARGUMENT_BYTES)?;
+    let key = copy_from_module(&caller, key, key_length, MAX_ARGUMENT_BYTES)?;
+    let proof = copy_from_module(&caller, proof, proof_length, MAX_ARGUMENT_BYTES)?;
+    let inputs = copy_from_module(&caller, inputs, count.saturating_mul(32), MAX_ARGUMENT_BYTES)?;
     with_call(&mut caller, |call| call.groth16_verify(&key, &proof, inputs.as_chunks().0))
         .map(u32::from)
 }
 
-/// Writes the caller, owner, object, seed, time and ordinal into the module's memory, 144 bytes in
-/// all. The answer of a getter that calls this counts as depending on its caller and on the time.
+/// Writes the caller, owner, object, random seed, time and ordinal of the call into the module's
+/// memory, 144 bytes in all. If a getter calls this function, the node must assume that the
+/// getter's answer depends on the caller and on the time.
 fn context(mut caller: Caller<'_, Run>, to: u32) -> Result<(), Error> {
     let bytes = with_call(&mut caller, |call| {
         call.spend(Expense::Host, HOST_FUEL, 0)?;
@@ -295,7 +325,7 @@ fn context(mut caller: Caller<'_, Run>, to: u32) -> Result<(), Error> {
         let numbers = [context.time_us / 1_000, context.ordinal].map(u64::to_le_bytes).concat();
         Ok([[who.0, context.owner.0, context.object.0, seed.0].concat(), numbers].concat())
     })?;
-    put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
+    copy_to_module(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
 }
 
 /// Builds a host function that writes an address or a hash into the module's memory.
@@ -306,7 +336,7 @@ fn bytes32(
         let bytes = with_call(&mut caller, |call| {
             call.spend(Expense::Host, HOST_FUEL, 0).and_then(|()| read(call))
         })?;
-        put(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
+        copy_to_module(&mut caller, to, u32::MAX, Some(&bytes)).map(|_| ())
     }
 }
 
@@ -338,9 +368,14 @@ fn memory(caller: &Caller<'_, Run>) -> Result<Memory, Error> {
     caller.data().memory.ok_or_else(|| Error::new("no memory is exported"))
 }
 
-/// Copies up to `max` bytes out of the module's memory. This charges no fuel, so the host function
-/// must either charge for the bytes or end the call.
-fn get(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<Vec<u8>, Error> {
+/// Copies `length` bytes out of the module's memory, and fails if `length` exceeds `max`. This
+/// charges no fuel, so the host function must either charge for the bytes or end the call.
+fn copy_from_module(
+    caller: &Caller<'_, Run>,
+    at: u32,
+    length: u32,
+    max: usize,
+) -> Result<Vec<u8>, Error> {
     let (at, length) = (at as usize, length as usize);
     if length > max {
         return Err(stopped(refuse(
@@ -352,32 +387,35 @@ fn get(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<Vec
     range.map(<[u8]>::to_vec).ok_or_else(|| TrapCode::MemoryOutOfBounds.into())
 }
 
-/// Reads a text from the module's memory. No host function keeps a text that is longer than a
-/// call's log may be, so any bytes beyond that length are dropped before decoding.
-fn text(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<String, Error> {
-    let mut bytes = get(caller, at, length, max)?;
+/// Reads a string from the module's memory, replacing invalid UTF-8. Fails if `length` exceeds
+/// `max`.
+///
+/// No host function keeps more than `MAX_LOG_BYTES` of a string. So a longer string is truncated
+/// first, which saves decoding the rest.
+fn read_text(caller: &Caller<'_, Run>, at: u32, length: u32, max: usize) -> Result<String, Error> {
+    let mut bytes = copy_from_module(caller, at, length, max)?;
     bytes.truncate(MAX_LOG_BYTES.saturating_add(char::MAX.len_utf8()));
     Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
-fn address(caller: &Caller<'_, Run>, at: u32) -> Result<Address, Error> {
-    get(caller, at, 32, 32).map(|bytes| Address(bytes.try_into().unwrap_or_default()))
+fn read_address(caller: &Caller<'_, Run>, at: u32) -> Result<Address, Error> {
+    copy_from_module(caller, at, 32, 32).map(|bytes| Address(bytes.try_into().unwrap_or_default()))
 }
 
-/// Writes up to `room` of the bytes into the module's memory. Returns their full length, or −1 if
-/// `bytes` is `None`.
+/// Writes up to `capacity` of the bytes into the module's memory. Returns their full length, or −1
+/// if `bytes` is `None`.
 ///
 /// If the bytes do not all fit, the host keeps them in place of the call's arguments. The module
 /// can then allocate a larger buffer and fetch them with the host function `arguments`. So a long
 /// value need not be looked up twice.
-fn put(
+fn copy_to_module(
     caller: &mut Caller<'_, Run>,
     at: u32,
-    room: u32,
+    capacity: u32,
     bytes: Option<&[u8]>,
 ) -> Result<i32, Error> {
     let Some(bytes) = bytes else { return Ok(-1) };
-    let fitting = bytes.get(..room as usize).unwrap_or(bytes);
+    let fitting = bytes.get(..capacity as usize).unwrap_or(bytes);
     with_call(caller, |call| call.pay(0, fitting.len()))?;
     memory(caller)?
         .write(&mut *caller, at as usize, fitting)

@@ -1,11 +1,19 @@
 //! The registry's record of an object: its program, its owner, and the progress of its upgrade.
+//!
+//! The registry (`registry.rs`) stores an `Instance` for each object that it creates. An *upgrade*
+//! replaces the object's program. If the state must be converted for the new program, the upgrade
+//! takes several steps (`upgrade.rs`). It first saves a copy of the state, so that it can be rolled
+//! back. In this file, an *entry* is a key and its value in the object's state.
 
 use super::state::SAVED;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::{Address, Digest};
 
-/// The program hash that marks a built-in key-value table which a shard has inherited when a
-/// restart split its parent shard. No module has this hash.
+/// The placeholder hash of the built-in key-value table's program. No module has this hash.
+///
+/// Each shard has such a table, which normally needs no record. But a restart of the network from a
+/// new genesis can split a shard. The old shard's table then becomes an ordinary object of one new
+/// shard, with this hash in its record.
 pub(super) const TABLE_PROGRAM: Digest = Digest::ZERO;
 
 /// The registry's record of an object that is not built in.
@@ -23,12 +31,12 @@ pub struct Instance {
     /// Whether the owner has given up the rights to upgrade the object, to remove it, and to
     /// release its storage.
     pub is_sealed: bool,
-    /// The object that created this one, if any. It gets the storage back when this object is
-    /// removed.
+    /// The object that created this one, if any. The creator gets the storage quota back when this
+    /// object is removed.
     pub creator: Option<Address>,
-    /// The object that pays for this object's gas, if another object has created this one. It is
-    /// the same object that paid for the creator's gas. It stops paying when this object is sealed
-    /// or gets a new owner.
+    /// The object that pays for this object's gas, if another object has created this one. The
+    /// ancestor is the object that paid for the creator's gas at that time. It stops paying when
+    /// this object's owner seals it (see `is_sealed`) or transfers it to a new owner.
     pub ancestor: Option<Address>,
     /// The bytes of the object's quota that its program takes. This is 0 if the object's owner
     /// published the program, because the owner's quota then covers it.
@@ -50,7 +58,7 @@ impl Instance {
     }
 
     /// Returns the programs that the object needs (its current one and the target of an upgrade),
-    /// each with the bytes that the object pays for it.
+    /// each with the bytes that the program takes from the object's quota.
     pub(super) fn programs(&self) -> impl Iterator<Item = (Digest, u64)> + use<> {
         let next = self.upgrade.as_ref().map(|upgrade| (upgrade.program, upgrade.program_bytes));
         [
@@ -79,7 +87,7 @@ pub struct Upgrade {
     /// The bytes of the object's quota that are reserved for its state and the saved copy until the
     /// conversion has ended.
     pub reserved: u64,
-    /// See [`Instance::program_bytes`].
+    /// The value that [`Instance::program_bytes`] will have for the new program.
     pub program_bytes: u64,
 }
 
@@ -88,7 +96,8 @@ pub struct Upgrade {
 pub enum Step {
     /// The state is being copied to a backup, which is complete up to this key.
     Save(Vec<u8>),
-    /// The indexes with these prefixes are being built, the last one first.
+    /// The new program is building secondary indexes of its tables. The current index is the last
+    /// one in `prefixes`.
     Index {
         /// The key prefixes of the indexes' entries.
         prefixes: Vec<Vec<u8>>,
@@ -98,15 +107,16 @@ pub enum Step {
         /// The number of times that the program has been called.
         calls: u32,
     },
-    /// The new program's method 0 is called repeatedly until it has converted the state. The number
-    /// counts the calls so far.
+    /// The new program's `upgrade` method is called repeatedly until it has converted the state.
+    /// The number counts the calls so far.
     Convert(u32),
     /// The upgrade is being rolled back, and the state that the new program has written is being
     /// deleted.
     Undo,
     /// The saved state is being copied back, which is complete up to this key.
     Restore(Vec<u8>),
-    /// The entries with these key prefixes are being deleted.
+    /// The upgrade has succeeded or been rolled back. The entries with these key prefixes, such as
+    /// the saved copy, are no longer needed and are being deleted.
     Clear(Vec<Vec<u8>>),
     /// The object has been removed, and its state is being deleted.
     Remove,
@@ -124,7 +134,7 @@ impl Upgrade {
         true
     }
 
-    /// Whether the object can be changed by operations.
+    /// Returns whether the object accepts operations again, which it does during the final cleanup.
     #[must_use]
     pub fn is_open(&self) -> bool {
         matches!(self.step, Step::Clear(_))

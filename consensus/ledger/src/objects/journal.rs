@@ -1,7 +1,11 @@
-//! Tracks which keys the newest log entries have changed, and which keys a getter has read.
-//! Together they tell whether the getter's answer is still valid.
+//! Tracks which keys the newest log entries have changed, and which keys a getter has read. A node
+//! compares the two sets to tell whether the getter's answer is still valid, without running the
+//! getter again.
 //!
-//! Neither is part of the shard's state, so a journal starts empty after a restart or a state sync.
+//! A *key* here is a key in the objects' state, and begins with the address of its object.
+//!
+//! The journal is not part of the shard's state, so it starts empty after a restart or a state
+//! sync.
 
 use imbl::Vector;
 use smt_types::Address;
@@ -17,8 +21,8 @@ const KEY_BYTES: usize = 48;
 /// A range of keys: the first and the last.
 pub type KeyRange = (Vec<u8>, Vec<u8>);
 
-/// A marker in a read set for inputs that change without a write, such as the time. It cannot match
-/// a row, because no row has the empty key.
+/// A marker in a read set for inputs that change without a write, such as the time. The marker
+/// never matches a change, because no stored key is empty.
 pub(super) const VOLATILE: KeyRange = (Vec::new(), Vec::new());
 
 /// The keys on which an answer depends, as sorted, disjoint ranges. No range spans two objects.
@@ -27,7 +31,7 @@ pub(super) const VOLATILE: KeyRange = (Vec::new(), Vec::new());
 pub struct ReadSet(Arc<[KeyRange]>);
 
 impl ReadSet {
-    /// The union of these ranges.
+    /// Creates the union of `ranges`, by sorting them and merging those that overlap.
     #[must_use]
     pub fn new(mut ranges: Vec<KeyRange>) -> ReadSet {
         ranges.sort_unstable();
@@ -42,7 +46,8 @@ impl ReadSet {
     }
 
     /// Returns a read set that matches every operation on an object, including those that change
-    /// nothing. The journal records such operations under the object's bare address.
+    /// nothing. The journal records each operation as a change of the key that consists of only the
+    /// object's address.
     #[must_use]
     pub fn operations_of(object: &Address) -> ReadSet {
         ReadSet::new(vec![(object.0.to_vec(), object.0.to_vec())])
@@ -87,6 +92,8 @@ struct Span {
 }
 
 impl Span {
+    /// Returns the approximate memory that the span takes, which counts against
+    /// `JOURNAL_BYTES_MAX`.
     fn bytes(&self) -> usize {
         self.keys
             .iter()
@@ -102,6 +109,7 @@ pub struct Journal {
     /// The log position after which the journal has all changes.
     start: u64,
     spans: Arc<Vector<Arc<Span>>>,
+    /// The approximate memory that all spans take, in bytes.
     bytes: usize,
 }
 
@@ -139,7 +147,8 @@ impl Journal {
         (position >= self.start).then(|| spans.flat_map(|span| &span.keys).map(Vec::as_slice))
     }
 
-    /// Whether it is certain that no key of `reads` has changed after `position`.
+    /// Returns whether no key of `reads` has changed after `position`. Returns `false` if the
+    /// journal does not reach back that far.
     #[must_use]
     pub fn is_unchanged(&self, position: u64, reads: &ReadSet) -> bool {
         self.since(position).is_some_and(|mut keys| !keys.any(|key| reads.contains(key)))

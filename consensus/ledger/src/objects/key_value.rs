@@ -1,7 +1,8 @@
-//! The built-in table: a map from texts to texts that anyone may change.
+//! The built-in table: an object in every shard that maps strings to strings, and that anyone may
+//! change.
 //!
-//! It serves benchmarks and first experiments. `key_value.json` describes its methods. Each text is
-//! stored under the bytes of its key.
+//! It serves benchmarks and first experiments. `key_value.json` describes its methods. Each value
+//! is stored under the bytes of its key.
 
 use super::built_in::{answer, read};
 use super::call::Call;
@@ -10,7 +11,7 @@ use super::failure::{refuse, unknown_method};
 use super::program::Program;
 use smt_types::operation::Outcome;
 
-/// Most pairs in an answer of `list`.
+/// The maximum number of key-value pairs that `list` returns.
 const LIST_MAX: u32 = 1_000;
 
 /// The program of the built-in table.
@@ -29,6 +30,14 @@ impl KeyValue {
 }
 
 impl Program for KeyValue {
+    /// Decodes the CBOR array `arguments`, and runs the method with the id `method`:
+    ///
+    /// 1. `put` sets the value of a key.
+    /// 2. `remove` deletes a key, and returns whether it existed.
+    /// 3. `add` adds a number to a key's decimal value, and returns the sum. A missing key counts
+    ///    as 0.
+    /// 4. `get` returns the value of a key, if any.
+    /// 5. `list` returns up to `limit` pairs whose keys sort after `after`.
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
         match method {
             1 => {
@@ -81,7 +90,8 @@ impl Program for KeyValue {
     }
 }
 
-/// Decodes a stored key or value. Nothing is lost, because only texts are ever written.
+/// Decodes a stored key or value. The lossy conversion changes nothing, because only valid UTF-8 is
+/// ever written.
 fn text(bytes: Option<Vec<u8>>) -> Option<String> {
     bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
 }

@@ -1,14 +1,18 @@
 //! Lanes ensure that each operation runs at most once, with a bounded amount of state
 //! (`docs/internals/protocol.md`, 9).
 //!
-//! A *lane* is a sequence of one caller's operations on one object, numbered by `seq`. Its row
-//! holds the next seq, and lasts until every operation that has run in the lane has expired. If an
-//! operation is submitted again while the row exists, its seq is already used. If it is submitted
-//! later, it has expired. An expired row counts as absent, so it does not matter how soon it is
-//! deleted.
+//! A *lane* is a sequence of one caller's operations on one object, numbered by `seq`. For each
+//! lane, the state has a *row* (a key-value pair) with the next seq. `entry.rs` checks and advances
+//! that seq for each operation.
 //!
-//! The rows are stored under the all-zero address, beside those of `queue`, and count against no
-//! quota. Each key is the concatenation of the listed parts.
+//! Keeping these rows for ever would fill the state. So each operation has an expiry time, and a
+//! row lasts only until all operations that have run in its lane have expired. If an operation is
+//! submitted again while the row exists, it is rejected because its seq is used. If it is submitted
+//! later, it is rejected as expired. An expired row counts as absent, so it does not matter how
+//! soon the row is deleted.
+//!
+//! The rows are stored in the same map as the objects' states, under the all-zero address, which no
+//! object has. They count against no quota. Each key is the concatenation of the listed parts.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -21,16 +25,18 @@ use smt_consensus::planted::{Bug, planted};
 use smt_types::log::MAX_ENTRY_ITEMS;
 use smt_types::{Canonical, LaneId, Operation, Seq};
 
-/// The most lanes that one log entry deletes, which is twice as many as it can create.
+/// The maximum number of expired lanes that one log entry deletes. This is twice as many as an
+/// entry can create, so deletion keeps up.
 const DELETED_MAX: usize = 2 * MAX_ENTRY_ITEMS as usize;
 
 /// Expiry times are rounded up to a whole second, so that a busy lane seldom moves in the expiry
 /// index.
-const STEP_US: u64 = 1_000_000;
+const EXPIRY_ROUNDING_US: u64 = 1_000_000;
 
 /// The stored state of a lane.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Row {
+    /// The seq that the lane's next operation must have.
     pub(super) next: Seq,
     /// The time by which all operations that have run in the lane have expired, in microseconds.
     pub(super) until_us: u64,
@@ -41,10 +47,12 @@ fn row_key(lane: &[u8]) -> Bytes {
     ledger_key(b'l', &[lane])
 }
 
+/// Returns the key of a lane in the expiry index.
 fn index_key(until_us: u64, lane: &[u8]) -> Bytes {
     ledger_key(b'x', &[&until_us.to_be_bytes(), lane])
 }
 
+/// Reads a lane's row, even if it has expired.
 fn stored(states: &States, lane: &[u8]) -> Option<Row> {
     decode(states.get(&row_key(lane))?)
 }
@@ -54,8 +62,8 @@ pub(super) fn row(states: &States, lane: &LaneId, time_us: u64) -> Option<Row> {
     stored(states, &lane.to_bytes()).filter(|row| row.until_us > time_us)
 }
 
-/// Returns the changes that mark an operation's seq as used. Returns `None` if the operation may
-/// not run at this time, or is not the next one in its lane.
+/// Returns the changes that mark an operation's seq as used. Returns `None` if the operation is not
+/// valid at `time_us` because of its expiry time, or is not the next one in its lane.
 pub(super) fn advance(states: &States, operation: &Operation, time_us: u64) -> Option<Changes> {
     let lane = operation.lane_id().to_bytes();
     let old = stored(states, &lane);
@@ -64,12 +72,13 @@ pub(super) fn advance(states: &States, operation: &Operation, time_us: u64) -> O
     if !operation.is_timely(time_us) || is_out_of_order() {
         return None;
     }
-    let own_us = operation.expires_us.checked_next_multiple_of(STEP_US)?;
+    let own_us = operation.expires_us.checked_next_multiple_of(EXPIRY_ROUNDING_US)?;
     let until_us = if planted(Bug::ForgetLaneEarly) { own_us } else { own_us.max(before.until_us) };
     let mut changes = Changes::from([(
         row_key(&lane),
         Some(Row { next: before.next.next()?, until_us }.to_bytes().into()),
     )]);
+    // If the row is new or its expiry has changed, update the expiry index.
     if old.is_none_or(|old| old.until_us != until_us) {
         changes.extend(old.map(|old| (index_key(old.until_us, &lane), None)));
         changes.insert(index_key(until_us, &lane), Some(Bytes::default()));
@@ -77,8 +86,9 @@ pub(super) fn advance(states: &States, operation: &Operation, time_us: u64) -> O
     Some(changes)
 }
 
-/// Returns the changes that delete the oldest expired lanes.
-pub(super) fn ended(states: &States, time_us: u64) -> Changes {
+/// Returns the changes that delete the oldest lanes that have expired at `time_us`, both their rows
+/// and their keys in the expiry index. This runs at the start of each log entry.
+pub(super) fn delete_expired(states: &States, time_us: u64) -> Changes {
     let (first, end) = (index_key(0, &[]), index_key(time_us.saturating_add(1), &[]));
     let length = first.len();
     let index = states.starting_at(&first).take_while(|(key, _)| **key < *end).take(DELETED_MAX);

@@ -1,4 +1,5 @@
-//! Bounds the memory and the table of a running module.
+//! Limits the memory and the function table of a running WebAssembly module. The engine, wasmi,
+//! consults the `Limiter` whenever it creates or grows either of them.
 
 use super::structure::{ELEMENTS_MAX, PAGES_MAX};
 use wasmi::ResourceLimiter;
@@ -16,6 +17,9 @@ pub(super) struct Limiter {
 }
 
 impl Limiter {
+    /// Handles a failed attempt to grow. If the machine is out of memory (`is_exhausted`), this
+    /// records the fact and returns an error, which aborts the module. Otherwise it returns `Ok`,
+    /// and the module sees −1.
     fn failed(&mut self, is_exhausted: bool) -> Result<(), LimiterError> {
         self.is_exhausted |= is_exhausted;
         if is_exhausted { Err(LimiterError::ResourceLimiterDeniedAllocation) } else { Ok(()) }
@@ -23,6 +27,7 @@ impl Limiter {
 }
 
 impl ResourceLimiter for Limiter {
+    /// Allows the memory to grow to `bytes` if that is at most `PAGES_MAX` pages of 64 KiB.
     fn memory_growing(
         &mut self,
         _: usize,
@@ -32,6 +37,7 @@ impl ResourceLimiter for Limiter {
         Ok(bytes <= (PAGES_MAX as usize) << 16)
     }
 
+    /// Allows the function table to grow to at most `ELEMENTS_MAX` entries.
     fn table_growing(
         &mut self,
         _: usize,

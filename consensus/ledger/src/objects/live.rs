@@ -1,4 +1,13 @@
-//! The live state of all objects: finds an object's program, calls it, and answers queries.
+//! `LiveObjects` is the live state of a shard's objects. This file finds an object's program and
+//! calls it, both for log entries (`entry.rs`) and for *queries*, which are clients' read-only
+//! calls outside the log.
+//!
+//! All state is in one ordered map, whose key-value pairs are called *rows*. Each key begins with
+//! the address of its object.
+//!
+//! Most objects run a WebAssembly module, and have a record (`Instance`) in the registry. Two
+//! objects of each shard are *built in* and have no record: the registry itself, and a key-value
+//! *table* that anyone may change.
 
 use super::budgets;
 use super::call::{Call, Called, Context, MAX_FUEL, Shard};
@@ -26,8 +35,8 @@ pub use smt_types::registry::{built_in, registry_of};
 use smt_types::{Address, Amount, Budgets, Digest, LaneId, Limits, Rules, Seq, ShardAddress};
 use std::sync::Arc;
 
-/// The most programs that a replay of a past operation compiles again because they have been
-/// removed since.
+/// The maximum number of programs that a replay compiles. A replay runs on an earlier state, so it
+/// must recompile the programs that have been removed since.
 const REMOVED_MAX: usize = 8;
 
 /// The state of a shard's objects after all log entries up to some position. A clone is cheap and
@@ -38,11 +47,14 @@ pub struct LiveObjects {
     /// The limits from the genesis. The budgets in them may have been changed since.
     pub(super) limits: Limits,
     pub(super) fee_account: Option<Address>,
+    /// The address of the built-in table.
     table: Address,
     pub(crate) registry: Address,
+    /// The rows of all objects.
     pub(crate) states: States,
     /// The compiled form of the programs that are published in `states`.
     pub(crate) programs: Programs,
+    /// The position of the last log entry that has run.
     pub(crate) ran: u64,
     pub(super) journal: Journal,
 }
@@ -50,19 +62,23 @@ pub struct LiveObjects {
 /// The results of running one log entry, which accumulate as its items run.
 #[derive(Debug, Default)]
 pub(crate) struct Done {
+    /// The outcomes of the entry's calls, in order.
     pub(crate) ran: Vec<Ran>,
     /// The keys that the entry has changed.
     pub(crate) changed: Vec<Bytes>,
+    /// The fuel that the items have used so far.
     pub(super) fuel: u64,
-    /// What each item has used. `budget` has the levels of the shard's buckets afterwards.
+    /// The fuel, bytes and gas that each item has used.
     pub(super) used: Vec<Used>,
+    /// What is left of the shard's budget after the items so far.
     pub(super) budget: Budget,
-    /// The payer and gas allowance of the running item. It is `None` on a network without prices,
-    /// and for a `Deliver` item.
+    /// The payer of the running item, and the maximum gas that the item may cost. It is `None` on a
+    /// network without prices, and for a `Deliver` item, which only moves messages into the
+    /// objects' queues.
     pub(super) tab: Option<Tab>,
-    /// The gas that the items have taken from balances, and the money that the fee account gets for
-    /// it.
+    /// The gas that the items have taken from their payers' balances.
     pub(super) gas: u64,
+    /// The price of `gas`, which goes to the shard's fee account.
     pub(super) gas_fees: Amount,
 }
 
@@ -93,16 +109,19 @@ impl Queried {
 /// An object's program, with the object's owner and any upgrade in progress.
 pub(super) struct Found {
     pub(super) program: Arc<dyn Program>,
+    /// The hash of the program, or zeros for a built-in program.
     hash: Digest,
     owner: Address,
     upgrade: Option<Upgrade>,
 }
 
-/// The description of an object of a shard, if it is a built-in one.
+/// Returns the JSON description of the methods of `object` if it is a built-in object of `shard`,
+/// and otherwise `None`.
 #[must_use]
 pub fn built_in_description(shard: ShardAddress, object: &Address) -> Option<&'static str> {
-    // A restart may have split a larger shard to make this one. The built-in table of that larger
-    // shard keeps its address, so check the tables of all enclosing shard addresses too.
+    // A restart of the network from a new genesis may have split a larger shard to make this one.
+    // The built-in table of that larger shard keeps its address, so check the tables of all
+    // enclosing shard addresses too.
     let mut tables = (0..=shard.level()).filter_map(|level| shard.prefix(level)).map(built_in);
     if tables.any(|table| table == *object) {
         return Some(KeyValue::DESCRIPTION);
@@ -155,7 +174,7 @@ impl LiveObjects {
         Some(self)
     }
 
-    /// The published programs that are not compiled.
+    /// Returns the hashes of the published programs that have no compiled module in `programs`.
     fn uncompiled(&self) -> Vec<Digest> {
         let prefix = program_prefix(&self.registry);
         let rows = self.states.starting_at(&prefix);
@@ -164,6 +183,7 @@ impl LiveObjects {
         programs.filter(|program| self.programs.get(program).is_none()).collect()
     }
 
+    /// Reads a published program from the registry's state, compiles it, and adds it to `programs`.
     fn compile(&mut self, program: &Digest) {
         if let Some(bytes) = self.program(program) {
             // The registry checks each module before publishing it. So compiling can fail only in a
@@ -186,29 +206,30 @@ impl LiveObjects {
         budgets::get(&self.states, &self.limits)
     }
 
+    /// Returns the settings that determine the storage limit of each object and key.
     pub(super) fn storage(&self) -> Storage {
         Storage { table: self.table, registry: self.registry, prices: self.limits.prices }
     }
 
-    /// The account that collects the shard's fees; `None` without prices.
+    /// Returns the account that collects the shard's fees, or `None` on a network without prices.
     #[must_use]
     pub fn fee_account(&self) -> Option<Address> {
         self.fee_account
     }
 
-    /// Returns the levels of the shard's token buckets after the last entry.
+    /// Returns what is left of the shard's budget of fuel and bytes after the last entry.
     #[must_use]
     pub fn budget(&self) -> Budget {
         super::queue::budget(&self.states)
     }
 
-    /// Position of the last entry that has been run.
+    /// Returns the position of the last log entry that has run.
     #[must_use]
     pub fn ran(&self) -> u64 {
         self.ran
     }
 
-    /// Returns the rows of all objects, as pairs of object ‖ key and value.
+    /// Returns the rows of all objects, in key order.
     pub(crate) fn all(&self) -> impl Iterator<Item = (Vec<u8>, &[u8])> {
         self.states.iter()
     }
@@ -219,7 +240,7 @@ impl LiveObjects {
         ordinal(self.ran, MAX_ENTRY_ITEMS.saturating_sub(1))
     }
 
-    /// Whether there is an object at this address.
+    /// Returns whether there is an object at this address.
     #[must_use]
     pub fn has(&self, object: &Address) -> bool {
         [self.table, self.registry].contains(object)
@@ -239,7 +260,7 @@ impl LiveObjects {
         self.find(object).map(|found| found.program.description().to_owned())
     }
 
-    /// The bytes of a published program.
+    /// Returns the bytes of a published program.
     #[must_use]
     pub fn program(&self, program: &Digest) -> Option<Vec<u8>> {
         records::module(&self.registry, &self.states, program)
@@ -250,6 +271,8 @@ impl LiveObjects {
         self.programs.get(program)
     }
 
+    /// Looks up an object's program and owner. Returns `None` if the object does not exist or has
+    /// been removed.
     pub(super) fn find(&self, object: &Address) -> Option<Found> {
         self.find_by(object, || self.instance(object).filter(|found| !found.is_removed()))
     }
@@ -260,6 +283,8 @@ impl LiveObjects {
         self.find_by(&call.context.object, || call.instance(&self.registry, &call.context.object))
     }
 
+    /// Looks up an object's program and owner. `instance` supplies the object's registry record,
+    /// and is called only if the object is not built in.
     fn find_by(
         &self,
         object: &Address,
@@ -276,6 +301,7 @@ impl LiveObjects {
             return built_in(Arc::new(Registry { shard, storage, programs }));
         }
         let Instance { program, owner, upgrade, .. } = instance()?;
+        // This object was the built-in table of a shard that a restart has split.
         if program == TABLE_PROGRAM {
             return built_in(Arc::new(KeyValue));
         }
@@ -288,7 +314,8 @@ impl LiveObjects {
         queue::time_us(&self.states)
     }
 
-    /// Whether there is an object at this address that takes operations now.
+    /// Returns whether the object exists and accepts operations now. An upgrade blocks operations
+    /// until its final cleanup.
     pub(super) fn is_open(&self, object: &Address) -> bool {
         match self.instance(object) {
             Some(instance) => instance.upgrade.is_none_or(|upgrade| upgrade.is_open()),
@@ -306,7 +333,7 @@ impl LiveObjects {
         (is_open || self.has(&lane.object)).then_some(LaneState { next, until_us, is_open })
     }
 
-    /// The seq that runs next in a lane, whether or not its object still exists.
+    /// Returns the seq that runs next in a lane, whether or not its object still exists.
     pub(crate) fn next_seq(&self, lane: &LaneId) -> Seq {
         lanes::row(&self.states, lane, self.time_us()).map_or(Seq(0), |row| row.next)
     }
@@ -333,6 +360,8 @@ impl LiveObjects {
         keys
     }
 
+    /// Returns write access to the objects' balances and their queues of waiting calls. The keys
+    /// that are changed through it are recorded in `done`.
     pub(super) fn queues<'a>(&'a mut self, done: &'a mut Done) -> Queues<'a> {
         Queues {
             registry: self.registry,
@@ -362,13 +391,15 @@ impl LiveObjects {
                 return Called::failed(failure(Cause::Upgrading, text));
             }
             if upgrade.has_saved() {
+                // The state is half converted, so let the query read the copy that the upgrade has
+                // saved under the key prefix `SAVED`.
                 call.base.extend(SAVED);
             }
         }
         // The lines that programs log during an operation are shown to the owner of the operation's
         // object. So if a nested call enters an object with another owner, its lines are dropped.
-        // Built-in objects have no owner and are exempt, so that the lines of `init` pass through
-        // the registry.
+        // Built-in objects have no owner and are exempt, so that the lines are kept when the
+        // registry calls a new object's `init`.
         let owners = [call.context.owner, found.owner];
         let is_foreign = call.context.owner != found.owner && !owners.contains(&Address::default());
         call.context = self.context(found.hash, found.owner, call.context);
@@ -378,6 +409,7 @@ impl LiveObjects {
         if is_foreign {
             called.notes.log.clear();
         }
+        // Fail the call if its changes would exceed a storage quota.
         charges::admit(&self.storage(), &self.states, called)
     }
 
@@ -418,21 +450,26 @@ impl LiveObjects {
 }
 
 impl Shard for LiveObjects {
+    /// Returns whether `program` declares `method` as a handler for the replies to its messages.
     fn takes_replies(&self, program: &Digest, method: u32) -> bool {
         self.module(program).is_some_and(|module| {
             module.description.method(method).is_some_and(|method| method.kind == MethodKind::Reply)
         })
     }
 
+    /// Returns whether `method` of `program` is public, so that clients and objects can call it.
     fn offers(&self, program: &Digest, method: u32) -> bool {
         self.module(program).is_some_and(|module| module.offers(method))
     }
 
+    /// Calls the constructor `init` of the call's object, which the registry has just created.
     fn init(&self, call: Call, arguments: &[u8]) -> Called {
         let Some(found) = self.find_for(&call) else { return Called::failed(unknown_object()) };
         self.enter(&found, call, INIT, arguments)
     }
 
+    /// Calls a public method of the object that the call's context names. The call fails if the
+    /// object or method does not exist, or if it brings money that the method does not accept.
     fn call(&self, call: Call, method: u32, arguments: &[u8]) -> Called {
         let (object, is_query) = (call.context.object, call.is_query);
         let mut called = match self.find_for(&call) {

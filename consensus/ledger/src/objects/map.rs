@@ -1,8 +1,10 @@
-//! An ordered map from bytes to bytes: a copy-on-write B+ tree whose leaves are packed pages.
+//! An ordered map from bytes to bytes, which holds the state of all objects of a shard. It is a
+//! copy-on-write B+ tree. A *row* is a key with its value, and each leaf is a *page* that packs
+//! neighbouring rows into one allocation.
 //!
-//! It exists to save memory. A general-purpose map needs two allocations and two pointers for each
-//! row, and repeats the object's address in every key. For a small row, that overhead is several
-//! times its content.
+//! The ledger has its own map to save memory. A general-purpose map needs two allocations and two
+//! pointers for each row, and stores each key in full, although all keys of an object begin with
+//! the same address. For a small row, that overhead is several times its content.
 //!
 //! The shape of the tree depends on the order of the changes, but nothing outside this module can
 //! see the shape.
@@ -39,16 +41,18 @@ pub(crate) struct Map {
     len: usize,
 }
 
+/// A subtree, which clones of the map share until one of them changes it.
 #[derive(Clone)]
 enum Node {
     Leaf(Arc<Page>),
     Branch(Arc<Branch>),
 }
 
+/// An inner node of the tree.
 #[derive(Clone)]
 struct Branch {
-    /// The separator keys. The keys in child `i` are less than bound `i`, and the keys in child
-    /// `i + 1` are not. Bounds seldom change, so copies of the branch share them.
+    /// The separator keys, called *bounds*. The keys in child `i` are less than bound `i`, and the
+    /// keys in child `i + 1` are not. Bounds seldom change, so copies of the branch share them.
     bounds: Arc<Bounds>,
     /// The children. There are at least two, and all have the same height.
     children: Vec<Node>,
@@ -67,7 +71,7 @@ impl Map {
         self.page(key).0.seek(key).value.map(Value::bytes)
     }
 
-    /// Returns an owned value. A long value is shared instead of copied.
+    /// Returns the value at `key` as an owned `Arc`. A long value is shared instead of copied.
     pub(crate) fn get_shared(&self, key: &[u8]) -> Option<Arc<[u8]>> {
         self.page(key).0.seek(key).value.map(|value| match value {
             Value::Short(bytes) => bytes.into(),
@@ -94,6 +98,7 @@ impl Map {
     ) {
         let was_there = self.root.set(key, value.map(Value::of), on_old);
         self.len = self.len + usize::from(value.is_some()) - usize::from(was_there);
+        // The tree gains a level if the root splits, and loses one if the root has a single child.
         if let Some((bound, right)) = self.root.split_if_large() {
             self.root = Node::branch(&[bound], vec![take(&mut self.root), right]);
         } else if let Node::Branch(branch) = &self.root
@@ -103,12 +108,12 @@ impl Map {
         }
     }
 
-    /// All rows, in the order of their keys.
+    /// Returns all rows, in the order of their keys.
     pub(crate) fn iter(&self) -> impl Iterator<Item = Row<'_>> {
         self.starting_at(&[])
     }
 
-    /// The rows whose keys are not less than `first`.
+    /// Returns the rows whose keys are not less than `first`.
     pub(crate) fn starting_at<'a>(
         &'a self,
         first: &[u8],
@@ -121,20 +126,24 @@ impl Map {
         std::iter::from_fn(move || {
             loop {
                 if let Some(row) = rows.next() {
+                    // A row omits the prefix that it shares with the previous key, so rebuild its
+                    // key.
                     row.advance(&mut key);
                     return Some((key.clone(), row.value.bytes()));
                 }
+                // This page is exhausted. Pages have no sibling pointers, so find the next page by
+                // its lower bound.
                 (rows, end) = seek(end?);
             }
         })
     }
 
-    /// The rows whose keys are greater than `key`.
-    pub(crate) fn behind<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Row<'a>> + use<'a> {
+    /// Returns the rows whose keys are greater than `key`.
+    pub(crate) fn after<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Row<'a>> + use<'a> {
         self.starting_at(&[key, &[0]].concat())
     }
 
-    /// The rows whose keys are less than `key`, the greatest first.
+    /// Returns the rows whose keys are less than `key`, the greatest first.
     pub(crate) fn before<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = Row<'a>> + use<'a> {
         let first = self.page_before(key);
         let earlier =
@@ -143,18 +152,19 @@ impl Map {
         first.0.backwards(Some(key)).chain(earlier.flat_map(|(page, _)| page.backwards(None)))
     }
 
-    /// The rows from `first` to `last`, both included.
+    /// Returns the rows from `first` to `last`, both included.
     pub(crate) fn between(&self, first: &[u8], last: &[u8]) -> impl Iterator<Item = Row<'_>> {
         self.starting_at(first).take_while(move |(key, _)| key.as_slice() <= last)
     }
 
-    /// The rows whose keys begin with `prefix`.
+    /// Returns the rows whose keys begin with `prefix`.
     pub(crate) fn with_prefix(&self, prefix: impl AsRef<[u8]>) -> impl Iterator<Item = Row<'_>> {
         self.starting_at(prefix.as_ref())
             .take_while(move |(key, _)| key.starts_with(prefix.as_ref()))
     }
 
-    /// Returns the page that holds the keys just before `key`, and that page's lower bound.
+    /// Returns the page that holds the keys just before `key`, and that page's lower bound, which
+    /// is `None` for the first page.
     fn page_before(&self, key: &[u8]) -> (&Page, Option<&[u8]>) {
         let (mut node, mut start) = (&self.root, None);
         loop {
@@ -171,7 +181,8 @@ impl Map {
         }
     }
 
-    /// The page to which a key belongs, and the bound at which the next page begins.
+    /// Returns the page to which a key belongs, and the bound at which the next page begins. The
+    /// bound is `None` for the last page.
     fn page(&self, key: &[u8]) -> (&Page, Option<&[u8]>) {
         let (mut node, mut end) = (&self.root, None);
         loop {
@@ -214,6 +225,8 @@ impl Node {
         }
     }
 
+    /// Returns whether the node is below a third of its size limit, so that its parent must merge
+    /// it with a neighbour.
     fn is_small(&self) -> bool {
         match self {
             Node::Leaf(page) => page.weight() < PAGE_BYTES / 3,
@@ -245,7 +258,9 @@ impl Node {
 }
 
 impl Branch {
-    /// Merges or splits a child that has changed.
+    /// Restores the size limits after the child at `index` has changed. A child that is too small
+    /// is merged with its left neighbour, or with its right one if it is the first child. A child
+    /// that is too large, perhaps through that merge, is split.
     fn rebalance(&mut self, mut index: usize) {
         let Branch { bounds, children } = self;
         if children[index].is_small() {

@@ -2,8 +2,9 @@
 //! (`docs/internals/protocol.md`, 9.5).
 //!
 //! A *message* is a payment to an object, or one object's call of another. Each gets exactly one
-//! *reply*, and a message from an object is *pending* until that reply has run. The sender prepays
-//! gas for both, which is called *postage*.
+//! *reply*, and a message from an object is *pending* until that reply has run. A reply is either
+//! an *answer* or a *refusal*. The sender prepays gas for both the message and the reply, and this
+//! gas is called *postage*.
 //!
 //! A program handles plain payments in its *receiver method*. After sending a message, it can call
 //! `then` to name the *reply method* that will handle the reply.
@@ -11,6 +12,12 @@
 //! Money that comes with a message or reply is added to the object's balance inside the call, so it
 //! stays there only if the call succeeds. A message whose call fails is refused, and its money goes
 //! back. A reply whose method fails stays pending with its money, and any caller may retry it.
+//!
+//! On a network with prices, gas beyond the postage comes from a `Purse`: a gas balance, with a
+//! *rate* that limits how fast a caller may spend it. A `Tab` combines the postage and the purse of
+//! the running log item. Its *allowance* is the maximum gas that the item may take from the purse.
+//!
+//! `Called` is the result of one call, and `Done` collects the results of the running log entry.
 
 use super::built_in::{answer, read};
 use super::call::{Call, Called, Context, MAX_FUEL, Shard, WRITE_FUEL};
@@ -37,7 +44,8 @@ pub(super) fn refuse_message(message: Credit, failure: Failure) -> Called {
 }
 
 /// Adds the reply to the result of a message's call. The reply carries the answer, or a refusal if
-/// the call has failed.
+/// the call has failed. The message, `method` and `arguments` are recorded in the result too, so
+/// that clients can look up what was called.
 fn with_reply(mut called: Called, message: Credit, method: u32, arguments: Vec<u8>) -> Called {
     if called.outcome.as_ref().is_ok_and(|answer| answer.len() > MAX_SENT_BYTES) {
         called =
@@ -62,8 +70,9 @@ fn with_reply(mut called: Called, message: Credit, method: u32, arguments: Vec<u
     called
 }
 
-/// Encodes the arguments of a receiver method, which handles plain payments.
-fn payment(amount: Amount, memo: &[u8], is_returned: bool) -> Vec<u8> {
+/// Encodes the arguments of a receiver method, which handles plain payments. `is_returned` is true
+/// if the money is the object's own payment coming back.
+fn receiver_arguments(amount: Amount, memo: &[u8], is_returned: bool) -> Vec<u8> {
     answer(&((amount.0, String::from_utf8_lossy(memo), is_returned),)).unwrap_or_default()
 }
 
@@ -74,6 +83,7 @@ fn reply_arguments(reply: &Credit, further: &[u8]) -> Option<Vec<u8>> {
     let record =
         answer(&(Value::from(outcome.as_ref().copied().unwrap_or_default()), outcome.err()))
             .ok()?;
+    // The first byte of a short CBOR array holds its length, so adding 1 makes room for the record.
     let (head, items) = further.split_first()?;
     Some([&[head.checked_add(1)?], &record[..], items].concat())
 }
@@ -93,8 +103,8 @@ impl LiveObjects {
     /// their objects' queues.
     ///
     /// Messages that have expired, or whose object does not exist, are refused here, so that they
-    /// take no turn from their receiver's queue. If any are refused, it returns a result whose
-    /// notes hold the refusals. Otherwise it returns `None`.
+    /// do not delay the calls in any queue. Returns a result with these refusals in `notes.sent`,
+    /// or `None` if no message was refused.
     pub(super) fn deliver(&mut self, epoch: Epoch, done: &mut Done) -> Option<Called> {
         let mut sent = Vec::new();
         for message in self.queues(done).take_expired() {
@@ -112,8 +122,8 @@ impl LiveObjects {
                 (false, false) => {
                     sent.push(credit.refused("unknown_object", "there is no such object"))
                 }
-                // An object with pending messages cannot be removed, so no message is waiting for
-                // this reply.
+                // Drop a reply to an object that does not exist. No message is waiting for this
+                // reply, because an object with pending messages cannot be removed.
                 (false, true) => {}
             }
         }
@@ -132,8 +142,8 @@ impl LiveObjects {
             (reply.payee, reply.seq, pending::answered_by(&self.states, &reply));
         let mut queues = self.queues(done);
         match pending {
-            // No message is waiting for this reply. Such a reply is sent when an object that this
-            // object owned is destroyed, and it carries that object's balance.
+            // No message is waiting for this reply. A destroyed object sends its balance to its
+            // owner as such a reply, so just credit the money.
             None => queues.count(&object, |counters| counters.receive(reply.amount)),
             // No method handles this answer and it carries no money, so just end the message. A
             // refusal is queued even without a handler, so that it appears in the object's log.
@@ -152,8 +162,8 @@ impl LiveObjects {
     /// Runs a message, and pays for it with the gas that came with it.
     ///
     /// If the call succeeds and costs more than that gas, the receiver pays the rest. A failed call
-    /// costs the receiver nothing. Unlike an operation, a message is not simulated by a gateway
-    /// first, so nothing filters out messages that will fail.
+    /// costs the receiver nothing. The reason is that nothing filters out messages that will fail,
+    /// whereas a gateway simulates an operation first.
     pub(super) fn receive(&self, message: Credit, context: Context, done: &mut Done) -> Called {
         // The registry never pays for its callers. So if an object sends a message to the registry,
         // the sender pays any cost beyond the prepaid gas.
@@ -162,12 +172,13 @@ impl LiveObjects {
         } else {
             message.payee
         };
-        // A message from the object that owns the gas would normally have no rate limit. But a
-        // stranger may have caused that object to send the message to itself or to an object that
-        // it has created. So such a message is charged at the rate for guests (callers whom the
-        // program has not named).
-        let is_own = self.limits.prices.is_some() && message.payer == self.sponsor(&sponsored);
-        let behalf = if is_own { Address::default() } else { message.payer };
+        // An object may normally spend its own gas without a rate limit. But a stranger could
+        // exploit that by making the object send messages to itself, or to other objects whose gas
+        // it pays. So such a message runs on behalf of the all-zero address, which has only the
+        // guests' rate.
+        let is_from_sponsor =
+            self.limits.prices.is_some() && message.payer == self.sponsor(&sponsored);
+        let behalf = if is_from_sponsor { Address::default() } else { message.payer };
         let purse = self
             .limits
             .prices
@@ -202,13 +213,14 @@ impl LiveObjects {
             .program
             .receiver()
             .ok_or_else(|| refuse("no_receiver", "the program takes no plain payments"))?;
-        let arguments = payment(message.amount, message.memo().unwrap_or_default(), false);
+        let arguments =
+            receiver_arguments(message.amount, message.memo().unwrap_or_default(), false);
         Ok((self.enter(&found, call, method, &arguments), method, arguments))
     }
 
     /// Runs the queued reply to a pending message, and records a failure so that the reply can be
-    /// retried. If the object cannot pay for a full call, the reply gets only the fuel that its
-    /// postage covers.
+    /// retried. `number` identifies the message. If the allowance is below `CALL_GAS`, the cost of
+    /// the most expensive call, the reply gets only the fuel that its postage covers.
     pub(super) fn run_reply(
         &mut self,
         number: Seq,
@@ -221,11 +233,11 @@ impl LiveObjects {
                 .for_follow_up()
         });
         done.tab = purse.map(|purse| Tab::new(purse, REPLY_GAS, &self.states, context.time_us));
-        let short = done.tab.as_ref().filter(|tab| tab.allowance < CALL_GAS);
-        let fuel = if short.is_some() { REPLY_GAS } else { MAX_FUEL };
+        let underfunded_tab = done.tab.as_ref().filter(|tab| tab.allowance < CALL_GAS);
+        let fuel = if underfunded_tab.is_some() { REPLY_GAS } else { MAX_FUEL };
         let (called, due) =
             self.call_with_reply(Call::new(context, &self.states, fuel), &pending)?;
-        let mut called = match (short, &called.outcome) {
+        let mut called = match (underfunded_tab, &called.outcome) {
             (Some(tab), Err(Failure { cause: Cause::OutOfFuel, .. })) => {
                 called.fail(refuse(tab.shortage.word(), tab.shortage.to_string()))
             }
@@ -251,7 +263,8 @@ impl LiveObjects {
         Some(called)
     }
 
-    /// Runs a failed reply again, as an operation with the method `RETRY`.
+    /// Runs a failed reply again. A client requests this with an operation whose method is `RETRY`,
+    /// and whose only argument is the number of the pending message.
     pub(super) fn retry(&self, call: Call, arguments: &[u8]) -> Called {
         let retried = read(arguments, 1, "a retry takes [number]").and_then(|(number,)| {
             let pending = pending::get(&self.states, &call.context.object, Seq(number))
@@ -277,7 +290,10 @@ impl LiveObjects {
     /// Calls the method that handles a reply, and ends the pending message inside that call.
     ///
     /// If the program named no method with `then`, returned money goes to the receiver method. If
-    /// there is no receiver method either, it goes straight into the balance.
+    /// there is no receiver method either, the money goes straight into the balance.
+    ///
+    /// Returns the call's result, and a record of the method and arguments that were used. Returns
+    /// `None` if the reply has not arrived or the object does not exist.
     fn call_with_reply(&self, call: Call, pending: &Pending) -> Option<(Called, DueCall)> {
         let (reply, object) = (pending.reply.clone()?, call.context.object);
         let (found, mut call) = (self.find(&object)?, call.caused_by(&reply));
@@ -288,7 +304,7 @@ impl LiveObjects {
             match (&pending.then, found.program.receiver().filter(|_| reply.has_money())) {
                 (Some((method, further)), _) => (Some(*method), reply_arguments(&reply, further)?),
                 (None, Some(receiver)) => {
-                    (Some(receiver), payment(reply.amount, &pending.memo, true))
+                    (Some(receiver), receiver_arguments(reply.amount, &pending.memo, true))
                 }
                 (None, None) => (None, reply_arguments(&reply, NO_ARGUMENTS)?),
             };

@@ -1,8 +1,13 @@
 //! Charges the log's items to their payers in gas, and tells the rest of the node who can pay
 //! (`docs/internals/protocol.md`, 9.9).
 //!
-//! A `Purse` is the gas balance that pays for a call, with the rate that limits it. A `Tab` is a
-//! purse together with what one item may take from it.
+//! A *holder* is a key or an object that has a gas balance, and a *refill* adds gas to that
+//! balance. An object that sponsors its callers limits their gas per second with a *rate*.
+//!
+//! A `Purse` is the balance that pays for a call, with the rate that applies to the caller. The
+//! purse's *allowance* is the maximum gas that a call may take from it now. A `Tab` holds the
+//! purse, the allowance and any prepaid gas of the running item. `Done` collects the results of the
+//! running log entry.
 
 use super::call::{Called, WRITE_FUEL};
 use super::gas::{self, Gas, Purse, fraction_key};
@@ -27,11 +32,12 @@ const WAKE_FUEL: u64 = 2 * WRITE_FUEL;
 pub struct Funds {
     /// The key or object whose gas it is.
     pub holder: Address,
-    /// The caller's role for that holder, which selects the rate.
+    /// Whether the caller counts as the holder's owner, a member or a guest. This selects the rate.
     pub role: Role,
-    /// The most gas that the operation may cost.
+    /// The maximum gas that the operation may cost.
     pub allowance: u64,
-    /// The shortage to report if the operation costs more than `allowance`.
+    /// The reason to report, such as an empty balance or an exhausted rate, if the operation costs
+    /// more than `allowance`.
     pub shortage: Shortage,
 }
 
@@ -42,14 +48,15 @@ impl LiveObjects {
         gas::get(&self.states, holder)
     }
 
-    /// Returns the object whose gas, rates and members `object` uses. This is the object at the
-    /// start of its chain of creators, or `object` itself.
+    /// Returns the object whose gas, rates and members `object` uses. This is normally `object`
+    /// itself. But if object A has created B, and B has created C, then A pays for all three (see
+    /// `gas::sponsor` for the conditions).
     #[must_use]
     pub fn sponsor(&self, object: &Address) -> Address {
         gas::sponsor(&self.registry, &self.states, object).0
     }
 
-    /// Whether some of an object's scheduled calls wait for a refill.
+    /// Returns whether some of an object's scheduled calls wait for a refill.
     #[must_use]
     pub fn waits_for_gas(&self, object: &Address) -> bool {
         queue::turn(&self.states, object).sleeps_under.is_some()
@@ -78,8 +85,11 @@ impl LiveObjects {
         })
     }
 
-    /// The share of the budget that the operations of a lane belong to.
+    /// Returns the share of the shard's budget to which a lane's operations are charged. It depends
+    /// on who pays for them.
     pub(crate) fn share(&self, lane: &LaneId) -> Share {
+        // An operation on the all-zero address calls nothing. A replica puts it into the log to
+        // confirm that its state is up to date for a read.
         if lane.object == Address::default() {
             return Share::Confirmations;
         }
@@ -97,8 +107,9 @@ impl LiveObjects {
         }
     }
 
-    /// Returns why a lane's payer could not cover the most expensive call at `time_us`, or `None`
-    /// if it could.
+    /// Returns why a lane's payer could not cover the most expensive call at `time_us`, and how
+    /// long the payer must wait if waiting helps. Returns `None` if the payer could cover the call,
+    /// or if the network has no prices.
     pub(crate) fn unpaid(&self, lane: &LaneId, time_us: u64) -> Option<Unpaid> {
         self.limits.prices?;
         let purse = self.purse(&lane.object, &lane.caller_address(), lane.payer)?;
@@ -126,13 +137,16 @@ impl LiveObjects {
         }
     }
 
+    /// Takes `gas` from a purse, or as much as its balance permits, and adds the gas taken to the
+    /// log entry's total.
     fn spend(&mut self, purse: &Purse, gas: u64, done: &mut Done) {
         let (changes, taken) = purse.spend(&self.states, gas, self.time_us());
         done.changed.extend(self.apply(changes));
         done.gas = done.gas.saturating_add(taken);
     }
 
-    /// Wakes the objects whose scheduled calls have been waiting for `holder` to get gas.
+    /// Wakes the objects whose scheduled calls have been waiting for `holder` to get gas, so that
+    /// their queues are served again. `refill` is the gas that the holder has just received.
     ///
     /// Waking an object costs the holder gas. So this wakes only as many as the refill pays for.
     /// Otherwise, a tiny refill could cost the holder more gas than it adds.
@@ -147,8 +161,12 @@ impl LiveObjects {
         }
     }
 
-    /// Converts the gas that a log entry has spent into money, and deducts that from the registry's
-    /// balance, which holds the money paid for all gas. The cut then pays it to the fee account.
+    /// Converts the gas that a log entry has spent into money for the fee account. The registry
+    /// holds the money with which all gas was bought, so the amount is deducted from its balance.
+    /// The cut that includes the entry makes the transfer.
+    ///
+    /// `FEE_GAS` gas costs as much as one payment's fee. The remainder of that division is stored
+    /// and carried over to the next entry.
     pub(super) fn collect(&mut self, done: &mut Done) {
         let Some(prices) = self.limits.prices.filter(|_| done.gas > 0) else { return };
         let fraction: u128 = size::value(self.states.get(&fraction_key()));

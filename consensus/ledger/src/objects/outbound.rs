@@ -1,8 +1,17 @@
 //! The effects of a call outside its object: payments, messages, calls to other objects, and
-//! scheduled calls.
+//! scheduled calls. Programs request them through the host functions in `host.rs`. They take effect
+//! only if the operation succeeds.
 //!
-//! They take effect only if the operation succeeds. Programs can read the error texts in this file,
-//! so those are part of the network's rules.
+//! An object can reach another object in two ways:
+//!
+//! - A *message* is a payment or method call that runs later, in any shard. It is *pending* until
+//!   the sender has handled its reply.
+//! - A *nested call* runs at once, inside the same operation. Unless it calls the registry, both
+//!   objects must be of one *family*, a group of addresses that share a shard however large the
+//!   network is. The *chain* is the stack of objects whose calls are in progress.
+//!
+//! Programs can read the error texts in this file. So changing a text could make replicas of
+//! different releases diverge.
 
 use super::bill::Expense;
 use super::call::{Call, Called, Context, READ_FUEL, Shard, WRITE_FUEL};
@@ -16,10 +25,10 @@ use smt_types::operation::{Cause, Failure, NestedCall, Outcome};
 use smt_types::payment::{MAX_SENT_BYTES, call_memo, check_form};
 use smt_types::{Address, Amount, Bounded, Canonical, Domain, PaymentId, Seq, hash};
 
-/// Fuel of a payment, a message or a scheduled call.
+/// The fuel that it costs to send a payment or a message, or to schedule a call.
 pub(super) const SEND_FUEL: u64 = 25_000;
 
-/// Most objects in a chain of calls.
+/// The maximum number of objects in a chain of calls.
 pub(super) const CHAIN_MAX: usize = 8;
 
 /// The kind of refusal for a chain of nested calls that is too long.
@@ -29,30 +38,33 @@ pub(super) const CHAIN_MAX: usize = 8;
 /// that program's own nested calls fail.
 const TOO_DEEP: &str = "too_deep";
 
-/// The fuel that a nested call costs for each entry that the operation has changed so far, because
-/// the nested call copies and checks them all.
+/// The fuel that a nested call costs for each state key that the operation has changed so far,
+/// because the nested call copies and checks them all.
 pub(super) const CHANGE_FUEL: u64 = 400;
 
-/// Most scheduled calls that wait at one object.
+/// The maximum number of scheduled calls that wait at one object.
 pub(super) const SCHEDULED_MAX: u32 = 10_000;
 
-/// The possible first bytes of a CBOR array with 0 to 22 items. CBOR fits a length of up to 23 into
-/// the first byte, and one place must stay free, because the reply is later inserted before the
-/// other arguments of `then`.
+/// The possible first bytes of a CBOR array with 0 to 22 items, which is what `Call::then` accepts
+/// as arguments. The ledger later inserts the reply as one more item. The length must then still
+/// fit into the first byte, which holds up to 23.
 const SHORT_ARRAY: std::ops::Range<u8> = 0x80..0x97;
 
 /// CBOR's null: the answer to a payment that calls no program.
 const NULL: u8 = 0xf6;
 
 impl Call {
-    /// Returns the shard's other objects. It fails during an upgrade, which must have no outbound
-    /// effects because it may be rolled back.
+    /// Returns the interface through which this call reaches other objects. Fails while an upgrade
+    /// converts the state for a new program. Such a conversion must have no outbound effects
+    /// because it may be rolled back.
     pub(super) fn objects(&self) -> Result<&dyn Shard, Failure> {
         self.objects
             .as_deref()
             .ok_or_else(|| refuse("in_upgrade", "`upgrade` cannot pay, send, call or schedule"))
     }
 
+    /// Returns the called object's balance and its counts of messages and calls, including this
+    /// call's uncommitted changes.
     pub(super) fn counters(&self) -> Counters {
         self.counters_of(&self.context.object)
     }
@@ -61,7 +73,8 @@ impl Call {
         self.get(&counters_key(object)).and_then(decode).unwrap_or_default()
     }
 
-    /// Changes an object's counters, if this call succeeds.
+    /// Applies `change` to an object's balance and counters, and returns the closure's result. The
+    /// change is committed only if this call succeeds.
     pub(super) fn count<T>(
         &mut self,
         object: Address,
@@ -73,14 +86,15 @@ impl Call {
         answer
     }
 
-    /// Starts an outbound effect and charges its fuel. It fails in a query or an upgrade, which may
-    /// have no such effects.
+    /// Checks that this call may have outbound effects, and charges `price` fuel plus the fuel for
+    /// storing `bytes` bytes. Fails in a read-only call and during an upgrade.
     pub(super) fn begin_effect(&mut self, price: u64, bytes: usize) -> Result<(), Failure> {
         self.objects()?;
         if self.is_query { Err(read_only()) } else { self.store(Expense::Effect, price, bytes) }
     }
 
-    /// Returns the money that the object can spend.
+    /// Returns the money that the object can spend. The read is recorded, so that a getter's answer
+    /// counts as outdated when the balance changes.
     pub(super) fn balance(&mut self) -> Result<Amount, Failure> {
         self.spend(Expense::Read, READ_FUEL, 0)?;
         let key = counters_key(&self.context.object);
@@ -89,7 +103,8 @@ impl Call {
     }
 
     /// Pays `amount` to `payee`, taking the amount and the fee from the object's balance. The memo
-    /// may encode a method call. An amount of 0 sends nothing.
+    /// may encode a method call. An amount of 0 sends nothing, but the payee is remembered in case
+    /// the program calls `then` next.
     pub(super) fn transfer(
         &mut self,
         payee: Address,
@@ -125,7 +140,8 @@ impl Call {
         self.send(to, Amount::ZERO, Content::Memo(memo))
     }
 
-    /// Sends a credit. A message to an object stays pending until its reply has run.
+    /// Debits `amount` and any fee, and adds a credit for `payee` to the call's outgoing credits. A
+    /// message to an object stays pending until its reply has run.
     pub(super) fn send(
         &mut self,
         payee: Address,
@@ -156,13 +172,14 @@ impl Call {
         Ok(())
     }
 
-    /// Adds money to the reply that answers this call. Like any reply, it costs no fee and cannot
-    /// be refused.
+    /// Returns `amount` to the caller, by attaching it to the reply to the caller's message. A
+    /// reply costs no fee and cannot be refused. Only the registry makes refunds.
     pub(super) fn refund(&mut self, amount: Amount) -> Result<(), Failure> {
         self.begin_effect(SEND_FUEL, 0)?;
         self.debit(amount, Amount::ZERO).map(|()| self.refund = amount)
     }
 
+    /// Subtracts `amount` and `fee` from the object's balance. Fails if the balance is too low.
     fn debit(&mut self, amount: Amount, fee: Amount) -> Result<(), Failure> {
         self.count(self.context.object, |Counters { balance, .. }| {
             let short = || {
@@ -177,6 +194,8 @@ impl Call {
         })
     }
 
+    /// Records that the object's message `number` awaits a reply, and counts the message as
+    /// pending.
     fn add_pending(&mut self, number: Seq, pending: &Pending) {
         self.count(self.context.object, |counters| {
             counters.pending = counters.pending.saturating_add(1)
@@ -214,6 +233,7 @@ impl Call {
     }
 
     /// Names the method that handles the reply to this call's latest payment or message.
+    /// `arguments` is a CBOR array, whose items are passed to the method after the reply.
     ///
     /// A payment that calls no program, such as one to a key, would never get a reply. So a
     /// successful reply is queued for it at once, and a program can treat all its payees alike.
@@ -253,7 +273,9 @@ impl Call {
         Ok(())
     }
 
-    /// Schedules a call of one of the object's own methods, and returns the number of that call.
+    /// Schedules a call of one of the object's own methods, and returns the number by which it can
+    /// be cancelled. The call runs at `time_us`, and repeats with the period `every_us` unless that
+    /// is 0.
     pub(super) fn schedule(
         &mut self,
         time_us: u64,
@@ -319,6 +341,7 @@ impl Call {
                     "send that object a message, or create one of the two with `--near`",
                 ))
             }
+            // The registry is in the chain only while it runs a new object's constructor, `init`.
             () if object == self.context.registry && self.chain.contains(&object) => Err(refuse(
                 "not_allowed",
                 "`init` cannot create objects. Schedule a call that does",
@@ -344,7 +367,8 @@ impl Call {
         }))
     }
 
-    /// Returns the address on whose behalf a nested call runs, which selects the gas rate.
+    /// Returns the address on whose behalf a nested call runs. A sponsor limits the gas per second
+    /// (the *rate*) of its callers, and this address determines whose rate is used.
     ///
     /// Objects whose gas is paid by the same sponsor form one application. A call within an
     /// application still runs on behalf of the original caller. A call into another application
@@ -382,7 +406,7 @@ impl Call {
         }
         let (is_query, changes, seed) = (self.is_query, self.changes.clone(), self.context.seed);
         // The remaining fuel is lower at each nested call, so hashing it in gives each call its own
-        // seed.
+        // random seed.
         let seed =
             if is_query { seed } else { hash::hash_of(Domain::OperationSeed, &(seed, self.fuel)) };
         let (object, caller, behalf) = (nested.object, nested.caller, self.behalf_of(&nested));

@@ -1,7 +1,9 @@
-//! Tracks the messages that objects have sent, until their replies have run.
+//! Tracks the *pending* messages of objects. A message is a payment to another object, or an
+//! asynchronous call of its method. Each message gets one reply, and is pending until the sender
+//! has handled that reply. `outbound.rs` adds pending messages, and `messages.rs` removes them.
 //!
-//! Each message has a row under the all-zero address. Its key is `m`, followed by the sending
-//! object and the message's number.
+//! Each message has a *row*, a key-value pair in the objects' state. Its key consists of the
+//! all-zero address, the letter `m`, the sending object and the message's number.
 //!
 //! When a message is sent, its sender's storage quota is charged for all the space that the reply
 //! will need. So a reply never has to be refused for lack of space.
@@ -12,8 +14,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
 use smt_types::{Address, PaymentId, Seq};
 
-/// The most bytes that a row needs apart from the memo and the arguments of `then`. They hold the
-/// reply, the kind of a failure, and the fixed fields.
+/// The maximum size of an encoded `Pending`, not counting `memo` and the arguments in `then`. It
+/// covers the reply, the kind of a failure, and the fixed fields.
 const RESERVED_BYTES: usize = MAX_CREDIT_BYTES + 256;
 
 /// The bytes of the row that puts the reply into the object's queue.
@@ -25,12 +27,13 @@ pub struct Pending {
     /// The address to which the message was sent.
     pub to: Address,
     /// The address on whose behalf the message was sent. Any cost of the reply beyond the prepaid
-    /// gas counts against this address's gas rate.
+    /// gas counts against the gas per second that the sending object grants this address.
     pub behalf: Address,
     /// The message's memo, which is empty if the message was a method call. If the money comes back
     /// and `then` is `None`, the memo is passed to the sender's method for incoming payments.
     pub memo: Vec<u8>,
-    /// The method that takes the reply, and the CBOR array of its further arguments.
+    /// The sender's method that handles the reply, and a CBOR array of extra arguments for that
+    /// method.
     pub then: Option<(u32, Vec<u8>)>,
     /// The reply, once it has arrived.
     pub reply: Option<Credit>,
@@ -51,7 +54,7 @@ pub(super) fn get(states: &States, object: &Address, number: Seq) -> Option<Pend
     states.get(&key(object, number)).and_then(decode)
 }
 
-/// An object's pending messages with their numbers, oldest first.
+/// Returns an object's pending messages with their numbers, oldest first.
 pub(super) fn all<'a>(
     states: &'a States,
     object: &Address,
@@ -70,8 +73,9 @@ pub(super) fn answered_by(states: &States, reply: &Credit) -> Option<Pending> {
     found.filter(|_| reply.payment == PaymentId::of_message(&reply.payee, reply.seq).reply())
 }
 
-/// Returns what a pending message's row costs its sender. The cost does not change when the reply
-/// arrives or fails.
+/// Returns the sender of a pending message, and the bytes that the message takes from the sender's
+/// quota. `full` and `value` are the key and value of a row, and the result is `None` for any other
+/// kind of row. The cost does not change when the reply arrives or fails.
 pub(super) fn charge(full: &[u8], value: &[u8]) -> Option<Charge> {
     let object = Address(*full.get(32..)?.strip_prefix(b"m")?.first_chunk()?);
     let Pending { memo, then, .. } = decode(value)?;

@@ -1,16 +1,20 @@
-//! The object rows of a cut that is being served for state sync, indexed in the order of the object
-//! trie. This lets each chunk of the trie be sent together with its rows.
+//! Keeps the objects' state at one cut, so that a node can serve it for state sync
+//! (`snapshot/serve.rs`).
 //!
-//! The trie has only hashes, and the map of rows is ordered by key. A permanent index from one to
-//! the other would cost every replica 100 bytes per row, so the index is built only for a cut that
-//! is served.
+//! That state is a map of *rows* (key-value pairs), and the *object trie* is the Merkle trie over
+//! their hashes. State sync sends the trie in chunks of consecutive leaves, each chunk together
+//! with its rows.
+//!
+//! The trie is ordered by the hashes of the keys and the map by the keys themselves, so finding a
+//! chunk's rows needs an index. A permanent index would cost every replica 100 bytes per row, so
+//! the index is built only for a cut that is served.
 
 use super::state::{StateEntry, States, row_key};
 use smt_trie::Key;
 use std::sync::{Arc, LazyLock};
 
-/// The rows of one cut. They share memory with the running state until it replaces them. Clones
-/// share both the rows and the index.
+/// The rows of one cut. They share memory with the live state until that state overwrites them.
+/// Clones share both the rows and the index.
 #[derive(Clone, Debug)]
 pub(crate) struct Pinned {
     /// The version of the object trie that commits to these rows.
@@ -18,15 +22,18 @@ pub(crate) struct Pinned {
     index: Arc<LazyLock<Index, Box<dyn FnOnce() -> Index + Send>>>,
 }
 
+/// The rows of a cut, with their keys in trie order.
 #[derive(Debug)]
 struct Index {
     states: States,
     /// Each row's key in the trie and its key in the map, sorted by the former.
     keys: Vec<(Key, Box<[u8]>)>,
+    /// The total size of all keys and values.
     bytes: usize,
 }
 
 impl Index {
+    /// Hashes the key of each row, and sorts the keys by that hash.
     fn new(states: States) -> Index {
         let (mut keys, mut bytes) = (Vec::with_capacity(states.len()), 0usize);
         for (key, value) in states.iter() {
@@ -45,13 +52,13 @@ impl Pinned {
         Pinned { version, index: Arc::new(LazyLock::new(Box::new(move || Index::new(states)))) }
     }
 
-    /// Bytes of all keys and values.
+    /// Returns the total size of all keys and values in bytes. Builds the index if necessary.
     pub(crate) fn bytes(&self) -> usize {
         self.index.bytes
     }
 
-    /// Returns `count` rows in trie order, starting at the leaf `first`. Returns `None` if they
-    /// exceed `bytes_max` bytes, except that a single row is always returned.
+    /// Returns `count` rows in trie order, starting at the leaf `first`. Returns `None` if fewer
+    /// rows are left, or if `count` is above 1 and the rows exceed `bytes_max` bytes.
     pub(crate) fn rows(
         &self,
         first: &Key,

@@ -1,7 +1,11 @@
-//! The price of storage, and the memos of the payments that buy storage or gas.
+//! The price of storage, and the memos of the payments that buy storage or gas. Clients use this
+//! file to build such a payment, and the registry uses it to process one.
 //!
-//! A memo names the size that the quota should have afterwards, not the number of units to add. So
-//! if the same purchase is paid twice, the second payment buys nothing and is returned.
+//! Storage is bought with a *deposit*, which is paid back when the storage is released. The
+//! *holder* is the key or object that gets the storage or gas.
+//!
+//! A memo for storage names the size that the quota should have afterwards, not the number of units
+//! to add. So if the same purchase is paid twice, the second payment buys nothing and is returned.
 
 use smt_types::address::Hrp;
 use smt_types::{Address, Amount, Prices};
@@ -9,12 +13,12 @@ use smt_types::{Address, Amount, Prices};
 /// The number of price steps between an empty and a full shard. The price doubles at each step.
 const STEPS: u64 = 16;
 
-/// Most units that a memo can name: it has room for five digits.
+/// The maximum number of units that a memo can name: it has room for five digits.
 pub const MAX_MEMO_UNITS: u32 = 99_999;
 
 /// Returns how many of the `wanted` units `amount` can buy, and their cost, in a shard that has
 /// already sold `in_use` units. Unit number n of a shard costs
-/// `unit_price << (16 × n / units_max)`.
+/// `unit_price << (16 × n / units_max)`. Returns `None` if the arithmetic overflows.
 pub(super) fn purchase(
     prices: &Prices,
     in_use: u32,
@@ -23,6 +27,8 @@ pub(super) fn purchase(
 ) -> Option<(u32, Amount)> {
     let (mut count, mut left) = (0u32, amount.0);
     for step in 0..STEPS {
+        // `end` is the first unit of the next price step, and `offered` is the number of unsold
+        // units before it.
         let end = step.checked_add(1)?.checked_mul(prices.units_max.into())?.div_ceil(STEPS);
         let offered = u32::try_from(end).ok()?.saturating_sub(in_use.checked_add(count)?);
         let Some(price) = prices.unit_price.0.checked_mul(1 << step) else { break };
@@ -47,9 +53,9 @@ pub fn price_of(prices: &Prices, in_use: u32, count: u32) -> Option<Amount> {
 /// Returns the memo of a payment to the registry that buys storage for `holder`. The payment buys
 /// until the quota reaches `units`, or spends its whole amount if `units` is `None`.
 ///
-/// The memo is the address, followed by a space and the units. The address's prefix is dropped,
-/// because the memo might otherwise be too long. The checksum stays, so a mistyped memo buys
-/// nothing.
+/// The memo is the address, followed by a space and the units. The address's network prefix is
+/// dropped, because the memo might otherwise be too long. The checksum stays, so a mistyped memo
+/// buys nothing.
 #[must_use]
 pub fn funding_memo(holder: &Address, units: Option<u32>) -> String {
     let text = holder.to_bech32(Hrp::Main);
@@ -57,7 +63,7 @@ pub fn funding_memo(holder: &Address, units: Option<u32>) -> String {
     units.map_or_else(|| address.to_owned(), |units| format!("{address} {units}"))
 }
 
-/// The memo of a payment to the registry that buys gas for `holder` with its whole amount.
+/// Returns the memo of a payment to the registry that buys gas for `holder` with its whole amount.
 #[must_use]
 pub fn gas_memo(holder: &Address) -> String {
     format!("{} gas", funding_memo(holder, None))

@@ -1,4 +1,5 @@
-//! The interface of a program: methods that read and change the state of an object.
+//! The `Program` trait, through which the ledger calls the code of an object, and `Call::run`,
+//! which wraps each such call with the steps that all programs share.
 
 use super::bill::Expense;
 use super::call::{CALL_FUEL, Call, Called, MAX_FUEL};
@@ -8,7 +9,8 @@ use smt_types::operation::{Cause, Outcome};
 /// A program, which is either a WebAssembly module running in an engine, or a built-in one written
 /// in Rust.
 pub trait Program: Send + Sync {
-    /// Calls a method.
+    /// Calls the method with the id `method` and returns its answer. `arguments` is a CBOR array,
+    /// and `call` gives access to the object's state and the remaining fuel.
     ///
     /// # Errors
     /// Returns a [`Failure`](smt_types::operation::Failure), in which case all changes of the call
@@ -18,31 +20,36 @@ pub trait Program: Send + Sync {
     /// Returns the JSON text of the program's [`Description`](super::Description).
     fn description(&self) -> &str;
 
-    /// Returns whether operations, messages and other objects may call a method. They may not call
-    /// `init`, the upgrade method, or the methods that handle payments and replies. Only the ledger
-    /// calls those.
+    /// Returns whether operations, messages and other objects may call a method. Some methods are
+    /// reserved for the ledger: the constructor `init`, the method that converts the state in an
+    /// upgrade, and the handlers of payments and replies.
     fn offers(&self, method: u32) -> bool {
         method != UPGRADE
     }
 
-    /// Whether a message that calls this method may carry money.
+    /// Returns whether a message that calls this method may carry money.
     fn is_payable(&self, _method: u32) -> bool {
         false
     }
 
-    /// The method that takes plain payments.
+    /// Returns the id of the method that handles payments which name no method, or `None` if the
+    /// program refuses such payments.
     fn receiver(&self) -> Option<u32> {
         None
     }
 
-    /// Returns the most fuel that a call of this program may have.
+    /// Returns the maximum fuel that a call of this program may have.
     fn fuel_max(&self) -> u64 {
         MAX_FUEL
     }
 }
 
 impl Call {
-    /// Runs a method of a program in this call.
+    /// Charges the base fuel of a call, runs `method` of `program`, and returns the outcome with
+    /// the call's uncommitted effects.
+    ///
+    /// If the method succeeds and has asked to destroy its object, the object is removed. If the
+    /// method runs out of fuel, the failure gets a text that lists what the fuel was spent on.
     pub(crate) fn run(mut self, program: &dyn Program, method: u32, arguments: &[u8]) -> Called {
         let fuel = self.fuel;
         let started = self.spend(Expense::Start, CALL_FUEL, arguments.len());

@@ -1,4 +1,6 @@
-//! The compiled form of every program that a state has published, so that no call has to compile.
+//! Keeps the compiled module of every program that is published in a shard's registry, so that no
+//! call has to compile. The live state (`live.rs`) adds and removes modules as the registry
+//! changes.
 
 use super::bill::Expense;
 use super::call::Call;
@@ -36,8 +38,8 @@ impl Programs {
     /// compiled module is discarded, because the call can still fail.
     ///
     /// # Errors
-    /// Fails if the fuel runs out, or with `bad_module`. The engine's own explanation goes into the
-    /// call's log, to which no cut commits.
+    /// Fails if the fuel runs out, or with `bad_module`. The WebAssembly engine's error message
+    /// goes only into the call's debug log, on which replicas need not agree.
     pub(super) fn check(&self, call: &mut Call, bytes: &[u8]) -> Result<(), Failure> {
         let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
         call.spend(

@@ -1,4 +1,5 @@
-//! Poseidon and the verification of Groth16 proofs, for programs.
+//! Implements two host functions with which programs check zero-knowledge proofs: the Poseidon
+//! hash, and Groth16 verification over the curve BN254.
 //!
 //! Both charge their fuel before they do any work. Both refuse numbers that are not below the
 //! field's modulus. Otherwise, a nullifier (the value that marks a private note as spent) would
@@ -8,8 +9,9 @@
 //! lower that price, because an attacker could use a new key each time. Public inputs are priced by
 //! their set bits, because each set bit takes one addition of curve points.
 
-// The ledger and the SDK share this file. It lives in the SDK, because the SDK is copied into
-// developers' projects. Changing it changes the network's rules.
+// The ledger and the SDK share `groth16.rs`. That file lives in the SDK, because the SDK is copied
+// into developers' projects. All replicas must reach the same verdicts, so a change of its
+// behaviour is a change of the protocol.
 #[path = "../../../../sdk/object/src/zk/groth16.rs"]
 #[allow(dead_code, unreachable_pub, reason = "the SDK exports it")]
 #[expect(clippy::arithmetic_side_effects, reason = "group operations do not overflow")]
@@ -28,19 +30,20 @@ use std::cell::Cell;
 /// there are inputs.
 pub(super) const POSEIDON_FUEL: u64 = 6_000;
 
-/// Fuel of a verification, of each public input, and of each bit that is set in an input.
+/// The fuel cost of a verification, of each public input, and of each bit that is set in an input.
 pub(super) const PROOF_FUEL: u64 = 1_500_000;
 pub(super) const INPUT_FUEL: u64 = 1_000;
 pub(super) const INPUT_BIT_FUEL: u64 = 200;
 
 thread_local! {
     /// A cache of the last valid verifying key, with its bytes. It affects neither verdicts nor
-    /// fuel, because every call pays for preparing the key anew.
+    /// fuel, because every call pays for preparing the key, even if it is cached.
     static LAST_KEY: Cell<Option<(Vec<u8>, PreparedKey)>> = const { Cell::new(None) };
 }
 
 impl Call {
-    /// circomlib's Poseidon of 1 to 12 elements.
+    /// Charges the fuel for hashing 1 to 12 field elements, and returns their Poseidon hash as
+    /// circomlib computes it.
     pub(super) fn poseidon(&mut self, inputs: &[[u8; 32]]) -> Result<Field, Failure> {
         let width = (inputs.len().min(MAX_INPUTS) as u64).saturating_add(1);
         self.spend(Expense::Proof, POSEIDON_FUEL.saturating_mul(width), size_of_val(inputs))?;
@@ -53,8 +56,8 @@ impl Call {
         poseidon_slice(&elements(inputs)?).ok_or_else(refusal)
     }
 
-    /// Whether `proof` is valid under `key` for these public inputs. A malformed proof is not
-    /// valid, but a malformed key ends the call.
+    /// Returns whether `proof` is valid under `key` for these public inputs. A malformed proof
+    /// yields `false`, but a malformed key fails the whole call.
     pub(super) fn groth16_verify(
         &mut self,
         key: &[u8],
@@ -70,6 +73,8 @@ impl Call {
     }
 }
 
+/// Returns whether a Groth16 proof is valid, or an error text if the verifying key is unusable.
+/// Parsing and preparing the key is skipped if this thread used the same key last time.
 fn verify(key: &[u8], proof: &[u8], inputs: &[Fr]) -> Result<bool, String> {
     let (bytes, prepared) = match LAST_KEY.take().filter(|(bytes, _)| bytes == key) {
         Some(last) => last,
@@ -80,6 +85,7 @@ fn verify(key: &[u8], proof: &[u8], inputs: &[Fr]) -> Result<bool, String> {
     verdict
 }
 
+/// Decodes field elements. Fails at the first number that is not below the field's modulus.
 fn elements(inputs: &[[u8; 32]]) -> Result<Vec<Field>, Failure> {
     let refusal =
         |index| refuse("bad_element", format!("input {index} is not below the modulus of BN254"));

@@ -1,4 +1,6 @@
-//! Decides who pays for the storage of a program.
+//! Decides who pays for the storage of a program. The registry (`registry.rs`) calls these
+//! functions, and they read and write its state. A program is stored there in numbered *parts*,
+//! under the address of its uploader.
 //!
 //! The *publisher*, the key that has uploaded a program, pays for it. That also covers the
 //! publisher's own objects. Every other object that uses the program pays for all of it again, from
@@ -22,8 +24,9 @@ impl Call {
         Ok(self.read(&program_key(program))?.and_then(|bytes| decode(&bytes)))
     }
 
-    /// Returns the bytes that a program takes from an object's quota. This is 0 if `covered_by` is
-    /// the program's publisher.
+    /// Returns the bytes that a program takes from an object's quota. This is 0 if `covered_by`,
+    /// normally the object's owner, is the program's publisher. Pass `None` to make the object pay
+    /// in any case. Fails if the program is not published.
     pub(super) fn program_bytes(
         &mut self,
         program: &Digest,
@@ -58,6 +61,12 @@ impl Call {
 
     /// Takes a program, and all parts that the caller has uploaded of it, out of the caller's
     /// quota.
+    ///
+    /// If the caller is the publisher, the result depends on the objects that use the program:
+    ///
+    /// - If there are none, the program is deleted.
+    /// - If all of them pay for the program themselves, it stays without a publisher.
+    /// - If the caller's quota covers the program for any of them, the call fails.
     pub(super) fn remove_program(&mut self, program: &Digest) -> Result<(), Failure> {
         let caller = self.context.caller;
         if let Some(published) =

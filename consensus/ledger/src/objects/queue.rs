@@ -1,24 +1,38 @@
-//! Each object's balance, and its queue of waiting calls.
+//! Stores each object's balance and its queue of waiting calls, and decides which call runs next.
+//! `scheduled.rs` and `messages.rs` run the calls.
 //!
 //! An object's *queue* holds its scheduled calls, and the messages and replies that it has
-//! received. A cut first stores incoming messages and replies as *arrivals*. A `Deliver` item in
-//! the log then moves them into the queues, and a `Due` item runs the first call of a queue.
-//! Objects take *turns*, so no object waits for another's whole queue.
+//! received. A *message* is a payment to an object, or an asynchronous call by another object. A
+//! message from an object is *pending* until its sender has handled the reply.
+//!
+//! A message or reply takes three steps:
+//!
+//! 1. A cut stores it as an *arrival*.
+//! 2. A `Deliver` item in the log moves it into its object's queue.
+//! 3. A `Due` item runs it, once it is the first call of that queue.
+//!
+//! Objects take *turns* at running their calls, so no object waits for another object's whole
+//! queue.
 //!
 //! # Waiting for gas
 //! On a network with prices, a scheduled call also waits until it can be paid for. The payer is the
-//! object's *sponsor*, which is the object itself or one that created it. How much the sponsor pays
-//! depends on the [`Role`] of the address on whose behalf the call was scheduled.
+//! object's *sponsor*, which is the object itself or one that created it. The sponsor's *rate*
+//! limits the gas per second. That rate depends on the [`Role`] (owner, member or guest) of the
+//! address on whose behalf the call was scheduled.
 //!
 //! A call that waits for gas must not block other calls. So a queue has four *tracks*: one for
-//! messages and replies, and one for each role. The first call of a queue is whichever head of a
-//! track is ready soonest. An object *sleeps* while some of its calls wait for its sponsor to get
-//! more gas.
+//! messages and replies, and one for each role. Each track is ordered by time. Among the first
+//! calls of the four tracks, the call that is ready soonest runs next. An object *sleeps* while
+//! some of its calls wait for its sponsor to get more gas, which is called a *refill*.
+//!
+//! # Restarts
+//! In this file, a *restart* continues a stopped network from a new genesis (`stopped.rs`). The new
+//! network inherits the waiting calls, and its first log entry adjusts their times.
 //!
 //! # Rows
-//! All of this is stored with the objects' states, under the all-zero address, which no object has.
-//! Each key is the concatenation of the listed parts. Numbers in keys are big endian, and times are
-//! in microseconds.
+//! All of this is stored as *rows* (key-value pairs) in the same map as the objects' states, under
+//! the all-zero address, which no object has. Each key is the concatenation of the listed parts.
+//! Numbers in keys are big endian, and times are in microseconds.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -53,16 +67,17 @@ use smt_types::{Address, Amount, Canonical, Epoch, Seq};
 /// time never decreases.
 pub const TIME_KEY: u8 = b'n';
 
-/// Most arrivals that one `Deliver` item moves, and most messages that it lets expire.
+/// The maximum number of arrivals that one `Deliver` item moves into queues. The same limit applies
+/// separately to the expired messages that the item removes.
 const DELIVER_MAX: usize = 512;
 
 /// How long after its cut a message expires if it has not run, in microseconds. Replies never
 /// expire.
-const WAIT_US: u64 = 60_000_000;
+const MESSAGE_LIFETIME_US: u64 = 60_000_000;
 
 /// How far the messages inherited from a stopped network are backdated, in microseconds. At the
 /// first log entry after the restart, they count as this old.
-const HEAD_START_US: u64 = WAIT_US / 3;
+const BACKDATE_US: u64 = MESSAGE_LIFETIME_US / 3;
 
 /// The longest back-off of a periodic call that keeps failing, in microseconds. A call with a
 /// longer period just keeps that period.
@@ -107,7 +122,9 @@ impl Counters {
 /// The fields of a queued call that can be read without copying its arguments.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Head {
+    /// The time at which the call is due. For an arrival, this is the time of its cut.
     pub(super) time_us: u64,
+    /// The call's number, which is unique within its object.
     pub(super) call: u64,
     /// The call's track. Track 0 has the calls that never wait for gas.
     pub(super) track: u8,
@@ -115,10 +132,10 @@ pub(super) struct Head {
     pub(super) behalf: Address,
 }
 
-/// The bytes of a [`Head`].
+/// The size of an encoded [`Head`], with which each encoded `Queued` begins.
 const HEAD_BYTES: usize = 8 + 8 + 1 + 32;
 
-/// The track of the calls that are scheduled for a role.
+/// Returns the track of the calls that are scheduled for a role.
 fn track_of(role: Role) -> u8 {
     match role {
         Role::Owner => 1,
@@ -177,7 +194,8 @@ impl Queued {
     }
 }
 
-/// Returns who pays for a row under the all-zero address, and how much. An object pays for its
+/// Returns the object whose storage quota pays for the row with the key `full`, and the bytes
+/// charged. The row must be one of those under the all-zero address. An object pays for its
 /// scheduled calls and its pending messages, and all other such rows are free.
 pub(super) fn charge(full: &[u8], value: &[u8]) -> Option<Charge> {
     let Some(rest) = full.get(32..)?.strip_prefix(b"q") else {
@@ -205,6 +223,7 @@ pub(super) enum Source {
 pub(super) enum Request {
     /// Adds a scheduled call, or a reply that is available immediately.
     Schedule(Box<Queued>),
+    /// Removes the scheduled call with this number.
     Cancel(u64),
     /// Ends the back-off of the object's failing call, because the object is getting a new program.
     Retry,
@@ -217,7 +236,7 @@ pub(super) enum Request {
 /// the same method succeeds.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Failing {
-    /// The number that `schedule` has returned.
+    /// The call's number, which the program received when it scheduled the call.
     pub call: u64,
     /// The id of the call's method.
     pub method: u32,
@@ -245,6 +264,7 @@ fn scheduled_key(object: &Address, call: u64) -> Bytes {
     ledger_key(b's', &[&object.0, &call.to_be_bytes()])
 }
 
+/// Returns the key of a queued message in the index of messages by age.
 fn waiting_key(object: &Address, time_us: u64, call: u64) -> Bytes {
     ledger_key(b'w', &[&time_us.to_be_bytes(), &object.0, &call.to_be_bytes()])
 }
@@ -257,6 +277,7 @@ fn arrival_key(epoch: Epoch, number: u64) -> Bytes {
 #[derive(BorshSerialize, BorshDeserialize)]
 struct Arrival {
     epoch: Epoch,
+    /// The index of the credit among the arrivals of its cut.
     number: u64,
     time_us: u64,
     credit: Credit,
@@ -275,6 +296,7 @@ pub(crate) fn arrivals(epoch: Epoch, time_us: u64, credits: &[Credit]) -> Change
     credits.iter().zip(0..).map(row).collect()
 }
 
+/// Returns the key of the row with the time at which the network stopped before a restart.
 pub(super) fn paused_key() -> Bytes {
     ledger_key(b'j', &[])
 }
@@ -285,15 +307,16 @@ pub(super) fn paused_us(states: &States) -> Option<u64> {
     decode(states.get(&paused_key())?)
 }
 
-/// All calls in all queues, each with its object.
+/// Returns all calls in all queues, each with its object.
 fn all_queued(states: &States) -> Vec<(Address, Queued)> {
     let prefix = ledger_key(b'q', &[]);
     let object = |key: &[u8]| key.get(prefix.len()..)?.first_chunk().copied().map(Address);
     states.with_prefix(&prefix).filter_map(|(key, value)| object(&key).zip(decode(value))).collect()
 }
 
-/// Takes the messages and replies of a stopped shard out of their queues, and returns them followed
-/// by the arrivals. It leaves turns and indexes as they are, because a restart drops those.
+/// Removes the messages and replies from the queues of a stopped shard, so that the restarted
+/// network can deliver them again. Returns them, followed by the undelivered arrivals. The turns
+/// and the index of messages are not updated, because a restart discards both.
 pub(super) fn take_waiting(states: &mut States) -> Vec<Credit> {
     let mut waiting = Vec::new();
     for (object, queued) in all_queued(states) {
@@ -315,11 +338,11 @@ pub(super) fn take_waiting(states: &mut States) -> Vec<Credit> {
 }
 
 /// Returns the number of arrivals that wait for delivery. Cost: it reads all their keys.
-pub(super) fn waiting(states: &States) -> usize {
+pub(super) fn arrival_count(states: &States) -> usize {
     states.with_prefix(ledger_key(b'a', &[])).count()
 }
 
-/// The receiver of each message that has not run, whether it is an arrival or in a queue.
+/// Returns the receiver of each message that has not run, whether it is an arrival or in a queue.
 pub(super) fn receivers(states: &States) -> impl Iterator<Item = Address> {
     let arrived =
         rows::<Arrival>(states, ledger_key(b'a', &[])).filter(|arrival| !arrival.credit.is_reply());
@@ -334,10 +357,11 @@ pub(super) fn messages(states: &States) -> impl Iterator<Item = (u64, Address, u
 
 /// Returns the queued messages that have expired at `now_us`, oldest first.
 fn expired(states: &States, now_us: u64) -> impl Iterator<Item = (u64, Address, u64)> {
-    messages(states).take_while(move |(time_us, _, _)| time_us.saturating_add(WAIT_US) <= now_us)
+    messages(states)
+        .take_while(move |(time_us, _, _)| time_us.saturating_add(MESSAGE_LIFETIME_US) <= now_us)
 }
 
-/// The values of the keys that begin with `prefix`, in key order.
+/// Decodes the values of the rows whose keys begin with `prefix`, in key order.
 fn rows<T: Canonical>(states: &States, prefix: Bytes) -> impl Iterator<Item = T> {
     states.with_prefix(prefix).filter_map(|(_, value)| decode(value))
 }
@@ -347,8 +371,8 @@ pub(super) fn queued(states: &States, object: &Address, head: &Head) -> Option<Q
     decode(states.get(&queued_key(object, head.track, head.time_us, head.call))?)
 }
 
-/// Returns the heads of an object's queued calls in key order, starting at the beginning of `track`
-/// and continuing into later tracks.
+/// Returns the `Head` of each of an object's queued calls in key order, starting at the beginning
+/// of `track` and continuing into later tracks.
 fn calls_from<'a>(
     states: &'a States,
     object: &Address,
@@ -361,7 +385,7 @@ fn calls_from<'a>(
     rows.filter_map(|(_, queued)| decode(queued.first_chunk::<HEAD_BYTES>()?))
 }
 
-/// The first call of each track of an object's queue.
+/// Returns the first call of each track of an object's queue.
 pub(super) fn heads<'a>(states: &'a States, object: &'a Address) -> impl Iterator<Item = Head> {
     let first = calls_from(states, object, 0).next();
     std::iter::successors(first, |head| {
@@ -369,7 +393,8 @@ pub(super) fn heads<'a>(states: &'a States, object: &'a Address) -> impl Iterato
     })
 }
 
-/// The purse that pays for a queued call; `None` if it needs none.
+/// Returns the gas balance and rate (the `Purse`) that pay for a scheduled call. Returns `None` for
+/// a call on track 0, which never waits for gas.
 pub(super) fn purse(
     registry: &Address,
     states: &States,
@@ -403,7 +428,8 @@ pub(super) fn is_misplaced(head: &Head, purse: &Purse) -> bool {
 }
 
 /// Predicts which of an object's calls can run at `time_us`, and returns up to `limit` of their
-/// numbers in the likely order.
+/// numbers in the likely order. The sequencer uses this to put several of the object's calls into
+/// one log entry.
 pub(super) fn due(
     registry: &Address,
     states: &States,
@@ -414,8 +440,8 @@ pub(super) fn due(
     let mut due = Vec::new();
     for head in heads(states, object) {
         let Some(ready_us) = ready_us(registry, states, object, &head) else { continue };
-        // If the head of a track had to wait for its gas rate, the next call will have to as well,
-        // so take only one.
+        // If the first call of a track had to wait for its gas rate, the next call will have to as
+        // well, so take only one.
         let count = if ready_us > head.time_us { 1 } else { limit };
         let track = calls_from(states, object, head.track)
             .take_while(|next| next.track == head.track)
@@ -434,7 +460,7 @@ pub(super) fn turn(states: &States, object: &Address) -> Turn {
     size::value(states.get(&ledger_key(b'o', &[&object.0])))
 }
 
-/// The objects with scheduled calls that wait for a refill of `sponsor`.
+/// Returns the objects with scheduled calls that wait for a refill of `sponsor`.
 pub(super) fn sleepers<'a>(
     states: &'a States,
     sponsor: &Address,
@@ -455,21 +481,22 @@ pub(super) fn scheduled(states: &States, object: &Address) -> impl Iterator<Item
         .filter_map(|(_, call)| decode(states.get(&scheduled_row(states, object, call)?)?))
 }
 
+/// Looks up a scheduled call by its number.
 fn place(states: &States, object: &Address, call: u64) -> Option<Place> {
     decode(states.get(&scheduled_key(object, call))?)
 }
 
-/// The key of a scheduled call in its queue.
+/// Returns the key of a scheduled call in its queue.
 fn scheduled_row(states: &States, object: &Address, call: u64) -> Option<Bytes> {
     place(states, object, call).map(|place| queued_key(object, place.track, place.time_us, call))
 }
 
-/// When a scheduled call runs next.
+/// Returns the time of a scheduled call's next run, or `None` if there is no such call.
 pub(super) fn scheduled_us(states: &States, object: &Address, call: u64) -> Option<u64> {
     place(states, object, call).map(|place| place.time_us)
 }
 
-/// The methods of an object's scheduled calls.
+/// Returns the methods of an object's scheduled calls.
 pub(super) fn scheduled_methods(states: &States, object: &Address) -> Vec<u32> {
     rows::<Place>(states, ledger_key(b's', &[&object.0])).map(|place| place.method).collect()
 }
@@ -478,20 +505,22 @@ pub(super) fn counters(states: &States, object: &Address) -> Counters {
     states.get(&counters_key(object)).and_then(decode).unwrap_or_default()
 }
 
-/// The time of the newest entry.
+/// Returns the time of the newest entry.
 pub(super) fn time_us(states: &States) -> u64 {
     states.get(&ledger_key(TIME_KEY, &[])).and_then(decode).unwrap_or(0)
 }
 
+/// Returns what was left of the shard's budget after the newest log entry.
 pub(super) fn budget(states: &States) -> Budget {
     states.get(&ledger_key(b'f', &[])).and_then(decode).unwrap_or_default()
 }
 
-/// Returns the tasks that a sequencer should put into the log. The oldest pending delivery comes
-/// first. It is followed by the first calls of up to `limit` objects whose turn has come by
-/// `until_us`, in the order of their turns.
+/// Returns the tasks that a sequencer should put into the log. A `Deliver` item comes first, if an
+/// arrival is waiting or a message has expired. It is followed by the first calls of up to `limit`
+/// objects whose turn has come by `until_us`, in the order of their turns.
 pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterator<Item = Task> {
     let deliver = |Arrival { epoch, time_us, .. }| Task { time_us, item: Item::Deliver { epoch } };
+    // Every `Deliver` item removes expired messages. Epoch 0 makes it deliver no cut's arrivals.
     let expire = |(time_us, _, _)| Task { time_us, item: Item::Deliver { epoch: Epoch(0) } };
     let delivery = rows(states, ledger_key(b'a', &[])).next().map(deliver);
     let delivery = delivery.or_else(|| expired(states, until_us).next().map(expire));
@@ -527,13 +556,14 @@ impl Queues<'_> {
         self.set(key, Some(value.to_bytes().into()));
     }
 
+    /// Deletes a row. If the row does not exist, its key is not recorded as changed.
     fn remove(&mut self, key: Bytes) {
         if self.states.contains_key(&key) {
             self.set(key, None);
         }
     }
 
-    /// Changes a row, and the usage of its holder.
+    /// Sets or deletes a row, and updates the storage usage of the object that pays for it.
     fn set(&mut self, key: Bytes, value: Option<Bytes>) {
         let [old, new] =
             [self.states.get(&key), value.as_deref()].map(|value| charge(&key, value?));
@@ -542,7 +572,7 @@ impl Queues<'_> {
         self.changed.extend(apply(self.states, tally.rows().chain([(key, value)]).collect()));
     }
 
-    /// The time of the entry.
+    /// Returns the time of the running log entry, in microseconds.
     fn now(&self) -> u64 {
         time_us(self.states)
     }
@@ -565,7 +595,7 @@ impl Queues<'_> {
         self.remove(paused_key());
         // Backdate the inherited messages. Queues are ordered by time, and these messages must run
         // before those of any cut that the new network made before this entry.
-        let time_us = now.saturating_sub(HEAD_START_US);
+        let time_us = now.saturating_sub(BACKDATE_US);
         let inherited: Vec<Arrival> =
             rows(self.states, ledger_key(b'a', &[&0u64.to_be_bytes()])).collect();
         for arrival in inherited {
@@ -581,12 +611,12 @@ impl Queues<'_> {
         scheduled.iter().for_each(|(object, _)| self.refresh_turn(object));
     }
 
-    /// Ends a log entry by storing the levels of the shard's token buckets.
+    /// Ends a log entry by storing what is left of the shard's budget.
     pub(super) fn end(&mut self, budget: &Budget) {
         self.put(ledger_key(b'f', &[]), budget);
     }
 
-    /// Changes an object's counters.
+    /// Applies `change` to an object's counters, stores them, and returns the closure's result.
     pub(super) fn count<T>(
         &mut self,
         object: &Address,
@@ -678,6 +708,8 @@ impl Queues<'_> {
         self.refresh_turn(object);
     }
 
+    /// Stores a call in an object's queue, and in the index of scheduled calls or of messages. The
+    /// caller must update the object's turn.
     fn push(&mut self, object: &Address, queued: &Queued) {
         self.put(queued.key(object), queued);
         let Head { time_us, call, .. } = queued.head;
@@ -688,6 +720,8 @@ impl Queues<'_> {
         }
     }
 
+    /// Removes a call from an object's queue and from the index of messages. A scheduled call keeps
+    /// its `Place`, so the caller must either `push` it again or `cancel` it.
     fn unqueue(&mut self, object: &Address, queued: &Queued) {
         self.remove(queued.key(object));
         self.remove(waiting_key(object, queued.head.time_us, queued.head.call));
@@ -745,6 +779,9 @@ impl Queues<'_> {
     /// Reschedules a periodic call that has failed `count` times in a row. Each failure after the
     /// first doubles the pause. The call is delayed by whole periods, so a call that runs at the
     /// start of each minute still runs at the start of a minute.
+    ///
+    /// A `count` of 0 ends the back-off. Returns `None` and changes nothing if the call does not
+    /// exist or is not periodic.
     fn back_off(&mut self, object: &Address, call: u64, count: u32) -> Option<()> {
         let old = scheduled_row(self.states, object, call)?;
         let mut queued: Queued = self.get(&old)?;
@@ -753,6 +790,7 @@ impl Queues<'_> {
             .saturating_pow(count.saturating_sub(1))
             .min(BACK_OFF_US_MAX.checked_div(*every_us)?);
         let (now, skipped_us) = (self.now(), every_us.saturating_mul(periods.saturating_sub(1)));
+        // Compute the delay until the call's next regular time, from 1 µs to one whole period.
         let next_us = queued
             .head
             .time_us
@@ -768,7 +806,7 @@ impl Queues<'_> {
         Some(())
     }
 
-    /// Cancels up to `limit` scheduled calls of a removed object. Returns how many.
+    /// Cancels up to `limit` scheduled calls of a removed object. Returns the number cancelled.
     pub(super) fn cancel_some(&mut self, object: &Address, limit: usize) -> u64 {
         let rows = self.states.with_prefix(ledger_key(b's', &[&object.0])).take(limit);
         let calls: Vec<u64> =
@@ -805,8 +843,9 @@ impl Queues<'_> {
         });
     }
 
-    /// Recomputes an object's turn and updates the indexes. `time_of` receives the head of each
-    /// track and the time at which it is ready, and returns when it should run.
+    /// Recomputes an object's turn and updates the indexes. `time_of` receives the first call of
+    /// each track and the time at which that call is ready, and returns when the call should run.
+    /// The soonest call gets the turn, but not before `earliest_us`.
     fn choose_turn(
         &mut self,
         object: &Address,
@@ -834,19 +873,19 @@ impl Queues<'_> {
             }
         }
         new.next = new.next.map(|(time_us, head)| (time_us.max(earliest_us), head));
-        let in_order = |time_us: u64| ledger_key(b't', &[&time_us.to_be_bytes(), &object.0]);
-        let asleep = |sponsor: Address| ledger_key(b'z', &[&sponsor.0, &object.0]);
+        let turn_index_key = |time_us: u64| ledger_key(b't', &[&time_us.to_be_bytes(), &object.0]);
+        let sleeper_key = |sponsor: Address| ledger_key(b'z', &[&sponsor.0, &object.0]);
         let indexed = old
             .next
-            .map(|(time_us, _)| in_order(time_us))
+            .map(|(time_us, _)| turn_index_key(time_us))
             .into_iter()
-            .chain(old.sleeps_under.map(asleep));
+            .chain(old.sleeps_under.map(sleeper_key));
         indexed.for_each(|key| self.remove(key));
         if let Some((time_us, head)) = new.next {
-            self.put(in_order(time_us), &(time_us, *object, head.call));
+            self.put(turn_index_key(time_us), &(time_us, *object, head.call));
         }
         if let Some(sponsor) = new.sleeps_under {
-            self.put(asleep(sponsor), object);
+            self.put(sleeper_key(sponsor), object);
         }
         match size::row(&new) {
             Some(row) => self.set(ledger_key(b'o', &[&object.0]), Some(row)),

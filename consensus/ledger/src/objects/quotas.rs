@@ -1,7 +1,8 @@
 //! Read access to storage quotas for the rest of the node, and the audit of their accounting.
 //!
 //! A *holder* is a key or an object. Its *quota* is the storage that was bought for it, and its
-//! *usage* is what its rows cost.
+//! *usage* is the number of bytes charged for its *rows*, the key-value pairs that it has in the
+//! state. Storage is bought with a refundable *deposit*, which the registry holds.
 
 use super::charges::charge;
 use super::gas::fraction_key;
@@ -16,19 +17,19 @@ use smt_types::{Address, Amount, Canonical, Digest};
 use std::collections::BTreeMap;
 
 impl LiveObjects {
-    /// The storage that was bought for an object or a key.
+    /// Returns the storage that was bought for an object or a key.
     #[must_use]
     pub fn quota(&self, holder: &Address) -> Quota {
         size::quota(&self.states, holder)
     }
 
-    /// Returns what a holder's rows cost.
+    /// Returns how many bytes of storage a holder uses.
     #[must_use]
     pub fn usage(&self, holder: &Address) -> Usage {
         size::usage(&self.states, holder)
     }
 
-    /// Returns the most bytes that a holder's rows may cost.
+    /// Returns the limit on a holder's usage, in bytes.
     #[must_use]
     pub fn capacity(&self, holder: &Address) -> u64 {
         self.storage().capacity(holder, self.quota(holder))
@@ -48,19 +49,20 @@ impl LiveObjects {
         self.quota(holder).units.max(1)
     }
 
-    /// The units of all quotas together.
+    /// Returns the units of all quotas together.
     #[must_use]
     pub fn units_in_use(&self) -> u32 {
         size::value(self.states.get(&units_key()))
     }
 
-    /// The deposit for the next unit. `None` if storage is free, or if all of it is sold.
+    /// Returns the deposit for the next unit of storage, or `None` if storage is free or sold out.
     #[must_use]
     pub fn unit_price(&self) -> Option<Amount> {
         price_of(&self.limits.prices?, self.units_in_use(), 1)
     }
 
-    /// The first `limit` programs of which a key has uploaded parts, published or not.
+    /// Returns the hashes of the first `limit` programs that a key has uploaded in whole or in
+    /// part, whether or not they are published.
     #[must_use]
     pub fn uploads(&self, uploader: &Address, limit: usize) -> Vec<Digest> {
         records::uploads(&self.registry, &self.states, uploader, limit)
@@ -71,6 +73,8 @@ impl LiveObjects {
     /// - each holder's recorded usage equals the cost of its rows and fits its quota;
     /// - the units of all quotas add up to the recorded total, which is within the cap;
     /// - the registry's balance covers all deposits and the price of all gas;
+    /// - the counts of queued messages, of unanswered messages and of each program's objects are
+    ///   right;
     /// - each object's account covers the balance that its program can spend.
     ///
     /// `account` returns the balance of an account at the newest cut.
@@ -118,6 +122,7 @@ impl LiveObjects {
                 counted.get(key)
             ));
         }
+        // In these keys, the holder follows the 32 zero bytes and the letter.
         let holders = |kind| {
             self.ledger_rows(kind)
                 .filter_map(|(key, _)| key.get(33..)?.try_into().ok().map(Address))
@@ -138,8 +143,8 @@ impl LiveObjects {
             format!("quotas have {units} units, {in_use} are on record, and the cap is {cap}")
         })?;
         let held = queue::counters(&self.states, &self.registry).balance;
-        // Count in units of 1/`FEE_GAS` of a base unit here, so that the price of gas needs no
-        // rounding.
+        // `FEE_GAS` gas costs one fee. So multiply all amounts of money by `FEE_GAS` here, and the
+        // price of gas needs no rounding.
         let mut owed = deposits
             .saturating_mul(FEE_GAS.into())
             .saturating_add(size::value(self.states.get(&fraction_key())));
@@ -174,7 +179,9 @@ impl LiveObjects {
         })
     }
 
-    /// The rows of one kind under the address of zeros.
+    /// Returns the ledger's own bookkeeping rows of one kind. Their keys begin with the all-zero
+    /// address and the letter `kind`: `b` for usages, `c` for balances and counters, `g` for gas,
+    /// `p` for the counts of a program's objects, `q` for queued calls, and `u` for quotas.
     fn ledger_rows(&self, kind: u8) -> impl Iterator<Item = (Vec<u8>, &[u8])> {
         self.states.with_prefix(full_key(&Address::default(), &[kind]))
     }

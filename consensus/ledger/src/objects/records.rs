@@ -1,8 +1,12 @@
 //! The layout of the registry's state. The registry is the built-in object that publishes programs
 //! and creates objects.
 //!
-//! A row's *holder* is the key or object whose storage quota pays for it. A *full key* is a key
-//! with the address of its object in front.
+//! A program's module is too large for one operation, so it is uploaded and stored in numbered
+//! *parts*.
+//!
+//! A *row* is a key with its value. Its *holder* is the key or object whose storage quota pays for
+//! it. A *full key* is a key with the address of its object in front. Each key in the table
+//! consists of a name, a zero byte and the other listed fields.
 //!
 //! | key | value | holder |
 //! | --- | --- | --- |
@@ -19,15 +23,16 @@ use borsh::{BorshDeserialize, BorshSerialize};
 pub use smt_types::registry::PART_BYTES;
 use smt_types::{Address, Canonical, Digest};
 
-/// The most parts that a module may have. The longest module fits even if each part is only half
-/// full.
+/// The maximum number of parts that a module may have. The longest module fits even if each part is
+/// only half full.
 pub(super) const PARTS_MAX: u32 = 17;
 
-/// What the keys of all instances begin with.
+/// The prefix of the keys of all `Instance` records.
 const OBJECT: &[u8] = b"object\0";
 
 /// The record of a published program: its uploader, its number of parts and its length. The
-/// uploader becomes the all-zero address when the publisher withdraws.
+/// uploader becomes the all-zero address if the publisher stops paying for the program while other
+/// people's objects still use it.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Published {
     pub(super) uploader: Address,
@@ -35,6 +40,7 @@ pub(super) struct Published {
     pub(super) length: u64,
 }
 
+/// Builds a key of the registry's state from `name`, a zero byte and the fields in `rest`.
 pub(super) fn key(name: &str, rest: &[&[u8]]) -> Vec<u8> {
     [name.as_bytes(), &[0], &rest.concat()].concat()
 }
@@ -47,7 +53,7 @@ pub(super) fn program_key(program: &Digest) -> Vec<u8> {
     key("program", &[&program.0])
 }
 
-/// The key of an object's [`Instance`] in the state of its shard's registry.
+/// Returns the key of an object's [`Instance`] in the state of its shard's registry.
 #[must_use]
 pub fn object_key(object: &Address) -> Vec<u8> {
     [OBJECT, &object.0].concat()
@@ -69,6 +75,7 @@ pub(crate) fn turn_key(registry: &Address) -> Vec<u8> {
     full_key(registry, &key("turn", &[]))
 }
 
+/// Reads the registry's record of an object, which names its program and its owner.
 pub(crate) fn instance(registry: &Address, states: &States, object: &Address) -> Option<Instance> {
     states.get(instance_key(registry, object).as_slice()).and_then(decode)
 }
@@ -79,7 +86,8 @@ pub(crate) fn program_prefix(registry: &Address) -> Vec<u8> {
     full_key(registry, &key("program", &[]))
 }
 
-/// The bytes of a published program.
+/// Returns the WebAssembly module of a published program by joining its parts, or `None` if the
+/// program is not published.
 pub(crate) fn module(registry: &Address, states: &States, program: &Digest) -> Option<Vec<u8>> {
     let get = |key: Vec<u8>| states.get(full_key(registry, &key).as_slice());
     let published: Published = decode(get(program_key(program))?)?;
@@ -89,7 +97,7 @@ pub(crate) fn module(registry: &Address, states: &States, program: &Digest) -> O
     Some(parts?.concat())
 }
 
-/// The first `limit` programs of which a key has uploaded parts, published or not.
+/// Returns the first `limit` programs of which a key has uploaded parts, published or not.
 pub(super) fn uploads(
     registry: &Address,
     states: &States,
@@ -101,13 +109,16 @@ pub(super) fn uploads(
     let programs = rows.map_while(|(key, _)| {
         key.strip_prefix(prefix.as_slice())?.first_chunk().copied().map(Digest)
     });
+    // The parts of one program are adjacent, so dropping consecutive duplicates is enough.
     let mut last = None;
     programs.filter(|program| last.replace(*program) != Some(*program)).take(limit).collect()
 }
 
 /// Returns how many bytes a published module of `length` bytes takes from its uploader's quota.
+/// They cover its parts, its `Published` record, and the memory for its compiled code.
 #[must_use]
 pub fn program_cost(length: usize) -> u64 {
+    // Only the lengths of the keys matter, so any hash and address will do.
     let (name, nobody) = (Digest::ZERO, Address::default());
     let row = |key: &[u8], value: usize| row_cost(full_key(&nobody, key).len(), value);
     let part = |start: usize| {
@@ -130,6 +141,8 @@ pub(super) enum Subject {
     Other,
 }
 
+/// Classifies a key of the registry's state. When a restart of the network splits a shard, this
+/// decides which of the new shards get the row (`stopped.rs`).
 pub(super) fn subject(key: &[u8]) -> Subject {
     match (key.split(|byte| *byte == 0).next(), key.last_chunk()) {
         (Some(b"object" | b"upgrade"), Some(object)) => Subject::Object(Address(*object)),
@@ -138,8 +151,12 @@ pub(super) fn subject(key: &[u8]) -> Subject {
     }
 }
 
-/// Returns who pays for a row of the registry, and how much. `cost` is the cost of the row's bytes
-/// alone.
+/// Returns the holder of a row of the registry and the bytes charged to that holder, or `None` if
+/// the row is free. `cost` is the ordinary charge for a key and value of this size.
+///
+/// A `Published` record is also charged for the compiled code. An `Instance` is charged a fixed
+/// amount instead of `cost`, plus the programs that the object pays for and any space that its
+/// upgrade has reserved.
 pub(super) fn charge(key: &[u8], value: &[u8], cost: u64) -> Option<Charge> {
     let address = |bytes: &[u8]| bytes.first_chunk().copied().map(Address);
     let other = |other| Usage { other, ..Usage::default() };

@@ -1,9 +1,12 @@
 //! How the registry sells gas, moves it between holders, buys it back, and records an object's
 //! rates.
 //!
-//! A *holder* is a key or an object with a gas balance. A *rate* limits how fast an object's
-//! members or guests may spend its gas. The money paid for all unspent gas is part of the
-//! registry's balance.
+//! A *holder* is a key or an object with a gas balance, and a *refill* adds gas to that balance. A
+//! *rate* limits how fast an object's members or guests may spend its gas. The money paid for all
+//! unspent gas is part of the registry's balance.
+//!
+//! An object's scheduled calls wait while their gas cannot be paid. So a change that could make
+//! them affordable *wakes* the object, which makes the ledger check those calls again.
 
 use super::call::{Call, WRITE_FUEL};
 use super::failure::refuse;
@@ -19,8 +22,9 @@ fn too_much() -> Failure {
 }
 
 impl Call {
-    /// Returns the holder of the gas that a key or an object uses. This also works for an object
-    /// that this operation has just created.
+    /// Returns the holder of the gas that `address` uses. That is `address` itself, except that an
+    /// object created by another object normally uses the same gas as its creator. This also works
+    /// for an object that this operation has just created.
     pub(super) fn gas_holder(&self, address: &Address) -> Address {
         gas::sponsor_among(|object| self.instance(&self.context.registry, object), address).0
     }
@@ -58,10 +62,10 @@ impl Call {
         self.refill(holder, gas)
     }
 
-    /// Adds `gas` to the balance that `named` uses, which may be its sponsor's, and wakes the
-    /// scheduled calls that were waiting for gas.
-    fn refill(&mut self, named: &Address, gas: u64) -> Result<(), Failure> {
-        let holder = self.gas_holder(named);
+    /// Adds `gas` to the balance that `recipient` uses (see `gas_holder`), and wakes the scheduled
+    /// calls that were waiting for gas.
+    fn refill(&mut self, recipient: &Address, gas: u64) -> Result<(), Failure> {
+        let holder = self.gas_holder(recipient);
         let row = self
             .read_accounting_row::<Gas>(&gas_key(&holder))?
             .refilled(gas)
@@ -74,14 +78,15 @@ impl Call {
             ));
         }
         self.requests.extend(holder.is_object().then_some((holder, Request::Wake(gas))));
-        // Wake the named object too. It may have started waiting while it used a different holder's
+        // Wake the recipient too. It may have started waiting while it used a different holder's
         // gas, in which case waking the current holder would miss it.
-        self.requests.extend((*named != holder).then_some((*named, Request::Wake(0))));
+        self.requests.extend((*recipient != holder).then_some((*recipient, Request::Wake(0))));
         self.set_row(gas_key(&holder), size::row(&row))
     }
 
-    /// Gives up all gas of `holder`, and pays its price to the caller. Returns what the caller
-    /// gets.
+    /// Sells all gas of `holder` back to the registry, and pays its price to the caller. Returns
+    /// the amount that the caller receives after any payment fee. The registry must have checked
+    /// that the caller is entitled to this gas.
     pub(super) fn release_gas(
         &mut self,
         prices: &Prices,
@@ -98,8 +103,8 @@ impl Call {
         self.pay_out(prices, price, "gas: released")
     }
 
-    /// Sets the rates at which an object pays for its members and guests. The rates of a sealed
-    /// object can only rise.
+    /// Sets the rates at which an object pays for its members and guests. If the object is
+    /// *sealed*, its owner has given up control over it for good, so the rates can only rise.
     pub(super) fn set_rates(
         &mut self,
         object: &Address,
@@ -118,6 +123,8 @@ impl Call {
         if is_sealed && changes.iter().any(|(old, new)| new < old) {
             return Err(refuse("sealed", "the object is sealed, so its rates can only rise"));
         }
+        // The number in `Wake` is the maximum gas to spend on waking other objects that use this
+        // holder's gas. Only a higher rate can help those objects.
         let has_risen = changes.iter().any(|(old, new)| new > old);
         self.requests.push((holder, Request::Wake(if has_risen { CALL_GAS } else { 0 })));
         self.set_row(gas_key(object), size::row(&Gas { rates, ..row }))

@@ -6,7 +6,9 @@
 //! prices, a payment to the registry buys storage (`deposits.rs`) or gas (`refills.rs`).
 //!
 //! An object is *sealed* once its owner has given up the rights to upgrade it, to remove it, and to
-//! release its storage and gas.
+//! release its storage and gas. A *holder* is a key or an object that has a storage quota or a gas
+//! balance. To *release* storage or gas is to return it for the money that was paid. A program's
+//! *description* lists its state fields and methods.
 
 use super::bill::Expense;
 use super::built_in::{answer, read};
@@ -34,8 +36,7 @@ use smt_types::{Address, Amount, Canonical, Digest, Domain, Prices, ShardAddress
 const COMPARE_FUEL: usize = 64;
 const SCHEDULED_FUEL: usize = 200;
 
-/// Most fuel that a call of the registry may have: compiling the longest module takes up to 57
-/// million.
+/// The fuel limit of a call of the registry. Publishing the longest module takes up to 57 million.
 pub const MAX_REGISTRY_FUEL: u64 = 60_000_000;
 
 /// The id of the method that handles payments to the registry.
@@ -50,20 +51,23 @@ pub(crate) struct Registry {
 }
 
 /// Decodes a CBOR value that must be a string of 32 bytes.
-fn hash_of(value: Value) -> Option<[u8; 32]> {
+fn decode_bytes32(value: Value) -> Option<[u8; 32]> {
     value.into_bytes().ok()?.try_into().ok()
 }
 
 impl Registry {
     pub(super) const DESCRIPTION: &str = include_str!("registry.json");
 
-    /// Returns the row that marks a program as published, without its module. An upgrade preview
-    /// uses it for modules that it has compiled itself.
+    /// Returns the state change that marks a program as published, without storing its module. A
+    /// dry run of an upgrade (`upgrade_preview.rs`) uses this for modules that it has compiled
+    /// itself.
     pub(crate) fn published(registry: &Address, program: &Digest) -> Changes {
         let place = full_key(registry, &program_key(program));
         Changes::from([(place.into(), Some(Published::default().to_bytes().into()))])
     }
 
+    /// Stores part `number` of a module under the caller's address, for a later `publish`. Does
+    /// nothing if the program is already published.
     fn upload(call: &mut Call, program: Digest, number: u32, part: &[u8]) -> Outcome {
         if number >= PARTS_MAX || part.is_empty() || part.len() > PART_BYTES {
             return Err(refuse(
@@ -79,8 +83,8 @@ impl Registry {
     }
 
     /// Joins the parts that the caller has uploaded, checks the module, and records it as
-    /// published. If the program already exists without a publisher, the caller becomes its
-    /// publisher.
+    /// published. If the program already exists but its publisher has stopped paying for it, the
+    /// caller becomes the new publisher.
     fn publish(&self, call: &mut Call, program: Digest, parts: u32) -> Outcome {
         let (place, uploader) = (program_key(&program), call.context.caller);
         if let Some(published) = call.published(&program)? {
@@ -108,8 +112,8 @@ impl Registry {
         answer(&())
     }
 
-    /// Runs the `init` of an object that has just been recorded, and returns the object's address
-    /// as the answer.
+    /// Runs the constructor `init`, if the program has one, of an object that has just been
+    /// recorded, and returns the object's address as the answer.
     fn start(
         &self,
         call: &mut Call,
@@ -124,7 +128,8 @@ impl Registry {
     }
 
     /// Creates a *founded* object, which is sealed and has no owner. Its address depends only on
-    /// the shard, the program, the arguments and the gas rate for guests.
+    /// the shard, the program, the arguments and `guests`, the gas per second that the object pays
+    /// for its guests.
     fn found(&self, call: &mut Call, program: Digest, arguments: &[u8], guests: u64) -> Outcome {
         call.pay(0, arguments.len())?;
         let object = founded_address(self.shard, &program, arguments, guests);
@@ -135,6 +140,8 @@ impl Registry {
         self.start(call, object, &program, arguments)
     }
 
+    /// Implements the method `storage`. The answer is the holder's storage limit in bytes, and the
+    /// price of the shard's next unit. That price is 0 if storage is free or sold out.
     fn storage_of(&self, call: &mut Call, holder: &Address) -> Outcome {
         let (quota, in_use) = (
             call.read_accounting_row(&quota_key(holder))?,
@@ -182,6 +189,9 @@ impl Registry {
         })
     }
 
+    /// Seals an object of the caller, which cannot be undone. If another object (its `ancestor`)
+    /// has paid its gas so far, the object now pays for itself. Sealing an object again changes
+    /// nothing.
     fn seal(call: &mut Call, object: Address) -> Outcome {
         let found = Registry::find_owned_idle(call, &object)?;
         let instance = Instance {
@@ -213,6 +223,7 @@ impl Registry {
                 "nobody has the address of zeros. To give an object up, seal it",
             ));
         }
+        // A family is a group of addresses that share a shard however large the network is.
         if owner.is_object() && owner.family() != object.family() {
             return Err(refuse(
                 "other_family",
@@ -230,9 +241,9 @@ impl Registry {
     /// needs no conversion, the object gets the new program at once.
     fn upgrade(&self, call: &mut Call, object: Address, program: Digest) -> Outcome {
         let mut instance = Registry::find_owned_unsealed(call, &object)?;
-        // The ledger counts each object once per program, either as paying for the program or as
-        // covered by the publisher. In an upgrade to the same program, the old and the new version
-        // share that count, so they must agree on who pays.
+        // `program_bytes` is what the new program takes from the object's quota, or 0 if the
+        // publisher's quota covers it. An object counts only once as a user of each program. So an
+        // upgrade to the same program must not change who pays.
         let is_same = program == instance.program;
         let program_bytes = if is_same {
             instance.program_bytes
@@ -245,25 +256,25 @@ impl Registry {
                 .ok_or_else(|| refuse("unknown_program", "the program is not here"))
         };
         let (old, new) = (module(&instance.program)?, module(&program)?);
-        let compared = old
+        let compare_fuel = old
             .description()
             .len()
             .saturating_add(new.description().len())
             .saturating_mul(COMPARE_FUEL);
-        let waiting =
+        let scheduled_fuel =
             (counters(call.states(), &object).scheduled as usize).saturating_mul(SCHEDULED_FUEL);
         call.spend(
             Expense::Host,
-            u64::try_from(compared.saturating_add(waiting)).unwrap_or(u64::MAX),
+            u64::try_from(compare_fuel.saturating_add(scheduled_fuel)).unwrap_or(u64::MAX),
             0,
         )?;
-        let mut against = new.description.against(&old.description);
+        let mut incompatibilities = new.description.against(&old.description);
         let scheduled = scheduled_methods(call.states(), &object);
         // The new version must still offer every method that has a scheduled call. The SDK's own
         // methods (ids from `INIT` on) are exempt, because a developer cannot cancel their calls.
         // If such a method is gone, the queue drops the call when it is due.
         let gone = scheduled.into_iter().find(|method| *method < INIT && !new.offers(*method));
-        against.extend(
+        incompatibilities.extend(
             gone.map(|method| format!("a call of method {method} is scheduled: keep that method")),
         );
         if counters(call.states(), &object).pending > 0 {
@@ -271,16 +282,17 @@ impl Registry {
                 old.description.methods.iter().filter(|method| method.kind == MethodKind::Reply);
             let gone =
                 replies.map(|method| method.id).filter(|id| new.description.method(*id).is_none());
-            against.extend(
+            incompatibilities.extend(
                 gone.map(|id| {
                     format!("messages are pending: keep method {id}, which takes replies")
                 }),
             );
         }
-        if !against.is_empty() {
-            return Err(refuse("does_not_fit", against.join("; ")));
+        if !incompatibilities.is_empty() {
+            return Err(refuse("does_not_fit", incompatibilities.join("; ")));
         }
         instance.error.clear();
+        // The new program may fix a scheduled call that keeps failing, so end that call's back-off.
         call.requests.push((object, Request::Retry));
         let step = if new.description.converts(&old.description) {
             Some(Step::Save(Vec::new()))
@@ -289,6 +301,7 @@ impl Registry {
             let dropped = new.description.obsolete(&old.description);
             (!dropped.is_empty()).then_some(Step::Clear(dropped))
         };
+        // Reserve quota for both the state and the backup copy that a conversion makes.
         let reserved = usage(call.states(), &object).state.saturating_mul(2);
         instance.upgrade = step.map(|step| Upgrade { program, step, reserved, program_bytes });
         if instance.upgrade.is_some() {
@@ -298,6 +311,8 @@ impl Registry {
         answer(&())
     }
 
+    /// Starts to roll back an object's upgrade at the owner's request. Fails if there is no
+    /// upgrade, if the new program is already in use, or if a rollback has already begun.
     fn cancel(call: &mut Call, object: Address) -> Outcome {
         let mut instance = Registry::find_owned(call, &object)?;
         let is_cancelled = instance.upgrade.as_mut().is_some_and(Upgrade::undo);
@@ -309,6 +324,8 @@ impl Registry {
         answer(&())
     }
 
+    /// Returns the network's prices. Fails on a network without prices, where the methods that
+    /// trade storage and gas do not apply.
     fn prices(&self) -> Result<Prices, Failure> {
         self.storage.prices.ok_or_else(|| {
             refuse(
@@ -341,8 +358,8 @@ impl Registry {
         answer(&())
     }
 
-    /// Checks that `holder` can have gas. Keys, existing objects and the built-in table can, but
-    /// the registry cannot, because it pays for no caller.
+    /// Checks that `holder` can have gas. Keys, existing objects and the shard's built-in key-value
+    /// table can, but the registry cannot, because it pays for no caller.
     fn check_gas_holder(&self, call: &mut Call, holder: &Address) -> Result<(), Failure> {
         self.prices()?;
         if holder.is_object() && *holder != self.storage.table {
@@ -352,6 +369,7 @@ impl Registry {
         }
     }
 
+    /// Moves `units` unused units of storage from the caller's quota to that of an existing object.
     fn assign(&self, call: &mut Call, object: Address, units: u32) -> Outcome {
         self.prices()?;
         Registry::find(call, &object)?;
@@ -359,7 +377,9 @@ impl Registry {
         answer(&())
     }
 
-    /// Checks that the caller may get the deposit and the gas of `holder` back.
+    /// Checks that the caller may release the storage and gas of `holder`, and returns the
+    /// network's prices. The holder must be the caller's own key, or an object of the caller that
+    /// is neither sealed nor being upgraded.
     fn check_release(&self, call: &mut Call, holder: &Address) -> Result<Prices, Failure> {
         let prices = self.prices()?;
         if holder.is_object() {
@@ -370,6 +390,8 @@ impl Registry {
         Ok(prices)
     }
 
+    /// Removes an unsealed object at its owner's request. Fails while the object has money, queued
+    /// calls or messages that await a reply. Later log entries delete its state.
     fn remove(&self, call: &mut Call, object: Address) -> Outcome {
         let instance = Registry::find_owned_unsealed(call, &object)?;
         let counters @ Counters { balance, .. } = counters(call.states(), &object);
@@ -393,6 +415,8 @@ impl Registry {
 }
 
 impl Program for Registry {
+    /// Checks that this kind of caller may use `method`, decodes the CBOR arguments, and dispatches
+    /// to the method. The numbers in the `match` are the values of `RegistryMethod`.
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
         if method == FUND {
             let (payment,) = ciborium::from_reader(arguments)
@@ -432,7 +456,8 @@ impl Program for Registry {
             ));
         }
         let hash = |value: Value| {
-            hash_of(value).ok_or_else(|| invalid_arguments("programs and objects have 32 bytes"))
+            decode_bytes32(value)
+                .ok_or_else(|| invalid_arguments("programs and objects have 32 bytes"))
         };
         match method {
             1 => {
@@ -546,10 +571,14 @@ impl Program for Registry {
         Registry::DESCRIPTION
     }
 
+    /// Returns whether clients and objects may call `method` by its id. `FUND` is excluded because
+    /// it trusts the amount in its arguments, and `UPGRADE` is reserved for the ledger in all
+    /// programs.
     fn offers(&self, method: u32) -> bool {
         ![UPGRADE, FUND].contains(&method)
     }
 
+    /// Returns the method that the ledger calls for each payment to the registry.
     fn receiver(&self) -> Option<u32> {
         Some(FUND)
     }

@@ -3,9 +3,9 @@
 //! The object ceases to exist at once. Later items of the log refuse the messages that wait in its
 //! queue (`scheduled.rs`), and delete its state (`upgrade.rs`).
 //!
-//! The storage units of a removed object move to the quota of its creator or owner. Their deposit
-//! is not paid out, because that payment would belong to no call. This way, every payment by the
-//! registry comes from a call whose outcome clients can look up.
+//! The storage units of a removed object move to the quota of its creator or owner. The deposit
+//! that was paid for them is not refunded automatically. Such a refund would belong to no call, and
+//! every payment by the registry should come from a call whose outcome clients can look up.
 
 use super::call::Call;
 use super::creation::no_owner;
@@ -19,7 +19,8 @@ use smt_types::credit::Content;
 use smt_types::operation::Failure;
 use smt_types::{Address, Amount, Canonical};
 
-/// Refuses to remove an object with pending messages, because their replies may bring money back.
+/// Fails if an object still awaits replies to messages that it has sent. Such an object must not be
+/// removed, because the replies may bring money back.
 pub(super) fn check_no_pending(counters: &Counters) -> Result<(), Failure> {
     match counters.pending {
         0 => Ok(()),
@@ -34,7 +35,8 @@ pub(super) fn check_no_pending(counters: &Counters) -> Result<(), Failure> {
 }
 
 impl Call {
-    /// Returns the record of an object, if the object exists after the operation's changes so far.
+    /// Returns the registry's record of an object (its program, owner and so on), if the object
+    /// exists after the operation's changes so far.
     pub(super) fn instance(&self, registry: &Address, object: &Address) -> Option<Instance> {
         self.get(&instance_key(registry, object))
             .and_then(decode::<Instance>)
@@ -44,6 +46,8 @@ impl Call {
     /// Marks the called object for removal when this call succeeds, and charges the fuel for that.
     pub(super) fn destroy(&mut self) -> Result<(), Failure> {
         self.begin_effect(SEND_FUEL, 0)?;
+        // `chain` is the call stack. The registry calls an object only to run its constructor,
+        // `init`.
         if self.chain.last() == Some(&self.context.registry) {
             return Err(refuse(
                 "not_allowed",
@@ -79,7 +83,9 @@ impl Call {
         Ok(())
     }
 
-    /// Marks an object as removed.
+    /// Marks an object as removed in the registry. The removal is recorded as an upgrade with the
+    /// step `Remove`, because upgrades already have the means to delete a state over many log
+    /// entries.
     pub(super) fn remove_object(&mut self, object: &Address, mut instance: Instance) {
         let registry = self.context.registry;
         let mut set =

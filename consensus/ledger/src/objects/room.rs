@@ -1,5 +1,8 @@
-//! Decides which of a cut's new messages the shard has room for. Each message that waits for its
-//! object occupies one of a limited number of *places*.
+//! Decides which of a cut's new messages the shard has room for. A *message* is a payment or an
+//! asynchronous call that is sent to an object, its *receiver*. The cut (`plan.rs`) refuses the
+//! messages that do not fit.
+//!
+//! Each message that waits for its object occupies one of a limited number of *places*.
 //!
 //! A receiver gets another place only while it holds fewer places than are still free. As a result:
 //!
@@ -28,6 +31,7 @@ pub(crate) struct Room<'a> {
     reserved: u32,
     /// The number of places that each receiver holds.
     held: BTreeMap<Address, u32>,
+    /// The replies that `expects` has accepted for the next cut, so that it can reject duplicates.
     replies: BTreeSet<PaymentId>,
 }
 
@@ -65,6 +69,7 @@ impl Room<'_> {
         pending::answered_by(self.states, reply).is_some() && self.replies.insert(reply.payment)
     }
 
+    /// Assigns one place to `receiver`, without checking any limit.
     fn occupy(&mut self, receiver: Address) {
         let count = self.held.entry(receiver).or_default();
         (*count, self.free) = (count.saturating_add(1), self.free.saturating_sub(1));

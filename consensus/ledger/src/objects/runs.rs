@@ -1,7 +1,7 @@
 //! Runs log entries on a copy of the live state, and prepares their results for the core thread.
 //!
-//! The work happens on the executor's thread. A *job* is one batch of entries that the core hands
-//! to the executor.
+//! The work happens on the programs thread. A *job* is one group of consecutive entries that the
+//! core thread hands to the programs thread.
 
 use super::live::{Done, LiveObjects};
 use super::state::{Bytes, Changes};
@@ -25,12 +25,14 @@ const JOB_BYTES: usize = 1 << 20;
 #[derive(Clone, Debug)]
 pub(super) struct Run {
     pub(super) position: u64,
+    /// The new value of each state key that the entry has changed.
     pub(super) changes: Changes,
     /// The payments and messages that objects have sent.
     pub(super) sent: Vec<Credit>,
     /// The price of the gas that the entry has spent.
     pub(super) gas_fees: Amount,
-    /// The history keys of the records of the entry's operations.
+    /// For each of the entry's operations, the key under which the shard's history commits to its
+    /// outcome.
     pub(super) operations: Vec<Key>,
 }
 
@@ -59,10 +61,13 @@ impl Run {
     }
 }
 
-/// A copy of the live state that the core has lent to the executor.
+/// A copy of the live state that the core thread has lent to the programs thread.
 pub(super) struct Lent(pub(super) LiveObjects);
 
 impl Runner for Lent {
+    /// Runs `entries` in order on a clone of the state, and stops early once `JOB_FUEL` or
+    /// `JOB_BYTES` is reached. Returns the outcomes of each entry that has run, for the protocol,
+    /// and a `Runs` with the new state, for the ledger.
     fn run(&self, entries: &[Arc<Entry>]) -> (Vec<Executed>, ObjectChanges) {
         let mut live = self.0.clone();
         let (mut ran, mut runs, mut fuel, mut bytes) = (Vec::new(), Vec::new(), 0u64, 0usize);
@@ -80,6 +85,7 @@ impl Runner for Lent {
     }
 }
 
+/// Returns how many bytes the core thread must store for the result of one call.
 fn stored_bytes(ran: &Ran) -> usize {
     borsh::object_length(&(ran.id, &ran.outcome, &ran.notes)).unwrap_or(usize::MAX)
 }

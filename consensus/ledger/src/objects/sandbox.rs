@@ -39,24 +39,29 @@ thread_local! {
 pub(super) struct Sandbox {
     pub(super) store: Store<Run>,
     memory: Memory,
+    /// The module's exported entry point, which receives a method's id and the length of its
+    /// arguments.
     call: TypedFunc<(u32, u32), u32>,
     /// The initial state to reset to, or `None` if the instance cannot be reset.
-    start: Option<Start>,
+    start: Option<InitialState>,
 }
 
 /// The state of an instance before its first call.
-struct Start {
+struct InitialState {
     memory_bytes: usize,
     /// The initial memory from its first non-zero block to its last. The stack and heap around that
     /// range are all zeros, which are faster to fill than to copy.
     data: Box<[u8]>,
+    /// The position of `data` in the memory.
     data_offset: usize,
+    /// The first global. `value` is its initial value.
     global: Global,
     value: Val,
 }
 
-impl Start {
-    fn new(memory: &[u8], global: Global, value: Val) -> Start {
+impl InitialState {
+    /// Records the memory and the first global of an instance that has not run yet.
+    fn new(memory: &[u8], global: Global, value: Val) -> InitialState {
         // Whole blocks are compared much faster than single bytes.
         let (blocks, _) = memory.as_chunks::<BLOCK_BYTES>();
         let is_used = |block: &[u8; BLOCK_BYTES]| *block != [0; BLOCK_BYTES];
@@ -65,9 +70,10 @@ impl Start {
             .and_then(|(first, last)| Some((first, blocks.get(first..=last)?)))
             .unwrap_or_default();
         let (data, data_offset) = (data.as_flattened().into(), first.saturating_mul(BLOCK_BYTES));
-        Start { memory_bytes: memory.len(), data, data_offset, global, value }
+        InitialState { memory_bytes: memory.len(), data, data_offset, global, value }
     }
 
+    /// Overwrites all of `memory` with its initial content.
     fn restore(&self, memory: &mut [u8]) {
         let (before, rest) = memory.split_at_mut(self.data_offset);
         let (data, after) = rest.split_at_mut(self.data.len());
@@ -92,7 +98,7 @@ impl Sandbox {
         let global = instance
             .get_global(&store, GLOBAL)
             .filter(|_| is_resettable && bytes.len() <= MEMORY_BYTES_MAX);
-        let start = global.map(|global| Start::new(bytes, global, global.get(&store)));
+        let start = global.map(|global| InitialState::new(bytes, global, global.get(&store)));
         Ok(Sandbox { store, memory, call, start })
     }
 
@@ -107,7 +113,9 @@ impl Sandbox {
         Some(spare)
     }
 
-    /// Runs a method. Afterwards, the caller must take `run` back out of the store.
+    /// Runs a method, and returns the result of the module's entry point. `run` holds the
+    /// arguments, the fuel and everything else that the host functions need. It is moved into the
+    /// store, and the caller must take it back out afterwards.
     pub(super) fn enter(&mut self, run: Run, method: u32) -> Result<u32, Error> {
         let (fuel, length) =
             (run.call.fuel(), u32::try_from(run.arguments.len()).unwrap_or(u32::MAX));
@@ -132,13 +140,14 @@ impl Sandbox {
 }
 
 /// Returns a copy of the module that also exports its first global, so that a reset can restore it.
-/// The copy is valid exactly if the original is. Call this only for a module whose instructions
-/// allow a reset.
+/// The copy is valid exactly if the original is. Call this only for a module that has no
+/// instruction to change other globals, the table or segments.
 ///
 /// Returns `None` if the module has no stack pointer, or already exports something under the name
 /// `GLOBAL`.
 pub(super) fn resettable(module: &[u8]) -> Option<Vec<u8>> {
     const EXPORT_SECTION: u8 = 7;
+    // An export descriptor: kind 3 (a global) and index 0.
     const FIRST_GLOBAL: [u8; 2] = [3, 0];
 
     let mut sections = Parser::new(0).parse_all(module).map_while(Result::ok);
@@ -166,7 +175,7 @@ fn leb128(number: usize) -> [u8; 3] {
     [number | 0x80, (number >> 7) | 0x80, number >> 14].map(|part| part.to_le_bytes()[0])
 }
 
-/// How many instances this thread keeps.
+/// Returns the number of instances that this thread keeps.
 #[cfg(test)]
 pub(super) fn spare_count() -> usize {
     SPARES.with_borrow(Vec::len)

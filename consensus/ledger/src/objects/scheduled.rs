@@ -1,10 +1,12 @@
-//! Runs *tasks*, the log items that no client has signed (`docs/internals/protocol.md`, 9.5).
+//! Lists *tasks*, the log items that no client has signed, for the sequencer, and runs the calls
+//! that they name (`docs/internals/protocol.md`, 9.5).
 //!
-//! Each object has a queue of waiting calls (`queue.rs`), and objects take *turns* at running the
-//! first call of their queues. There are two kinds of task:
+//! Each object has a queue (`queue.rs`) with its scheduled calls and the messages and replies that
+//! it has received. Objects take *turns* at running the first call of their queues. There are two
+//! kinds of task:
 //!
 //! - `Deliver` moves the messages and replies that cuts have brought into their objects' queues.
-//! - `Due` runs the first call of one queue, or a step of an upgrade.
+//! - `Due` runs the first call of one queue, or one step of an object's upgrade to a new program.
 //!
 //! A message to an object that does not exist is refused by `Deliver`, not by the cut. The cut
 //! cannot tell, because it may include a payment but not yet the log entry that created the payee.
@@ -25,7 +27,7 @@ use smt_types::operation::{Cause, DueCall};
 use smt_types::{Address, Amount};
 
 /// How long the queue of an object that is being upgraded waits for its next turn, in microseconds.
-const CLOSED_US: u64 = 250_000;
+const UPGRADE_RETRY_US: u64 = 250_000;
 
 impl LiveObjects {
     /// Returns the tasks that are ready at `time_us`: the next step of up to `limit` upgrades, the
@@ -56,13 +58,13 @@ impl LiveObjects {
         }
     }
 
-    /// What an object's program can spend.
+    /// Returns the money that an object's program can spend.
     #[must_use]
     pub fn balance(&self, object: &Address) -> Amount {
         queue::counters(&self.states, object).balance
     }
 
-    /// How many scheduled calls wait at an object.
+    /// Returns how many scheduled calls wait at an object.
     #[must_use]
     pub fn scheduled(&self, object: &Address) -> u32 {
         queue::counters(&self.states, object).scheduled
@@ -77,20 +79,24 @@ impl LiveObjects {
         Some((failing, next_us))
     }
 
-    /// How many of an object's messages are pending.
+    /// Returns the number of messages that an object has sent and whose replies it has not handled
+    /// yet.
     #[must_use]
     pub fn pending(&self, object: &Address) -> u32 {
         queue::counters(&self.states, object).pending
     }
 
-    /// How many messages and replies wait to be delivered. Cost: reads a key for each.
+    /// Returns how many messages and replies wait to be delivered. Cost: reads a key for each.
     #[must_use]
     pub fn arrivals(&self) -> usize {
-        queue::waiting(&self.states)
+        queue::arrival_count(&self.states)
     }
 
-    /// Runs a `Due` item. Nothing happens unless `call` is the first in the queue of the context's
-    /// object, its time has come, and it can be paid for.
+    /// Runs a `Due` item for the queued call with the number `call` at `context.object`. `done`
+    /// collects the results of the log entry.
+    ///
+    /// Returns the call's result, or `None` if no call has run. A call runs only if it is the first
+    /// in its queue, its time has come, its gas can be paid, and the object is not being upgraded.
     pub(super) fn run_due(
         &mut self,
         call: u64,
@@ -103,6 +109,7 @@ impl LiveObjects {
         if queue::ready_us(&self.registry, &self.states, &object, &head)
             .is_none_or(|ready_us| ready_us > time_us)
         {
+            // If the turn has come, the call is not ready because other calls have used up its gas.
             if turn_us <= time_us {
                 self.queues(done).postpone(&object);
             }
@@ -111,22 +118,29 @@ impl LiveObjects {
         let first = queue::queued(&self.states, &object, &head)?;
         // Count fuel for the work on the queue and for sending the reply.
         done.fuel = done.fuel.saturating_add(SEND_FUEL);
+        // The purse is the gas balance that pays for a scheduled call. Setting `done.tab` makes the
+        // ledger charge this item to it.
         let purse = queue::purse(&self.registry, &self.states, &object, &head);
         let is_misplaced = purse.as_ref().is_some_and(|purse| queue::is_misplaced(&head, purse));
         done.tab = purse.map(|purse| Tab::new(purse, 0, &self.states, time_us));
+        // A queue has separate tracks for the calls that its owner, members and guests have caused.
+        // If that role has changed for this call, only move the call to its new track.
         if is_misplaced {
             self.queues(done).move_to_track(&object, first);
             return None;
         }
-        let closed = self
+        // An object is unavailable while it is being upgraded or removed. During an upgrade its
+        // calls wait. After a removal, its scheduled calls are dropped and its messages are
+        // refused.
+        let unavailable = self
             .instance(&object)
             .filter(|found| found.upgrade.as_ref().is_some_and(|upgrade| !upgrade.is_open()));
-        if closed.as_ref().is_some_and(|closed| !closed.is_removed()) {
-            self.queues(done).set_turn(&object, time_us.saturating_add(CLOSED_US));
+        if unavailable.as_ref().is_some_and(|unavailable| !unavailable.is_removed()) {
+            self.queues(done).set_turn(&object, time_us.saturating_add(UPGRADE_RETRY_US));
             return None;
         }
         self.queues(done).pop(&object, &first);
-        Some(match (first.source, closed) {
+        Some(match (first.source, unavailable) {
             (Source::Schedule { .. }, Some(_)) => return None,
             (Source::Message(message), Some(_)) => refuse_message(message, unknown_object()),
             (Source::Message(message), None) => self.receive(message, context, done),

@@ -1,5 +1,7 @@
 //! Tries a call on a copy of the live state, to tell a client or a gateway what it would answer and
 //! cost.
+//!
+//! A *row* is a key with its value in the objects' state.
 
 use super::call::{Call, Context};
 use super::live::{Done, LiveObjects};
@@ -12,7 +14,7 @@ use smt_types::{Address, Domain, hash};
 use std::sync::Arc;
 
 /// The bytes that the first operation of a lane (one caller's sequence of operations) is charged
-/// for the lane's two rows.
+/// for the two rows that record the lane's next seq and its expiry.
 const LANE_BYTES: u64 = 1_450;
 
 /// The size limit of the keys and values in [`Writes`], in bytes. It is enough for a private
@@ -30,7 +32,7 @@ pub struct Attempt<'a> {
     pub method: u32,
     /// The encoded arguments.
     pub arguments: &'a [u8],
-    /// The most fuel that the call may use.
+    /// The maximum fuel that the call may use.
     pub fuel: u64,
     /// The expiry time of the operation in microseconds, or 0 if it has none yet.
     pub expires_us: u64,
@@ -57,6 +59,7 @@ pub struct Simulated {
 pub struct Writes(Arc<Changes>);
 
 impl Writes {
+    /// Copies a call's changes, or returns no writes if the changes exceed `WRITES_BYTES_MAX`.
     fn of(changes: &Changes) -> Writes {
         let bytes = changes.keys().chain(changes.values().flatten()).map(|bytes| bytes.len());
         if bytes.sum::<usize>() <= WRITES_BYTES_MAX {
@@ -68,8 +71,9 @@ impl Writes {
 }
 
 impl LiveObjects {
-    /// Applies the writes of simulated calls that have not really run yet. The result is only a
-    /// guess at a later state, so use it only for further simulations.
+    /// Applies the writes of simulated calls that have not really run yet. A gateway uses this to
+    /// simulate an operation after those that are ahead of it. The result is only a guess at a
+    /// later state, so use it only for further simulations.
     #[must_use]
     pub fn after(mut self, calls: &[Writes]) -> LiveObjects {
         self.apply(calls.iter().flat_map(|writes| Changes::clone(&writes.0)).collect());
@@ -98,6 +102,9 @@ impl LiveObjects {
             .has(&object)
             .then(|| self.run_method(Call::new(context, &self.states, fuel), method, arguments))?;
 
+        // Commit the call to a copy, to count its bytes as the log would: the item itself, the
+        // lane, the changed rows and the outcome. `postage` is the gas prepaid for the call's
+        // messages.
         let (mut copy, mut done, writes) =
             (self.clone(), Done::default(), Writes::of(&called.changes));
         copy.commit(&mut called, &mut done);

@@ -1,10 +1,11 @@
-//! What rows cost, and how much storage each object or key may use (`docs/internals/protocol.md`,
-//! "Storage quotas").
+//! Defines how storage is measured, and how much of it each object or key may use
+//! (`docs/internals/protocol.md`, "Storage quotas"). `charges.rs` enforces these limits. A *row* is
+//! a key-value pair in the objects' state, and its *cost* is the number of bytes charged for it.
 //!
-//! Every row that a stranger can create has a *holder*, an object or a key, and counts in that
-//! holder's [`Usage`]. On a network with prices, the usage is limited by the holder's [`Quota`].
-//! Without prices, each holder has its own limit of [`FREE_BYTES`], so that no holder can fill
-//! another's space.
+//! Rows such as an object's data or an uploaded program have a *holder*, the object or key that
+//! pays for them. They count in that holder's [`Usage`]. On a network with prices, the usage is
+//! limited by the holder's [`Quota`]. Without prices, each holder has its own limit of
+//! [`FREE_BYTES`], so that no holder can fill another's space.
 //!
 //! The accounting rows below are stored under the all-zero address. Each key is the concatenation
 //! of the listed parts. A row whose value would be all zeros is left out.
@@ -17,9 +18,9 @@
 //! | `u`, holder | [`Quota`] |
 //!
 //! A row is charged about twice the memory that it usually needs. The charge cannot follow a
-//! replica's actual memory use, because usage is part of the state root. So it must also cover bad
-//! cases, such as long keys, or a row of which the live state and the newest cut each have their
-//! own copy.
+//! replica's actual memory use, because usage is part of the state root. All replicas must compute
+//! the same number, so the formula is fixed. It must also cover bad cases, such as long keys, or a
+//! row of which the live state and the newest cut each have their own copy.
 
 use super::state::{Bytes, States, decode, ledger_key};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -37,24 +38,26 @@ const BUILT_IN_BYTES: u64 = 256 * UNIT_BYTES;
 /// The bytes that an object is charged before it stores anything.
 ///
 /// They cover the rows that the ledger keeps for the object: its registry record at its longest,
-/// its counters, its queue's next turn, its last failure, its gas and its quota. The ledger also
-/// changes these rows outside of calls, where it cannot fail for lack of space. So they are paid
-/// for in advance.
+/// its balance and counters, the time of its next queued call, its last failed scheduled call, its
+/// gas and its quota. The ledger also changes these rows outside of calls, where it cannot fail for
+/// lack of space. So they are paid for in advance.
 pub const OBJECT_BYTES: u64 = 13 << 10;
 
-/// The overhead of a row on top of its key and value, in bytes. The map and the trie need about
-/// half of it, and more while the live state and the newest cut each have their own copy of the
-/// row.
+/// The overhead of a row on top of its key and value, in bytes. The in-memory map and the Merkle
+/// trie over the rows need about half of this overhead, and more while the live state and the
+/// newest cut each have their own copy of the row.
 const ROW_BYTES: u64 = 512;
 
-/// The memory that a replica needs for a row, in bytes. `key_len` includes the object's address.
+/// Returns the bytes charged for a row: `ROW_BYTES` plus 1.5 times its length. This is a generous
+/// estimate of the memory that a replica needs. `key_len` includes the object's address.
 #[must_use]
 pub fn row_cost(key_len: usize, value_len: usize) -> u64 {
     let bytes = u64::try_from(key_len.saturating_add(value_len)).unwrap_or(u64::MAX);
     ROW_BYTES.saturating_add(bytes).saturating_add(bytes / 2)
 }
 
-/// The memory that a replica needs for a compiled module of `length` bytes.
+/// Returns the bytes charged for keeping the compiled code of a module in memory. `length` is the
+/// module's size before compiling.
 #[must_use]
 pub fn compiled_cost(length: u64) -> u64 {
     length.saturating_mul(16).saturating_add(256 << 10)
@@ -65,7 +68,7 @@ pub fn compiled_cost(length: u64) -> u64 {
 pub struct Quota {
     /// The size of the quota, in units of [`UNIT_BYTES`].
     pub units: u32,
-    /// The deposit that the registry holds for these units.
+    /// The money that was paid for these units. The registry holds it until they are released.
     pub deposit: Amount,
 }
 
@@ -79,8 +82,8 @@ pub(super) struct Users {
 }
 
 impl Users {
-    /// Adds `step`, which is 1 or −1, to the count for an object that pays `program_bytes` for the
-    /// program.
+    /// Adds an object (`step` is 1) or removes one (`step` is −1). `program_bytes` is what the
+    /// program takes from that object's quota, so 0 means that the object is covered.
     pub(super) fn count(&mut self, program_bytes: u64, step: i64) {
         let count = if program_bytes == 0 { &mut self.covered } else { &mut self.paying };
         *count = count.saturating_add_signed(step);
@@ -95,11 +98,11 @@ pub struct Usage {
     /// The bytes that an upgrade has reserved for saving a copy of the state and for restoring it.
     /// The holder is charged the larger of this and `state`.
     pub reserved: u64,
-    /// An object's pending messages, with the room for their replies.
+    /// The messages that an object has sent and that await a reply, with space for those replies.
     pub messages: u64,
     /// Everything else. For an object, this is its fixed cost, its scheduled calls and its members.
     /// It includes the object's program, unless the publisher's quota covers that. For a key, this
-    /// is the parts that it has uploaded and the programs that it has published.
+    /// is the parts of modules that it has uploaded and the programs that it has published.
     pub other: u64,
 }
 
@@ -110,6 +113,7 @@ impl Usage {
         self.state.max(self.reserved).saturating_add(self.messages).saturating_add(self.other)
     }
 
+    /// Adds or subtracts two usages, by applying `by` to each pair of fields.
     fn combine(self, with: Usage, by: fn(u64, u64) -> u64) -> Usage {
         Usage {
             state: by(self.state, with.state),
@@ -190,7 +194,8 @@ impl Tally {
         }
     }
 
-    /// The rows of the usages that have changed.
+    /// Returns the accounting rows to write for the holders whose usage has changed. A value of
+    /// `None` deletes the row.
     pub(super) fn rows(self) -> impl Iterator<Item = (Bytes, Option<Bytes>)> {
         let changed = self.0.into_iter().filter(|(_, (before, after))| before != after);
         changed.map(|(holder, (_, after))| (usage_key(&holder), row(&after)))
@@ -200,6 +205,7 @@ impl Tally {
 /// The settings that determine a shard's storage limits: its built-in objects and its prices.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Storage {
+    /// The address of the shard's built-in key-value table.
     pub(super) table: Address,
     pub(super) registry: Address,
     pub(super) prices: Option<Prices>,

@@ -1,5 +1,6 @@
 //! The state of all objects in a shard, kept in one ordered map from bytes to bytes. The map is a
-//! persistent data structure, so copying it is free.
+//! persistent data structure, so cloning it is cheap. A *row* is one key of the map with its value.
+//! This file defines the layout of the keys, and helpers that the other modules of `objects` share.
 //!
 //! Each key begins with a 32-byte address. In the table, ‖ means concatenation, and numbers are
 //! single bytes.
@@ -23,7 +24,7 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Longest key of an object's state, in bytes.
+/// The maximum length of a key of an object's state, in bytes.
 pub const MAX_KEY_BYTES: usize = 256;
 
 /// The lowest byte with which a program's keys may begin. Lower first bytes are reserved for the
@@ -49,8 +50,9 @@ pub(crate) type States = Map;
 /// A set of changes, as a map from object ‖ key to the new value. `None` deletes the row.
 pub(crate) type Changes = BTreeMap<Bytes, Option<Bytes>>;
 
-/// Returns a key that sorts after the ledger's keys for an object and before all of its program's
-/// keys. `base` is the prefix that all those keys share.
+/// Returns the key at which a forward scan of a program's data starts. It sorts after the object's
+/// reserved rows (its members and its saved copy), and before all keys of the program. `base` is
+/// the prefix of the object's keys, normally its address.
 pub(crate) fn before_own(base: &[u8]) -> Vec<u8> {
     [base, SAVED, &[u8::MAX; MAX_KEY_BYTES]].concat()
 }
@@ -91,6 +93,7 @@ pub(super) fn nearest<'a>(
     )
 }
 
+/// Returns the key in the map under which `object` stores its own `key`.
 pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {
     [&object.0[..], key].concat()
 }

@@ -1,9 +1,14 @@
 //! Moves the objects of a permanently stopped shard to the shards of a new genesis
 //! (`docs/internals/restart.md`). The new shards that replace one old shard are its *children*.
 //!
-//! Rows that can be derived from others, such as storage usages and the order of the queues, are
-//! not copied but computed again. Rows that are tied to the old network's time or signatures, such
-//! as lanes, budgets and records of recent gas use, are dropped.
+//! The objects' state consists of *rows*, which are key-value pairs. Most rows are copied to the
+//! child that contains their object. Rows that can be derived from others, such as storage usages
+//! and the order of the queues, are not copied but computed again. Rows that are tied to the old
+//! network's time or signatures, such as lanes, budgets and records of recent gas use, are dropped.
+//!
+//! A *holder* is a key or an object that has a storage quota or gas. The registry's balance holds
+//! the *deposits* that were paid for quotas, and the money that was paid for unspent gas. So that
+//! balance must be divided among the children's registries too.
 
 use super::charges;
 use super::creation::no_owner;
@@ -54,7 +59,7 @@ pub struct Inheritance {
 pub struct TooMuchGas(ShardAddress);
 
 impl Stopped {
-    /// Takes the objects of `ledger`, which must be the state that `header` commits to.
+    /// Copies the objects of `ledger`, which must be the state that `header` commits to.
     #[must_use]
     pub fn new(ledger: &ShardLedger, header: &SnapshotHeader) -> Stopped {
         let mut live = ledger.live_objects().clone();
@@ -62,8 +67,8 @@ impl Stopped {
         Stopped { shard: header.shard, live, cut_us: header.dense.time_us }
     }
 
-    /// Runs the next entry of the log. Returns its operations, and the price of their gas, which
-    /// the registry's account owes.
+    /// Runs the next entry of the log. Returns the outcomes of its calls, and the price of their
+    /// gas, which the registry's account owes to the fee account.
     pub fn run(&mut self, entry: &Entry) -> (Vec<Ran>, Amount) {
         let done = self.live.run(entry);
         (done.ran, done.gas_fees)
@@ -81,8 +86,9 @@ impl Stopped {
         queue::take_waiting(&mut self.live.states)
     }
 
-    /// Ensures that an object never again sends a message with this number, because a lost log
-    /// entry has already used it.
+    /// Advances an object's message counter past `number`, which a log entry used before that entry
+    /// was lost with the old network. Otherwise, the reply to that message could be mistaken for
+    /// the reply to a new message with the same number.
     pub fn skip_message(&mut self, object: &Address, number: Seq) {
         if self.live.has(object) {
             let mut counters = queue::counters(&self.live.states, object);
@@ -107,6 +113,8 @@ impl Stopped {
         for (key, value) in self.live.states.iter() {
             self.move_row(&key, value, level, limits, &mut children)?;
         }
+        // Each child of a split shard has its own built-in key-value table. Keep the old shard's
+        // table at its address, by registering it as an ordinary object that nobody owns.
         if level > self.shard.level() {
             let table = built_in(self.shard);
             let instance = Instance { is_sealed: true, ..Instance::new(TABLE_PROGRAM, no_owner()) };
@@ -120,7 +128,7 @@ impl Stopped {
         // its predecessor stopped.
         let paused_us =
             queue::paused_us(&self.live.states).unwrap_or(self.live.time_us().max(self.cut_us));
-        let mut unshared = self.live.balance(&self.live.registry);
+        let mut undistributed = self.live.balance(&self.live.registry);
         let mut inheritances = Vec::new();
         // Handle the first child last, because its registry gets all the money that is left after
         // the other children's deposits and gas.
@@ -131,13 +139,13 @@ impl Stopped {
                 waiting.get(&shard).map_or(&[], Vec::as_slice),
             ));
             changes.insert(queue::paused_key(), Some(paused_us.to_bytes().into()));
-            let mut states = settle(shard, limits, changes);
+            let mut states = build_states(shard, limits, changes);
             let held = if children.is_empty() {
-                unshared
+                undistributed
             } else {
-                round_and_sum_claims(&mut states, limits)
+                round_and_sum_liabilities(&mut states, limits)
             };
-            unshared = unshared
+            undistributed = undistributed
                 .checked_sub(held)
                 .expect("the old registry has held all deposits and the price of all gas");
             let registry = registry_of(shard);
@@ -151,7 +159,9 @@ impl Stopped {
         Ok(inheritances)
     }
 
-    /// Adds a row to the children that inherit it. Derived and obsolete rows go to none.
+    /// Adds a row to the children that inherit it. No child gets derived or obsolete rows. `full`
+    /// is the row's key, which begins with an object's address, or with the all-zero address for
+    /// the ledger's own bookkeeping.
     fn move_row(
         &self,
         full: &[u8],
@@ -175,6 +185,7 @@ impl Stopped {
                 .into_iter()
                 .for_each(|home| put(home, &full_key(&registry_of(home), key), Some(value.into())));
         } else if object != Address::default() {
+            // Members stay members, but their recent gas use is reset.
             let value = if key.starts_with(MEMBERS) {
                 Debt::default().to_bytes().into()
             } else {
@@ -182,6 +193,7 @@ impl Stopped {
             };
             put(object.shard(level), full, Some(value));
         } else if full == &*gas::fraction_key() {
+            // This row has the rounding remainder of the gas fees.
             put(first_child, full, Some(value.into()));
         } else if let Some((kind, rest)) = key.split_first()
             && let Some((holder, _)) = split_address(rest)
@@ -198,6 +210,7 @@ impl Stopped {
                     );
                 }
                 _ if holder == self.live.registry => {}
+                // This is a gas balance.
                 b'g' => {
                     put(home, full, size::row(&self.repriced(size::value(Some(value)), limits)?))
                 }
@@ -211,7 +224,7 @@ impl Stopped {
     }
 
     /// Converts a gas balance so that it is worth as much money at the new fee as it was at the old
-    /// one.
+    /// fee. The price of gas is proportional to the payment fee.
     fn repriced(&self, gas: Gas, limits: &Limits) -> Result<Gas, TooMuchGas> {
         let (old_fee, new_fee) = (u128::from(self.live.limits.fee().0), u128::from(limits.fee().0));
         let convert = |gas: u64| {
@@ -227,7 +240,8 @@ fn split_address(bytes: &[u8]) -> Option<(Address, &[u8])> {
     bytes.split_first_chunk().map(|(address, rest)| (Address(*address), rest))
 }
 
-/// Returns the ledger's per-holder rows of one kind, each with its holder.
+/// Returns the ledger's bookkeeping rows of one kind, each with its holder. `kind` is `b` for
+/// storage usages, `g` for gas balances, or `u` for quotas.
 fn by_holder<T: Canonical + Default>(states: &States, kind: u8) -> Vec<(Address, T)> {
     let prefix = ledger_key(kind, &[]);
     let holder = |key: &[u8]| key.get(prefix.len()..)?.try_into().ok().map(Address);
@@ -238,7 +252,7 @@ fn by_holder<T: Canonical + Default>(states: &States, kind: u8) -> Vec<(Address,
 }
 
 /// Builds a new shard's states from its inherited rows, and computes the derived rows.
-fn settle(shard: ShardAddress, limits: &Limits, changes: Changes) -> States {
+fn build_states(shard: ShardAddress, limits: &Limits, changes: Changes) -> States {
     let storage =
         Storage { table: built_in(shard), registry: registry_of(shard), prices: limits.prices };
     let mut states = States::new();
@@ -276,10 +290,10 @@ fn settle(shard: ShardAddress, limits: &Limits, changes: Changes) -> States {
 
 /// Returns the money that a registry must hold for the deposits and the gas in `states`.
 ///
-/// The total price of the gas may include a fraction of a base unit, which no account can hold. So
-/// this removes just enough gas from the balances to drop that fraction. Together, the holders lose
-/// less than one base unit's worth.
-fn round_and_sum_claims(states: &mut States, limits: &Limits) -> Amount {
+/// The total price of the gas may include a fraction of a base unit (the smallest amount of money),
+/// which no account can hold. So this removes just enough gas from the balances to drop that
+/// fraction. Together, the holders lose less than one base unit's worth.
+fn round_and_sum_liabilities(states: &mut States, limits: &Limits) -> Amount {
     const UNIT: u128 = FEE_GAS as u128;
     let (holders, fee) = (by_holder::<Gas>(states, b'g'), u128::from(limits.fee().0));
     let price: u128 =

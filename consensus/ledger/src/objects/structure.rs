@@ -1,5 +1,6 @@
-//! The limits on a module's structure. They are checked before the module is compiled, in one pass
-//! that allocates almost nothing.
+//! Checks the limits on the structure of a WebAssembly module, such as its number of functions.
+//! `engine.rs` runs the check before it compiles a module. The check is one pass that allocates
+//! almost nothing, and it also computes the fuel for starting an instance.
 //!
 //! Within these limits, compiling takes time and memory in proportion to the module's length, and
 //! no instruction does much more work than its fuel pays for. Without them, a small module could be
@@ -12,10 +13,11 @@ use wasmparser::{
     BinaryReaderError, BlockType, ElementItems, FunctionBody, Operator, Parser, Payload,
 };
 
-/// Most memory of a call, in pages of 64 KiB.
+/// The maximum size of an instance's memory, in pages of 64 KiB.
 pub(super) const PAGES_MAX: u32 = 128;
 
-/// Most entries of a module's table of functions, and of all its element segments together.
+/// The maximum number of entries of a module's table of functions, and of all its element segments
+/// together.
 pub(super) const ELEMENTS_MAX: u32 = 10_000;
 
 /// The deepest allowed nesting of blocks. A `match` compiles to one nested block per arm, and a
@@ -28,7 +30,9 @@ const NESTING_MAX: u32 = 512;
 const FUNCTIONS_MAX: u32 = 2_048;
 const FUNCTION_BYTES: u64 = 128;
 
+/// The maximum number of parameters of one function.
 const PARAMETERS_MAX: u32 = 32;
+/// The maximum numbers of locals in one function, and in all functions together.
 const LOCALS_MAX: u32 = 1_024;
 const ALL_LOCALS_MAX: u32 = 65_536;
 const IMPORTS_MAX: u32 = 64;
@@ -47,20 +51,25 @@ pub(super) const PAGE_FUEL: u64 = 4_096;
 const ITEM_FUEL: u64 = 16;
 const ELEMENT_FUEL: u64 = 2;
 
-/// The section of a module that has its description.
+/// The name of the custom section with the program's description: its state, methods and events as
+/// JSON.
 const DESCRIPTION_SECTION: &str = "smt.object";
 
 /// What the check learns about a module.
 #[derive(Default)]
 pub(super) struct Structure<'a> {
+    /// The content of the first `DESCRIPTION_SECTION`, if any.
     pub(super) description: Option<&'a [u8]>,
-    /// Fuel of starting an instance.
+    /// The fuel cost of starting an instance.
     pub(super) start_fuel: u64,
     /// Whether the module can change state that `sandbox.rs` does not restore when it reuses an
     /// instance. If so, each call needs a new instance.
     pub(super) prevents_reset: bool,
+    /// The maximum number of functions for a module of this length.
     functions_max: u32,
+    /// The number of entries in the element segments seen so far.
     elements: u64,
+    /// The number of locals in the functions seen so far.
     locals: u64,
 }
 
@@ -71,7 +80,8 @@ impl From<BinaryReaderError> for Defect {
 }
 
 impl<'a> Structure<'a> {
-    /// Checks the limits. Whether the module is valid is left to the engine.
+    /// Checks the module `bytes` against all limits, and fails at the first violation. Validating
+    /// the WebAssembly itself is left to the engine.
     pub(super) fn check(bytes: &'a [u8]) -> Result<Structure<'a>, Defect> {
         let length = at_most(
             bytes.len(),
@@ -85,12 +95,14 @@ impl<'a> Structure<'a> {
         let mut structure =
             Structure { start_fuel: length / 2, functions_max, ..Structure::default() };
         for payload in Parser::new(0).parse_all(bytes) {
-            structure.section(payload?)?;
+            structure.check_section(payload?)?;
         }
         Ok(structure)
     }
 
-    fn section(&mut self, payload: Payload<'a>) -> Result<(), Defect> {
+    /// Checks one section or function body against its limits, and adds the fuel that setting it up
+    /// costs to `start_fuel`.
+    fn check_section(&mut self, payload: Payload<'a>) -> Result<(), Defect> {
         match payload {
             Payload::TypeSection(types) => {
                 at_most(types.count(), ITEMS_MAX, "function types", "Split the program")?;
@@ -111,7 +123,7 @@ impl<'a> Structure<'a> {
                 }
             }
             Payload::ImportSection(imports) => {
-                self.items(
+                self.check_items(
                     imports.count(),
                     IMPORTS_MAX,
                     "imports",
@@ -119,7 +131,7 @@ impl<'a> Structure<'a> {
                 )?;
             }
             Payload::ExportSection(exports) => {
-                self.items(
+                self.check_items(
                     exports.count(),
                     EXPORTS_MAX,
                     "exports",
@@ -127,13 +139,13 @@ impl<'a> Structure<'a> {
                 )?;
             }
             Payload::FunctionSection(all) => {
-                self.items(all.count(), self.functions_max, "functions", "Split the program")?
+                self.check_items(all.count(), self.functions_max, "functions", "Split the program")?
             }
             Payload::GlobalSection(all) => {
-                self.items(all.count(), ITEMS_MAX, "globals", "Keep them in memory")?
+                self.check_items(all.count(), ITEMS_MAX, "globals", "Keep them in memory")?
             }
             Payload::DataSection(all) => {
-                self.items(all.count(), ITEMS_MAX, "data segments", "Merge them")?
+                self.check_items(all.count(), ITEMS_MAX, "data segments", "Merge them")?
             }
             Payload::DataCountSection { count, .. } => {
                 _ = at_most(count, ITEMS_MAX, "data segments", "Merge them")?
@@ -147,7 +159,7 @@ impl<'a> Structure<'a> {
                         "pages of memory",
                         "Keep large data in the state",
                     )?;
-                    self.add(pages, PAGE_FUEL);
+                    self.add_start_fuel(pages, PAGE_FUEL);
                 }
             }
             Payload::TableSection(tables) => {
@@ -159,11 +171,11 @@ impl<'a> Structure<'a> {
                         "table entries",
                         "Split the program",
                     )?;
-                    self.add(entries / 4, 1);
+                    self.add_start_fuel(entries / 4, 1);
                 }
             }
             Payload::ElementSection(segments) => {
-                self.items(segments.count(), ITEMS_MAX, "element segments", "Merge them")?;
+                self.check_items(segments.count(), ITEMS_MAX, "element segments", "Merge them")?;
                 for segment in segments {
                     let count = match segment?.items {
                         ElementItems::Functions(items) => items.count(),
@@ -171,7 +183,7 @@ impl<'a> Structure<'a> {
                     };
                     let sum = self.elements.saturating_add(count.into());
                     self.elements = at_most(sum, ELEMENTS_MAX, "elements", "Split the program")?;
-                    self.add(count.into(), ELEMENT_FUEL);
+                    self.add_start_fuel(count.into(), ELEMENT_FUEL);
                 }
             }
             Payload::StartSection { .. } => {
@@ -181,7 +193,7 @@ impl<'a> Structure<'a> {
                 _ = at_most(count, self.functions_max, "functions", "Split the program")?
             }
             Payload::CodeSectionEntry(body) => {
-                let (locals, prevents_reset) = function(&body)?;
+                let (locals, prevents_reset) = check_function(&body)?;
                 self.prevents_reset |= prevents_reset;
                 let sum = self.locals.saturating_add(locals);
                 self.locals =
@@ -197,11 +209,17 @@ impl<'a> Structure<'a> {
 
     /// Checks the number of items in a section, and adds the fuel that each instance needs to set
     /// them up.
-    fn items(&mut self, count: u32, max: u32, what: &str, advice: &str) -> Result<(), Defect> {
-        at_most(count, max, what, advice).map(|count| self.add(count, ITEM_FUEL))
+    fn check_items(
+        &mut self,
+        count: u32,
+        max: u32,
+        what: &str,
+        advice: &str,
+    ) -> Result<(), Defect> {
+        at_most(count, max, what, advice).map(|count| self.add_start_fuel(count, ITEM_FUEL))
     }
 
-    fn add(&mut self, count: u64, price: u64) {
+    fn add_start_fuel(&mut self, count: u64, price: u64) {
         self.start_fuel = self.start_fuel.saturating_add(count.saturating_mul(price));
     }
 }
@@ -223,11 +241,12 @@ pub fn imports(bytes: &[u8]) -> Vec<(&str, &str)> {
         .collect()
 }
 
+/// The advice for a module that uses WebAssembly's multi-value extension.
 const MULTI_VALUE: &str = "Compile it without multi-value";
 
-/// Checks a function. Returns the number of its locals, and whether one of its instructions
-/// prevents reusing an instance.
-fn function(body: &FunctionBody<'_>) -> Result<(u64, bool), Defect> {
+/// Checks a function's locals, block types and nesting depth. Returns the number of its locals, and
+/// whether one of its instructions prevents reusing an instance.
+fn check_function(body: &FunctionBody<'_>) -> Result<(u64, bool), Defect> {
     let mut locals = 0u64;
     for group in body.get_locals_reader()? {
         locals = locals.saturating_add(group?.0.into());
@@ -257,7 +276,8 @@ fn function(body: &FunctionBody<'_>) -> Result<(u64, bool), Defect> {
     Ok((locals, prevents))
 }
 
-/// Whether an instruction changes something that `sandbox.rs` does not restore.
+/// Returns whether an instruction changes something that `sandbox.rs` does not restore when it
+/// reuses an instance. Only the memory and the first global are restored.
 fn prevents_reset(operator: &Operator<'_>) -> bool {
     matches!(
         operator,
@@ -272,8 +292,8 @@ fn prevents_reset(operator: &Operator<'_>) -> bool {
     )
 }
 
-/// Returns `count` if it is at most `max`, and otherwise a defect that names `what` and gives
-/// `advice`.
+/// Returns `count` if it is at most `max`, and otherwise an error for the developer that names
+/// `what` and gives `advice`.
 pub(super) fn at_most(
     count: impl TryInto<u64>,
     max: impl TryInto<u64>,

@@ -1,4 +1,6 @@
-//! Limits the gas of a running log item to what its payer can cover.
+//! Limits the gas of a running log item to what its payer can cover. Before an item runs, the
+//! ledger creates a `Tab` with the payer and the limit. Afterwards it checks the call against the
+//! tab, and `metering.rs` charges the payer.
 //!
 //! *Postage* is the gas that a call pays in advance for the messages that it sends, and for their
 //! replies.
@@ -13,26 +15,30 @@ use smt_consensus::budget::Cost;
 use smt_types::credit::Credit;
 use smt_types::gas::{REPLY_GAS, Shortage};
 
-/// The payer of a log item, and the most gas that the item may cost.
+/// The payer of a log item, and the maximum gas that the item may cost.
 #[derive(Clone, Debug)]
 pub(super) struct Tab {
+    /// The gas balance that pays, with any limit on how fast this caller may spend it.
     pub(super) purse: Purse,
     /// The gas that was paid in advance, through a payment's fee or as postage. It is spent before
     /// any gas from the purse.
     pub(super) prepaid: u64,
-    /// The most gas that a successful call may cost on top of `prepaid`.
+    /// The maximum gas that a successful call may cost on top of `prepaid`.
     pub(super) allowance: u64,
+    /// The reason to report if the call costs too much, such as an empty balance.
     pub(super) shortage: Shortage,
 }
 
 impl Tab {
+    /// Creates a tab whose allowance is what `purse` can pay at `time_us`.
     pub(super) fn new(purse: Purse, prepaid: u64, states: &States, time_us: u64) -> Tab {
         let (allowance, shortage) = purse.allowance(states, time_us);
         Tab { purse, prepaid, allowance, shortage }
     }
 
-    /// Returns the call unchanged if this tab covers its gas or it has already failed. Otherwise
-    /// turns it into a failure.
+    /// Returns the call unchanged if this tab covers its gas or if the call has already failed.
+    /// Otherwise turns the call into a failure, which discards its effects. `states` is the
+    /// objects' state before the call.
     pub(super) fn admit(&self, states: &States, called: Called) -> Called {
         let bytes =
             usage::of_call(&called).saturating_add(usage::of_changes(states, &called.changes));
@@ -53,9 +59,9 @@ pub(super) fn postage(called: &Called) -> u64 {
     let unpaid =
         called.notes.sent.iter().filter(|credit| !credit.has_money() && !credit.is_reply());
     let messages = unpaid.map(Credit::gas).map(|gas| gas.saturating_add(REPLY_GAS));
-    // If the program asks for the reply to a payment that calls no program, that reply is queued at
-    // once. The payment may have cost no fee, because its amount may be 0. So charge for the reply
-    // here.
+    // A program can ask for a reply to any payment. If no program receives the payment, as with a
+    // payment to a key, the ledger itself queues a reply at once. A payment of 0 has no fee that
+    // would cover this reply, so all such replies are charged here.
     let is_reply = |request: &Request| matches!(request, Request::Schedule(queued) if matches!(queued.source, Source::Reply(_)));
     let replies =
         called.requests.iter().filter(|(_, request)| is_reply(request)).map(|_| REPLY_GAS);

@@ -1,13 +1,18 @@
-//! How an upgrade affects a program's tables: which keys stay readable, which indexes it builds,
-//! and which state entries it deletes.
+//! Works out what an upgrade to a new version of a program means for the program's tables: whether
+//! the stored keys stay readable, which indexes to build, and which data to delete.
+//!
+//! A program's `Description` lists the *fields* of its state. A field can be a *table*, which has
+//! rows under a primary key and may have secondary *indexes*. All of this is stored as *entries*,
+//! the key-value pairs of the object's state.
 //!
 //! The program maintains its indexes as ordinary entries of its state. The ledger knows only their
 //! key prefix, which is the field's name, a zero byte, [`INDEX`], the index's name and another zero
 //! byte.
 //!
 //! The ledger finds the indexes to build by comparing the descriptions of the two versions. So an
-//! upgrade that keeps its indexes copies no state. For this to work, the description must define an
-//! index completely, which is why an index can consist only of a row's fields.
+//! index that stays the same costs an upgrade nothing. For this to work, the description must
+//! define an index completely, which is why an index can consist only of a table's columns, not of
+//! computed values.
 
 use super::data_type::{Named, Type};
 use super::description::{Description, Field, Index, UPGRADE};
@@ -25,7 +30,7 @@ pub const INDEX: u8 = 0xff;
 pub(super) const FILL_INDEX: u32 = 0xFFFF_FF10;
 
 impl Field {
-    /// What the keys of an index's entries begin with.
+    /// Returns the key prefix of all entries of `index`, which is an index of this table.
     #[must_use]
     pub fn prefix_of(&self, index: &Index) -> Vec<u8> {
         [self.name.as_bytes(), &[0, INDEX], index.name.as_bytes(), &[0]].concat()
@@ -46,6 +51,7 @@ impl Field {
             };
             return Some(format!("its key was {} and is {}", words(old), words(self)));
         }
+        // An `auto` table generates the keys of new rows itself.
         if self.auto && !old.auto {
             return Some("its key has become `auto`, so it could repeat a stored key".to_owned());
         }
@@ -72,7 +78,8 @@ impl Description {
         })
     }
 
-    /// The indexes of `old` that this version does not have, although it keeps their tables.
+    /// Returns the indexes of `old` that this version does not have, although it keeps their
+    /// tables.
     pub fn dropped_indexes<'a>(
         &'a self,
         old: &'a Description,
@@ -125,7 +132,9 @@ fn keeps_keys(old: &Type, new: &Type) -> bool {
         (Type::Plain(was), Type::Plain(now)) => {
             let both = was.integers().zip(now.integers());
             was == now
-                || both.is_some_and(|((from, to), (least, most))| least <= from && to <= most)
+                || both.is_some_and(|((from, to), (new_min, new_max))| {
+                    new_min <= from && to <= new_max
+                })
         }
         (Type::Option { option: was }, Type::Option { option: now })
         | (Type::Set { set: was }, Type::Set { set: now })
@@ -153,6 +162,8 @@ fn keeps_keys(old: &Type, new: &Type) -> bool {
     }
 }
 
+/// Returns whether a struct or enum variant inside a key keeps its encoding. It must have the same
+/// fields in the same order, and each field's type must satisfy `keeps_keys`.
 fn keeps_fields(old: &[Named], new: &[Named]) -> bool {
     old.len() == new.len()
         && old

@@ -1,4 +1,5 @@
-//! Objects without a log, for tests and measurements of programs.
+//! Runs programs directly, without consensus or a log. Tests and benchmarks use a `Trial` to
+//! publish a module, create objects and call their methods.
 
 use super::built_in::answer;
 use super::call::{Call, Context, Shard};
@@ -18,6 +19,7 @@ const OWNER: Address = Address([2; 32]);
 #[derive(Clone, Debug)]
 pub struct Trial {
     pub(super) live: LiveObjects,
+    /// The number of calls so far, which serves as the ordinal of the latest call.
     ordinal: u64,
     /// The fuel that the last call has taken from the shard's budget.
     pub budget_fuel: u64,
@@ -27,6 +29,7 @@ pub struct Trial {
 pub type Tried = (Outcome, u64);
 
 impl Default for Trial {
+    /// Creates an empty shard with the limits of a development network and the newest rules.
     fn default() -> Trial {
         let live = LiveObjects::new(
             ShardAddress::ROOT,
@@ -44,7 +47,8 @@ fn bytes(bytes: &[u8]) -> Value {
 }
 
 impl Trial {
-    /// Calls a method with the most fuel that it may have, and applies its changes.
+    /// Calls a method with the maximum fuel, and applies its changes to the state and to the queues
+    /// of scheduled calls.
     pub fn call(&mut self, object: Address, method: u32, arguments: &[u8]) -> Tried {
         self.ordinal = self.ordinal.saturating_add(1);
         let context =
@@ -59,11 +63,13 @@ impl Trial {
         (called.outcome, called.fuel)
     }
 
+    /// Calls a method of the registry, with `arguments` encoded as a CBOR array.
     pub(super) fn registry(&mut self, method: RegistryMethod, arguments: &[Value]) -> Tried {
         self.call(self.live.registry, method as u32, &answer(arguments).unwrap_or_default())
     }
 
-    /// Uploads the parts of a module. Returns a closure that publishes the module.
+    /// Uploads a module to the registry, in parts that each fit one call. Returns a closure that
+    /// publishes the module, so that the caller can run and measure that step separately.
     pub fn upload(&mut self, module: &[u8]) -> impl Fn(&mut Trial) -> Tried + use<> {
         let (program, parts) = (program_hash(module), module.chunks(PART_BYTES).zip(0u32..));
         let count =
@@ -95,12 +101,13 @@ impl Trial {
         Ok(Address(answer.last_chunk().copied().unwrap_or_default()))
     }
 
-    /// Begins an upgrade.
+    /// Asks the registry to upgrade `object` to `program`. If the state must be converted, call
+    /// `finish_upgrade` afterwards.
     pub fn upgrade(&mut self, object: &Address, program: &Digest) -> Tried {
         self.registry(RegistryMethod::Upgrade, &[bytes(&object.0), bytes(&program.0)])
     }
 
-    /// Does the remaining steps of an object's upgrade. Returns their fuel.
+    /// Runs the remaining steps of an object's upgrade. Returns their fuel.
     pub fn finish_upgrade(&mut self, object: Address) -> u64 {
         let mut done = Done::default();
         while self.live.instance(&object).is_some_and(|instance| instance.upgrade.is_some()) {

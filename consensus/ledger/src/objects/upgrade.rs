@@ -1,4 +1,6 @@
-//! Runs the upgrades that convert an object's state.
+//! Runs the upgrades that convert an object's state for a new program. The registry starts an
+//! upgrade, and tracks its progress in the object's record, an `Instance`. A *state entry* is a key
+//! and its value in the object's state.
 //!
 //! A conversion can take longer than one operation may, so it is done in steps, each an item of the
 //! log. A copy of the old state is kept until the conversion has succeeded:
@@ -8,14 +10,22 @@
 //!           └─────────┴ fails ─→ Undo ─→ Restore ─→ Clear
 //! ```
 //!
-//! Getters see the old state and program until the conversion is done, and then the new ones.
-//! Operations wait until `Clear`. The saved copy has the same keys with the byte 1 in front, where
-//! no program can write. The object's quota reserves space for it from the start, so only `Index`
-//! and `Convert` can run out of storage. Indexes are built first, so that the program's own
-//! `upgrade` method finds them complete.
+//! `Save` copies the state. The copy has the same keys with the byte 1 in front, where no program
+//! can write. `Index` builds the new program's secondary indexes. `Convert` then calls the
+//! program's own `upgrade` method, which can rely on those indexes. `Clear` deletes the copy and
+//! any obsolete data.
 //!
-//! The object's gas pays for the steps. If it runs out, the conversion is undone. The steps that
-//! only undo and delete continue without gas, because they cost less than the writes that have
+//! After a failure, `Undo` deletes the half-converted state, and `Restore` copies the old state
+//! back.
+//!
+//! Getters see the old state and program until the conversion is done. Operations wait until
+//! `Clear`.
+//!
+//! The object's quota reserves space for the copy from the start, so only `Index` and `Convert` can
+//! run out of storage.
+//!
+//! The object's gas pays for the steps. If the gas runs out, the conversion is undone. The steps
+//! that only undo and delete continue without gas, because they cost less than the writes that have
 //! already been paid for.
 //!
 //! Removing an object also takes many log entries, so it runs here as the step `Remove`.
@@ -42,24 +52,24 @@ use std::io::Read;
 /// The number of steps of one upgrade that the sequencer puts into one log entry.
 pub(super) const ENTRY_STEPS: usize = 4;
 
-/// Fuel of copying or deleting an entry of a state.
+/// The fuel cost of copying or deleting an entry of a state.
 const MOVE_FUEL: u64 = 1_000;
 
-/// The most state entries that one step copies or deletes.
+/// The maximum number of state entries that one step copies or deletes.
 const MOVE_MAX: usize = 1_000;
 
-/// Most scheduled calls that a step of a removal cancels.
+/// The maximum number of scheduled calls that a step of a removal cancels.
 const CANCEL_MAX: usize = 64;
 
 /// The approximate limit on the bytes that one step copies.
 const MOVE_BYTES: usize = 256 << 10;
 
-/// The most times that a program's `upgrade` method is called, which is enough for about five
-/// million entries.
+/// The maximum number of times that a program's `upgrade` method is called, which is enough for
+/// about five million state entries.
 const CONVERT_MAX: u32 = 100_000;
 
 /// The longest answer of the method that fills an index, in bytes. The answer is a key with its
-/// CBOR head.
+/// CBOR length prefix.
 const CURSOR_BYTES_MAX: u64 = MAX_KEY_BYTES as u64 + 3;
 
 /// The lowest first byte of a program's own keys.
@@ -73,22 +83,24 @@ impl LiveObjects {
     /// object that had the last step.
     pub(super) fn upgrading(&self) -> impl Iterator<Item = Address> {
         let last = self.states.get(turn_key(&self.registry).as_slice()).unwrap_or_default();
-        let behind = |last: &[u8]| {
+        let after = |last: &[u8]| {
             let prefix = upgrade_key(&self.registry, &[]);
-            let rows = self.states.behind(&upgrade_key(&self.registry, last));
+            let rows = self.states.after(&upgrade_key(&self.registry, last));
             rows.map_while(move |(key, _)| {
                 key.strip_prefix(prefix.as_slice())?.try_into().ok().map(Address)
             })
         };
-        behind(last).chain(behind(&[]).take_while(move |object| object.0.as_slice() <= last))
+        after(last).chain(after(&[]).take_while(move |object| object.0.as_slice() <= last))
     }
 
-    /// Whether an upgrade waits for the next entry of the log.
+    /// Returns whether any object's upgrade or removal has steps left to run.
     pub(crate) fn is_upgrading(&self) -> bool {
         self.upgrading().next().is_some()
     }
 
-    /// Does the next step of the upgrade of the context's object, if it has one.
+    /// Runs the next step of the upgrade or removal of `context.object`, if one is in progress.
+    /// Applies the step's changes, and records its fuel and its payer (`tab`) in `done`, the
+    /// results of the running log entry.
     pub(super) fn upgrade(&mut self, context: Context, done: &mut Done) {
         let object = context.object;
         let Some(mut instance) =
@@ -102,6 +114,7 @@ impl LiveObjects {
         let prices = self.limits.prices.filter(|_| !instance.is_removed());
         done.tab = prices
             .map(|_| Tab::new(Purse::own(self.sponsor(&object)), 0, &self.states, context.time_us));
+        // Roll the upgrade back if the payer cannot afford the most expensive call.
         if done.tab.as_ref().is_some_and(|tab| tab.allowance < CALL_GAS)
             && instance.upgrade.as_mut().is_some_and(|upgrade| upgrade.undo())
         {
@@ -126,8 +139,8 @@ impl LiveObjects {
         done.changed.extend(self.apply(changes));
     }
 
-    /// Does one step. Returns what it changes, and its fuel, which includes reading and writing the
-    /// instance.
+    /// Computes one step with `advance`, and returns its changes and fuel. Adds the overhead of a
+    /// step to the fuel: the base price of a call, and the bytes of the object's record.
     fn step(&self, object: &Address, instance: &mut Instance, context: Context) -> (Changes, u64) {
         let bytes = u64::try_from(instance.to_bytes().len()).unwrap_or(u64::MAX);
         let (changes, fuel) = self.advance(object, instance, context);
@@ -155,6 +168,7 @@ impl LiveObjects {
                     )),
                 )
             }
+            // Delete the index's old entries first. An empty cursor then starts the filling.
             Step::Index { prefixes, cursor: None, calls } => {
                 let changes = prefixes
                     .last()
@@ -179,10 +193,12 @@ impl LiveObjects {
                 )
             }
             Step::Remove => match self.delete(&object.0, &[]) {
+                // Once the state and the queue of waiting calls are empty, delete the object's
+                // record.
                 changes if changes.is_empty() && heads(&self.states, object).next().is_none() => {
                     // The storage and gas go to the object's creator, or failing that to its owner.
                     // Either may be an object that has been removed already. If neither exists, the
-                    // deposit stays with the registry.
+                    // money that was paid for the storage and gas stays with the registry.
                     let mut heirs = instance.creator.into_iter().chain([instance.owner]);
                     let heir = heirs
                         .find(|heir| !heir.is_object() || self.has(heir))
@@ -235,7 +251,7 @@ impl LiveObjects {
         let (Some(old), Some(new)) = (self.module(old), self.module(new)) else {
             return Step::Convert(0);
         };
-        index(
+        next_index_step(
             new.description
                 .built_indexes(&old.description)
                 .map(|(field, index)| field.prefix_of(index))
@@ -244,8 +260,9 @@ impl LiveObjects {
         )
     }
 
-    /// Calls the new program once, either to fill an index or to run its `upgrade` method. Rolls
-    /// the upgrade back if the call fails.
+    /// Calls the new program once, either to fill an index or to run its `upgrade` method. Switches
+    /// the object to the new program once the conversion is complete, and starts a rollback if the
+    /// call fails. Returns the call's changes and fuel.
     fn convert(
         &self,
         object: &Address,
@@ -273,7 +290,7 @@ impl LiveObjects {
         };
         let next = match &upgrade.step {
             Step::Index { prefixes, cursor: Some(cursor), calls } => {
-                fill(prefixes, cursor, *calls, run).map(Some)
+                fill_index(prefixes, cursor, *calls, run).map(Some)
             }
             Step::Convert(calls) if new.description.method(UPGRADE).is_some() => {
                 migrate(*calls, run)
@@ -299,12 +316,12 @@ impl LiveObjects {
     }
 
     /// Returns the changes that copy the next batch of a program's entries from the prefix `from`
-    /// to the prefix `to`. `behind` is the last key copied so far, or empty at the start.
+    /// to the prefix `to`. `after` is the last key copied so far, or empty at the start.
     ///
     /// Also returns the last key of this batch, or `None` if nothing was left to copy.
-    fn copy(&self, from: &[u8], to: &[u8], behind: &[u8]) -> (Changes, Option<Vec<u8>>) {
+    fn copy(&self, from: &[u8], to: &[u8], after: &[u8]) -> (Changes, Option<Vec<u8>>) {
         let first =
-            if behind.is_empty() { [from, OWN].concat() } else { [from, behind, &[0]].concat() };
+            if after.is_empty() { [from, OWN].concat() } else { [from, after, &[0]].concat() };
         let entries = self.states.starting_at(&first).map_while(|(key, _)| {
             Some((key.strip_prefix(from)?.to_vec(), self.states.get_shared(&key)?))
         });
@@ -333,10 +350,10 @@ impl LiveObjects {
 }
 
 /// The new program's answer and whether it has changed anything, or why it has failed.
-type Reply = Result<(Vec<u8>, bool), String>;
+type ProgramResult = Result<(Vec<u8>, bool), String>;
 
 /// Returns the step that starts building the next of these indexes, or `Convert` if none is left.
-fn index(prefixes: Vec<Vec<u8>>, calls: u32) -> Step {
+fn next_index_step(prefixes: Vec<Vec<u8>>, calls: u32) -> Step {
     if prefixes.is_empty() {
         Step::Convert(0)
     } else {
@@ -344,12 +361,18 @@ fn index(prefixes: Vec<Vec<u8>>, calls: u32) -> Step {
     }
 }
 
-/// Lets the program add rows to the last of these indexes. Returns the next step.
-fn fill(
+/// Calls the program through `run` to continue building an index from `cursor`, and returns the
+/// next step. `prefixes` are the key prefixes of the unfinished indexes, with the current index
+/// last.
+///
+/// The program returns its next cursor, or null when the index is complete. To ensure that the
+/// upgrade ends, this fails if the cursor does not advance or the number of `calls` exceeds
+/// `CONVERT_MAX`.
+fn fill_index(
     prefixes: &[Vec<u8>],
     cursor: &[u8],
     calls: u32,
-    run: impl FnOnce(u32, &[u8]) -> Reply,
+    run: impl FnOnce(u32, &[u8]) -> ProgramResult,
 ) -> Result<Step, String> {
     let Some((prefix, others)) = prefixes.split_last() else { return Ok(Step::Convert(0)) };
     let arguments =
@@ -357,7 +380,7 @@ fn fill(
     let ((reply, _), calls) = (run(FILL_INDEX, &arguments)?, calls.saturating_add(1));
     match ciborium::de::from_reader_with_recursion_limit(reply.as_slice().take(CURSOR_BYTES_MAX), 0)
     {
-        Ok(Value::Null) => Ok(index(others.to_vec(), calls)),
+        Ok(Value::Null) => Ok(next_index_step(others.to_vec(), calls)),
         Ok(Value::Bytes(next)) if *next > *cursor && calls <= CONVERT_MAX => {
             Ok(Step::Index { prefixes: prefixes.to_vec(), cursor: Some(next), calls })
         }
@@ -367,7 +390,14 @@ fn fill(
 
 /// Calls the program's `upgrade` method once. Returns the next step, or `None` if the conversion is
 /// complete.
-fn migrate(calls: u32, run: impl FnOnce(u32, &[u8]) -> Reply) -> Result<Option<Step>, String> {
+///
+/// To ensure that the upgrade ends, this fails if an unfinished conversion has changed nothing, or
+/// if the number of `calls` has reached `CONVERT_MAX`.
+fn migrate(
+    calls: u32,
+    run: impl FnOnce(u32, &[u8]) -> ProgramResult,
+) -> Result<Option<Step>, String> {
+    // 0x80 is the empty CBOR array, since the method has no arguments.
     match run(UPGRADE, &[0x80])? {
         (answer, _) if answer == DONE => Ok(None),
         (_, false) => Err("`upgrade` has answered false without changing anything".to_owned()),

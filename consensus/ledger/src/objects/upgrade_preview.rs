@@ -1,4 +1,6 @@
-//! Previews an upgrade by running it on a copy of the object's state.
+//! Previews the upgrade of an object to a new program, by running it locally on a copy of the
+//! object's state. The command line uses this to show a developer the result before the real object
+//! is changed.
 
 use super::built_in::unwritten;
 use super::call::{Call, Context};
@@ -45,9 +47,9 @@ pub fn preview_upgrade(
     let [old, new] = [old, new].map(|module| (program_hash(module), module));
     // The preview has unlimited storage and gas. Its caller checks whether the real object has
     // enough.
-    let boundless = size::row(&Quota { units: u32::MAX, ..Quota::default() });
+    let unlimited = size::row(&Quota { units: u32::MAX, ..Quota::default() });
     let mut changes =
-        Changes::from([object, owner].map(|holder| (quota_key(&holder), boundless.clone())));
+        Changes::from([object, owner].map(|holder| (quota_key(&holder), unlimited.clone())));
     changes.insert(gas_key(&object), size::row(&Gas { balance: u64::MAX, ..Gas::default() }));
     for (program, module) in [old, new] {
         live.programs.insert(program, module)?;
@@ -60,6 +62,7 @@ pub fn preview_upgrade(
     );
     live.apply(changes);
 
+    // Start the upgrade through the registry, which checks that the two versions are compatible.
     let bytes = |bytes: &[u8; 32]| Value::Bytes(bytes.to_vec());
     let mut arguments = Vec::new();
     ciborium::into_writer(&(bytes(&object.0), bytes(&new.0.0)), &mut arguments)
@@ -75,6 +78,7 @@ pub fn preview_upgrade(
     called.outcome?;
     live.apply(called.changes);
 
+    // Run the upgrade's steps, as many per log entry as a sequencer would.
     let mut entries = 0;
     while live.is_upgrading() && entries < ENTRIES_MAX {
         for _ in 0..ENTRY_STEPS {
@@ -87,6 +91,7 @@ pub fn preview_upgrade(
         let text = if error.is_empty() { "the upgrade does not end".to_owned() } else { error };
         return Err(refuse("upgrade_failed", text));
     }
+    // Read the converted state back, page by page.
     let (mut state, mut last) = (Vec::new(), Vec::new());
     loop {
         let mut page = live.entries(&object, &last, MAX_KEY_BYTES << 10);

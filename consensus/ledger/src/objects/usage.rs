@@ -1,5 +1,8 @@
 //! Counts the bytes that a log item takes from the shard's budget. They cover everything that
 //! replicas store or keep in memory because the item has run.
+//!
+//! A *row* is a key with its value in the objects' state. `row_cost` charges a fixed overhead for
+//! each row, which is `row_cost(0, 0)`, plus an amount that grows with the row's length.
 
 use super::call::Called;
 use super::size::row_cost;
@@ -14,10 +17,11 @@ use smt_types::operation::{CALL_US, Notes};
 const CHANGE_BYTES: u64 = 32;
 const OUTCOME_BYTES: u64 = 128;
 
-/// The minimum bytes charged to an operation for each [`CALL_US`] that remains until it expires.
+/// The minimum bytes charged to an operation. An operation that expires more than [`CALL_US`]
+/// microseconds after it runs has a proportionally higher minimum.
 ///
-/// The row of the operation's lane must stay in memory until that expiry, to prevent a replay.
-/// Charging for the time lets the byte budget bound the number of such rows.
+/// The row of the operation's lane must stay in memory until that expiry, so that the operation
+/// cannot run twice. Charging for the time lets the byte budget bound the number of such rows.
 const OPERATION_BYTES: u64 = 1 << 10;
 
 /// The bytes of the key under which a credit is stored.
@@ -29,14 +33,14 @@ fn length(bytes: &[u8]) -> u64 {
 
 /// Returns the bytes charged for the rows with the keys `changed`.
 ///
-/// `rows` is the number of rows that `states` had before the change. It is needed because only
-/// added rows pay the fixed overhead of a row, since only they need new space in the maps and the
-/// trie.
-pub(super) fn of_rows(states: &States, changed: &[Bytes], rows: usize) -> u64 {
+/// `states` is the state after the change, and `rows_before` is its number of rows before the
+/// change. Only added rows pay the fixed overhead, because an overwritten row needs no new place in
+/// the state's map and Merkle trie.
+pub(super) fn of_rows(states: &States, changed: &[Bytes], rows_before: usize) -> u64 {
     let (fixed, mut changed) = (row_cost(0, 0), changed.iter().collect::<SmallVec<[_; 8]>>());
     changed.sort_unstable();
     changed.dedup();
-    let added = u64::try_from(states.len().saturating_sub(rows)).unwrap_or(u64::MAX);
+    let added = u64::try_from(states.len().saturating_sub(rows_before)).unwrap_or(u64::MAX);
     let bytes = |key: &Bytes| {
         let cost = row_cost(key.len(), states.get(key).map_or(0, |value| value.len()));
         cost.saturating_sub(fixed).saturating_add(CHANGE_BYTES)
@@ -53,8 +57,8 @@ pub(super) fn of_changes(states: &States, changes: &Changes) -> u64 {
     changes.iter().map(bytes).fold(0, u64::saturating_add)
 }
 
-/// Returns the bytes charged for a call's outcome and notes, and for transporting its payments and
-/// messages.
+/// Returns the bytes charged for a call's outcome and notes (its events, log lines and other
+/// details), and for transporting its payments and messages.
 pub(super) fn of_call(Called { outcome, notes, .. }: &Called) -> u64 {
     let outcome = match outcome {
         Ok(answer) => length(answer),
@@ -67,14 +71,14 @@ pub(super) fn of_call(Called { outcome, notes, .. }: &Called) -> u64 {
     // the budget than delivering does, so objects cannot send messages faster than the shard
     // delivers them.
     let sent = notes.sent.iter().filter(|credit| !credit.is_reply());
-    let ways =
+    let round_trips =
         sent.map(|credit| row_cost(CREDIT_KEY_BYTES, credit.to_bytes().len()).saturating_mul(2));
-    ways.chain([outcome, stored]).fold(OUTCOME_BYTES, u64::saturating_add)
+    round_trips.chain([outcome, stored]).fold(OUTCOME_BYTES, u64::saturating_add)
 }
 
 /// Returns the minimum bytes charged to an item that has run at `time_us`. Only operations have a
 /// minimum.
-pub(super) fn least(item: &Item, time_us: u64) -> u64 {
+pub(super) fn minimum(item: &Item, time_us: u64) -> u64 {
     item.signed().map_or(0, |signed| {
         let left_us = signed.operation.expires_us.saturating_sub(time_us);
         OPERATION_BYTES.max(OPERATION_BYTES.saturating_mul(left_us) / CALL_US)

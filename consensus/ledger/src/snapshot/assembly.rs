@@ -1,4 +1,9 @@
-//! Puts a ledger together from a head and chunks.
+//! Builds a ledger from a *snapshot*, a shard's whole state at one cut, which state sync has
+//! fetched from peers.
+//!
+//! The snapshot's *head* has the certified header and the small parts of the state. The accounts
+//! and the objects' *rows* (key-value pairs) follow in *chunks*, each with a Merkle proof against
+//! the head.
 
 use super::chunk::StateChunk;
 use super::coverage::{Coverage, Fresh};
@@ -12,8 +17,10 @@ use smt_types::Address;
 /// once, so it never holds more than the state that the head commits to.
 #[derive(Debug)]
 pub struct Assembly {
+    /// Verifies the chunks, and tracks which key ranges they have covered.
     coverage: Coverage,
     accounts: Vec<(Address, Account)>,
+    /// The rows of all objects.
     states: States,
 }
 
@@ -41,7 +48,8 @@ impl Assembly {
         Ok(())
     }
 
-    /// Builds the ledger, with the `limits` and `fee_account` of the genesis.
+    /// Builds the ledger, with the `limits` and `fee_account` of the genesis, and checks that its
+    /// state root equals the header's. Returns the head together with the ledger.
     ///
     /// Cost: a few microseconds per account or row.
     ///

@@ -1,12 +1,15 @@
-//! The unit in which state sync transfers accounts and objects: a part of one of the two tries,
-//! with its proof.
+//! Defines the *chunk*, the unit in which state sync transfers accounts and objects.
+//!
+//! A shard has one Merkle trie over its accounts, and one over the *rows* (key-value pairs) of its
+//! objects. A chunk holds consecutive leaves of one trie with their proof, so the receiver can
+//! verify each chunk on its own.
 
 use crate::objects::StateEntry;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie::CHUNK_ENTRIES_MAX;
 use smt_types::Bounded;
 
-/// Longest canonical [`StateChunk`].
+/// The maximum size of an encoded [`StateChunk`], in bytes.
 pub const MAX_CHUNK_BYTES: usize = 6 << 20;
 
 /// The two large tries of a shard's state.
@@ -26,7 +29,7 @@ impl Tree {
 /// All that a trie holds in a part of its key space.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct StateChunk {
-    /// The trie.
+    /// The trie to which the leaves belong.
     pub tree: Tree,
     /// An encoded [`smt_trie::Chunk`], which has the leaves and their proof against the root.
     pub leaves: Vec<u8>,

@@ -1,8 +1,11 @@
-//! Verifies the chunks of a snapshot, in any order and from any peer, and tracks which parts of the
-//! state they cover. It keeps none of their content.
+//! Verifies the chunks of a *snapshot*, the state that a node fetches in state sync, and tracks
+//! which parts of that state they cover. Chunks may arrive in any order and from any peer. Their
+//! content is not kept here.
 //!
-//! A *chunk* holds all leaves in one range of the account trie or the object trie. A *path* is a
-//! position in a trie's key space. The snapshot's *head* has the roots of both tries.
+//! A *chunk* holds all leaves in one range of the account trie or the object trie. The object trie
+//! has only hashes, so its chunks also carry the objects' *rows* (key-value pairs). A *path* is a
+//! position in a trie's key space, written in trits. The snapshot's *head* is its first part, with
+//! the certified header and the roots of both tries.
 
 use super::chunk::{StateChunk, Tree};
 use super::{Head, SnapshotError};
@@ -46,7 +49,7 @@ impl Coverage {
         Coverage { head, accounts, objects }
     }
 
-    /// The head.
+    /// Returns the head against which chunks are verified.
     #[must_use]
     pub fn head(&self) -> &Head {
         &self.head
@@ -58,7 +61,7 @@ impl Coverage {
         self.head
     }
 
-    /// Number of the accounts or rows that are covered.
+    /// Returns the number of accounts or rows of `tree` that have been verified.
     #[must_use]
     pub fn count(&self, tree: Tree) -> usize {
         self.spans(tree).count
@@ -71,7 +74,9 @@ impl Coverage {
         self.accounts.percent().min(self.objects.percent())
     }
 
-    /// Returns the lowest path in a trie, and the depth of the trie's root.
+    /// Returns the lowest path in a trie, and the depth of the trie's root. That depth is the
+    /// number of leading trits that all its paths share: the shard's address for accounts, and none
+    /// for objects.
     #[must_use]
     pub fn start(&self, tree: Tree) -> (KeyPath, u8) {
         let spans = self.spans(tree);
@@ -140,11 +145,12 @@ impl Coverage {
     }
 }
 
+/// Decodes a leaf of the account trie into an address and its account.
 fn account(leaf: &ChunkEntry) -> Result<(Address, Account), SnapshotError> {
     let account =
         Account::from_bytes(&leaf.value, ACCOUNT_BYTES).map_err(|_| SnapshotError::Leaf)?;
-    // The header's supply is the sum of the trie's leaves, so each account's balance must equal its
-    // leaf's sum.
+    // Each leaf carries an amount, `sum`, and these amounts add up to the shard's certified money
+    // supply. So an account's balance must equal the amount of its leaf.
     if account.balance == Amount(leaf.sum) {
         Ok((Address(leaf.key), account))
     } else {
@@ -152,6 +158,8 @@ fn account(leaf: &ChunkEntry) -> Result<(Address, Account), SnapshotError> {
     }
 }
 
+/// Returns whether each row hashes to the leaf at the same index, with no row or leaf left over.
+/// The chunk's proof covers only the leaves, so this check is what authenticates the rows.
 fn are_rows_of(rows: &[StateEntry], leaves: &[ChunkEntry]) -> bool {
     let fits = |((key, value), leaf): (&StateEntry, &ChunkEntry)| {
         leaf.key == row_key(key) && leaf.value == value_digest(value).0
@@ -163,10 +171,12 @@ fn are_rows_of(rows: &[StateEntry], leaves: &[ChunkEntry]) -> bool {
 #[derive(Debug)]
 struct Spans {
     root: Root,
+    /// The number of leading trits that all paths in the trie share.
     depth: u8,
+    /// The lowest path in the trie.
     start: KeyPath,
-    /// The covered ranges, from start to end, where `None` is the end of the trie. Adjacent ranges
-    /// are merged.
+    /// The covered ranges, as a map from each start to its exclusive end, where `None` is the end
+    /// of the trie. Adjacent ranges are merged.
     covered: BTreeMap<KeyPath, Option<KeyPath>>,
     /// The number of leaves in the covered ranges.
     count: usize,
@@ -197,6 +207,8 @@ impl Spans {
         self.covered.insert(from, until);
     }
 
+    /// Returns the first uncovered path at or after `from`, or `None` if the rest of the trie is
+    /// covered.
     fn missing(&self, from: &KeyPath) -> Option<KeyPath> {
         match self.covered.range(..=*from).next_back() {
             Some((_, None)) => None,
@@ -205,10 +217,13 @@ impl Spans {
         }
     }
 
+    /// Returns whether `path` lies outside all covered ranges.
     fn lacks(&self, path: &KeyPath) -> bool {
         self.missing(path) == Some(*path)
     }
 
+    /// Returns the covered percentage of the trie's key space, rounded down. To measure a range, it
+    /// reads the first 12 trits below the root of each end as a base-3 number.
     fn percent(&self) -> u8 {
         const TRITS: u8 = 12;
         let position = |path: &KeyPath| {

@@ -1,4 +1,9 @@
-//! A cut that is being served as a snapshot.
+//! The data of a *held* cut: a cut that the ledger keeps readable while it executes later cuts, so
+//! that peers can fetch that state (`serve.rs`).
+//!
+//! The state is sent as a *snapshot*. Its *head* has the certified header and the small parts of
+//! the state. *Chunks* then carry the leaves of two Merkle tries, one over the accounts and one
+//! over the objects' *rows* (key-value pairs).
 
 use super::{Head, Opening};
 use crate::account::StateParts;
@@ -11,12 +16,14 @@ use smt_types::header::{CertifiedHeader, LinkChanges};
 /// The approximate size of a leaf in a chunk, in bytes.
 const LEAF_BYTES: usize = 80;
 
-/// The data of a cut that is held for serving, apart from the versions of its tries. Clones share
-/// the object rows.
+/// The data of a cut that is held for serving. The tries are not included, because the ledger's
+/// tries keep that cut's version themselves. Clones share the object rows.
 #[derive(Clone, Debug)]
 pub struct Held {
     pub(super) epoch: Epoch,
+    /// The values that are hashed into the cut's state root.
     pub(super) parts: StateParts,
+    /// The state of the channels to other shards.
     pub(super) links: LinkChanges,
     pub(super) history: History,
     pub(super) objects: Pinned,

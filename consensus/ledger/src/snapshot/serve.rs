@@ -1,5 +1,9 @@
 //! Serves a snapshot for state sync. The ledger *holds* one cut, which keeps it readable while
 //! later cuts are executed, and reads chunks from it.
+//!
+//! The state has two Merkle tries, one over the accounts and one over the objects' *rows*
+//! (key-value pairs). A *chunk* has the leaves of one subtree with their proof. The object trie has
+//! only hashes, so its chunks carry the rows too.
 
 use super::chunk::{StateChunk, Tree};
 use super::held::Held;
@@ -9,18 +13,19 @@ use crate::objects::Pinned;
 use smt_trie::{CHUNK_ENTRIES_MAX, KeyPath, Nodes as _, Trie, View, chunk_at};
 use smt_types::Bounded;
 
-/// The most leaves in a chunk if keys are spread evenly. Reading them from the trie takes about a
-/// millisecond.
+/// The target for the maximum number of leaves in a chunk. A chunk can exceed it if keys are spread
+/// unevenly. Reading this many leaves takes about a millisecond.
 const CHUNK_LEAVES: usize = 4096;
 
-/// Most bytes of a chunk's rows if they are spread evenly.
+/// The target for the maximum size of a chunk's rows, in bytes. A chunk can exceed it, up to
+/// `CHUNK_ROW_BYTES_MAX`.
 const CHUNK_ROW_BYTES: usize = 2 << 20;
 
 /// The hard limit on the bytes of a chunk's rows. It matters if a program has chosen keys whose
 /// hashes lie close together in the trie.
 const CHUNK_ROW_BYTES_MAX: usize = 4 << 20;
 
-/// Most bytes of a leaf or an inner node of a trie.
+/// The maximum number of bytes of a leaf or an inner node of a trie.
 const CELL_BYTES: usize = 128;
 
 /// The memory that old versions of the tries may take while a cut of any size is held, in bytes.
@@ -31,8 +36,8 @@ const VERSION_BYTES: usize = 512 << 20;
 const VERSION_BYTES_PER_LEAF: usize = 384;
 
 impl ShardLedger {
-    /// Keeps the newest cut readable, and releases any cut that was held before. See
-    /// [`Held::prepare`].
+    /// Keeps the newest cut readable, and releases any cut that was held before. Call
+    /// [`Held::prepare`] afterwards, to index the rows before the first request.
     ///
     /// # Panics
     /// Panics if the next cut is being executed, because the trie then contains part of that cut.
@@ -51,8 +56,8 @@ impl ShardLedger {
         });
     }
 
-    /// Stops holding the cut and returns it. Dropping it takes time for each row, so the caller may
-    /// do that on another thread.
+    /// Stops holding the cut and returns it. Freeing its rows can be slow, so the caller can drop
+    /// the result on another thread.
     pub fn release(&mut self) -> Option<Held> {
         let held = self.held.take()?;
         self.trie.prune(u64::MAX);
@@ -60,7 +65,7 @@ impl ShardLedger {
         Some(held)
     }
 
-    /// The held cut.
+    /// Returns the held cut.
     #[must_use]
     pub fn held(&self) -> Option<&Held> {
         self.held.as_ref()
@@ -78,7 +83,8 @@ impl ShardLedger {
             .map_or(0, |held| self.cells().saturating_sub(held.cells).saturating_mul(CELL_BYTES))
     }
 
-    /// The value of [`ShardLedger::held_bytes`] above which the cut is to be released.
+    /// Returns the value of [`ShardLedger::held_bytes`] above which the node should release the
+    /// cut, to bound its memory.
     #[must_use]
     pub fn held_bytes_max(&self) -> usize {
         let leaves = self.held.as_ref().map_or(0, |held| held.leaves);
@@ -93,7 +99,7 @@ impl ShardLedger {
         match tree {
             Tree::Accounts => {
                 let view = self.trie.view(held.epoch.0)?;
-                let chunk = chunk_at(&view, path, slot(&view, 0), CHUNK_ENTRIES_MAX)?;
+                let chunk = chunk_at(&view, path, chunk_depth(&view, 0), CHUNK_ENTRIES_MAX)?;
                 Some(StateChunk { tree, leaves: chunk.encode(), rows: Bounded::default() })
             }
             Tree::Objects => object_chunk(&self.objects.view(&held.objects)?, &held.objects, path),
@@ -111,21 +117,22 @@ impl ShardLedger {
 }
 
 /// Returns the smallest depth at which each subtree fits into one chunk, if keys are spread evenly.
-/// `bytes` is the size of all rows.
-fn slot(view: &View<'_>, mut bytes: usize) -> u8 {
-    let (mut slot, mut leaves) = (view.root_depth(), view.len());
+/// `bytes` is the size of all rows. The trie is ternary, so each level divides a subtree's size by
+/// three.
+fn chunk_depth(view: &View<'_>, mut bytes: usize) -> u8 {
+    let (mut depth, mut leaves) = (view.root_depth(), view.len());
     while leaves > CHUNK_LEAVES || bytes > CHUNK_ROW_BYTES {
-        (slot, leaves, bytes) = (slot.saturating_add(1), leaves / 3, bytes / 3);
+        (depth, leaves, bytes) = (depth.saturating_add(1), leaves / 3, bytes / 3);
     }
-    slot
+    depth
 }
 
 /// Returns the chunk of object rows that covers `path`. If the rows are too large for one chunk, it
 /// retries with half as many leaves.
 fn object_chunk(view: &View<'_>, pinned: &Pinned, path: &KeyPath) -> Option<StateChunk> {
-    let (slot, mut leaves_max) = (slot(view, pinned.bytes()), CHUNK_ENTRIES_MAX);
+    let (depth, mut leaves_max) = (chunk_depth(view, pinned.bytes()), CHUNK_ENTRIES_MAX);
     while leaves_max > 0 {
-        let chunk = chunk_at(view, path, slot, leaves_max)?;
+        let chunk = chunk_at(view, path, depth, leaves_max)?;
         let (first, count) = (chunk.entries().first()?, chunk.entries().len());
         if let Some(rows) = pinned.rows(&first.key, count, CHUNK_ROW_BYTES_MAX) {
             return Some(StateChunk {

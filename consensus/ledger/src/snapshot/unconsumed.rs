@@ -3,6 +3,10 @@
 //! A replica that has fetched its shard's state must be able to send these credits to their
 //! destination, however many there are. The state commits only to the end of each outbox. Credits
 //! are stored in hash-chained *parcels*, so they are verified backwards from that end.
+//!
+//! The `Head` is the first part of a fetched state, and is already verified here. It has the
+//! certified header, and the *end* of each outbox: the count, sum and chain hash of all credits
+//! sent so far.
 
 use super::{Head, SnapshotError};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -45,8 +49,8 @@ impl Outbox {
             head.opening.links.with(destination).ok_or(SnapshotError::Outbox(destination))?.sent;
         if let Some(certified) = shown_by {
             super::verify_header(certified, succession, checker)?;
-            let is_early = certified.header.epoch <= head.opening.certified.header.epoch;
-            if !is_early
+            let is_within_state = certified.header.epoch <= head.opening.certified.header.epoch;
+            if !is_within_state
                 || certified.changes.with(destination).is_none_or(|change| change.sent != sent)
             {
                 return Err(SnapshotError::Outbox(destination));
@@ -68,11 +72,12 @@ impl Outbox {
 pub struct Backlog {
     destination: ShardAddress,
     consumed: u64,
+    /// The earliest point of the hash chain that has been verified. It starts at the outbox's end.
     descent: Descent,
 }
 
 impl Backlog {
-    /// The shard that the parcels go to.
+    /// Returns the shard that the parcels go to.
     #[must_use]
     pub fn destination(&self) -> ShardAddress {
         self.destination
@@ -85,7 +90,8 @@ impl Backlog {
         self.consumed..self.descent.count
     }
 
-    /// Verifies a run of consecutive parcels, which must end with the newest missing credit.
+    /// Verifies `stretch`, a run of consecutive parcels that must end with the newest missing
+    /// credit. Its credits then no longer count as missing.
     ///
     /// # Errors
     /// [`SnapshotError::Outbox`] if the stretch contains any other parcel. The backlog is then

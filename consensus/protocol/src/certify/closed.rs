@@ -1,9 +1,9 @@
-//! The batches of a committee that has *closed*, that is, handed the shard over to its successor
-//! (protocol.md 10.2).
+//! Handles the batches of a committee that has *closed*, that is, handed the shard over to its
+//! successor (protocol.md 10.2).
 //!
 //! The closed committee's votes, locks and certificates no longer count. Two tasks remain. Payments
 //! that are in no cut must be batched again, and those that are in a cut still need a *receipt*:
-//! applied records signed by a quorum (q).
+//! applied records signed by a quorum.
 
 use super::settle::keep_applied;
 use super::{Certify, ClosedBatch};
@@ -18,7 +18,9 @@ use smt_types::message::{Ask, Message, NodeId};
 use smt_types::vote::Applied;
 use smt_types::{Bitmap, Digest, Epoch};
 
-/// Returns whether a payment in `passed` is named by some of `records`, but by fewer than a quorum.
+/// Returns whether a payment of a batch has an incomplete receipt: at least one of the applied
+/// `records` names it, but fewer than a quorum do. Only the payments in `passed`, whose slots a cut
+/// has decided, are considered.
 fn lacks_receipts(cx: &Cx<'_>, passed: &Bitmap, records: &[Applied]) -> bool {
     let signed_by =
         |least| Bitmap::at_least(passed.count(), least, records.iter().map(|record| &record.bits));
@@ -26,8 +28,8 @@ fn lacks_receipts(cx: &Cx<'_>, passed: &Bitmap, records: &[Applied]) -> bool {
 }
 
 impl Certify {
-    /// Resets the state for the next committee, whose first epoch is `open_epoch`. The mempool and
-    /// the index are kept.
+    /// Resets the state for the next committee, whose first epoch is `open_epoch`. The mempool, its
+    /// timer and the index of past payments are kept. Everything else is rebuilt from the store.
     pub(crate) fn begin_committee(&mut self, cx: &mut Cx<'_>, open_epoch: Epoch) {
         let Certify { mempool, index, flush_at, .. } = std::mem::take(self);
         *self = Certify { mempool, index, flush_at, open_epoch, ..Certify::default() };
@@ -36,7 +38,8 @@ impl Certify {
 
     /// Returns the payments of a closed committee's batch to the mempool, except those whose slots
     /// a cut has already decided. The batch's gateway retries them at once. Other replicas retry
-    /// them after a delay, in case the gateway is gone.
+    /// them after a delay, in case the gateway is gone. The batch is also recorded in `closed`, so
+    /// that its receipts can still be completed.
     ///
     /// A replica adds the payments to its mempool only if it `has_voted` on the batch. Otherwise it
     /// may never have verified the payers' signatures.
@@ -50,8 +53,8 @@ impl Certify {
         let Batch { header, payments, .. } = batch;
         if header.gateway == cx.me().replica {
             // Advance our clocks past the stamp of our own batch, because a replica must never
-            // issue a stamp twice. Restoring the newest cut may not have done so, since its stamp
-            // may be lower.
+            // issue a stamp twice. The clocks are already past the newest cut's stamp, but the
+            // batch's stamp can be higher.
             cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(header.lamport, header.dense));
         }
         let wait = if header.gateway == cx.me().replica {
@@ -94,6 +97,7 @@ impl Certify {
             return;
         }
         if let Some(closed) = self.closed.get_mut(&applied.header) {
+            // The write of the new record is not committed yet, so add the record to those read.
             let mut records = stored::applied(cx.reader, &applied.header);
             records.retain(|record| record.replica != applied.replica);
             records.push(applied);
@@ -101,8 +105,8 @@ impl Certify {
         }
     }
 
-    /// Returns requests for the closed batches that still lack applied records. They have to be
-    /// fetched, because peers no longer retransmit them.
+    /// Returns requests for the batches of closed committees that still lack applied records. These
+    /// records have to be fetched, because peers no longer retransmit them.
     pub(crate) fn missing_receipts(&self) -> impl Iterator<Item = Missing> {
         self.closed
             .iter()
@@ -110,7 +114,8 @@ impl Certify {
             .map(|(digest, _)| (Ask::Batch(*digest), None))
     }
 
-    /// Sends all applied records of a batch, if the batch belongs to a closed committee.
+    /// Answers a peer's request for a batch by sending all its stored applied records, if the batch
+    /// belongs to a closed committee.
     pub(crate) fn send_closed_applied(&self, cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {
         if self.closed.contains_key(digest) {
             for applied in stored::applied(cx.reader, digest) {
@@ -119,7 +124,9 @@ impl Certify {
         }
     }
 
-    /// Drops all batches of closed committees. `decided` is the epoch of the newest cut.
+    /// Drops all batches of closed committees from memory, and records that in the store. This is
+    /// called some epochs after the hand-over, when peers have had time to complete their receipts.
+    /// `decided` is the epoch of the newest cut.
     pub(super) fn forget_closed(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         for (digest, ClosedBatch { gateway, number, .. }) in std::mem::take(&mut self.closed) {
             cx.effects.writes.extend(stored::forget(&digest, (gateway, number), decided));

@@ -1,10 +1,19 @@
-//! Contested slots, at which a payer has signed two payments with one sequence number (protocol.md
+//! Tracks contested slots, at which a payer has signed two payments with the same seq (protocol.md
 //! 5.2).
 //!
-//! A replica that learns of both payments broadcasts them, and lists the slot in its *report*, its
-//! contribution to the next cut. From then on the slot is *frozen*. The cut either keeps one
-//! payment or declares the slot *void* (`epoch::unlock`). Either way it *passes* the slot: the
-//! payer's next seq moves beyond it.
+//! The votes for the two payments may stay split for ever, so a cut has to resolve the conflict:
+//!
+//! 1. A replica that learns of both payments broadcasts them.
+//! 2. The replica lists the slot in its next report. From then on the slot is *frozen*: the replica
+//!    neither votes for nor applies a payment there.
+//! 3. The cut either keeps one of the payments or declares the slot void (`epoch::unlock`). Either
+//!    way, the payer's next seq moves beyond the slot.
+//!
+//! A replica finds conflicting payments in its *live* batches, which are the batches in memory. A
+//! peer can also send such a payment outside of any batch. That payment is called a *rival*, and is
+//! kept in `Certify::rivals`.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::Certify;
 use crate::context::Cx;
@@ -19,24 +28,25 @@ use smt_types::vote::VotePart;
 use smt_types::{Digest, PaymentId, ReplicaIndex, SignedPayment, Slot};
 use std::collections::BTreeSet;
 
-/// The most contested slots whose payments are resent to a peer in response to one report that
-/// omits them.
-const SENT_AGAIN_MAX: usize = 16;
+/// If a peer's report omits contested slots, we send the peer the payments of at most this many of
+/// those slots.
+const RESENT_SLOTS_MAX: usize = 16;
 
 /// Returns how far a slot is ahead of its payer's next seq as of the newest cut.
-fn ahead(cx: &Cx<'_>, slot: &Slot) -> u64 {
+fn seqs_ahead(cx: &Cx<'_>, slot: &Slot) -> u64 {
     slot.seq.0.saturating_sub(cx.ledger.cut_seq(&slot.payer).0)
 }
 
-/// Returns whether a cut can decide the slot, now or later. This is false if the payer has no
-/// account: no replica can have locked such a slot, and voiding it would create an account.
+/// Returns whether a future cut can decide the slot: no cut has decided it yet, and its payer has
+/// an account. Without an account, no replica can have locked the slot, and voiding the slot would
+/// create an account.
 fn is_open(cx: &Cx<'_>, slot: &Slot) -> bool {
     slot.seq >= cx.ledger.cut_seq(&slot.payer) && cx.ledger.account(&slot.payer).is_some()
 }
 
-/// Returns whether the next cut can decide the slot, which requires that the payer has reached the
-/// slot's seq. Reports list only such slots, because the payer may never reach a slot that is
-/// further ahead.
+/// Returns whether the very next cut can decide the slot. That requires that this replica has
+/// applied all of the payer's earlier payments. Reports list only such slots, because the payer may
+/// never reach a slot that is further ahead.
 fn is_due(cx: &Cx<'_>, slot: &Slot) -> bool {
     is_open(cx, slot)
         && cx.ledger.account(&slot.payer).is_some_and(|live| slot.seq <= live.next_seq)
@@ -49,7 +59,8 @@ impl Certify {
         !self.frozen.is_empty() && self.frozen.contains(slot) && !planted(Bug::IgnoreFreeze)
     }
 
-    /// Returns the ids of all payments known for a slot.
+    /// Returns the ids of the payments known for a slot: the payments in live batches, the payment
+    /// that we have locked, and the rivals.
     pub(crate) fn known_at(&self, slot: &Slot) -> BTreeSet<PaymentId> {
         let entry = self.slots.get(slot);
         let batched =
@@ -60,7 +71,7 @@ impl Certify {
     }
 
     /// Returns a known payment for `slot` whose id satisfies `fits`. It searches the live batches,
-    /// the payments learned outside of batches, and the locks in the store.
+    /// the rivals, and the locks in the store.
     pub(crate) fn payment_at(
         &self,
         reader: &dyn Reader,
@@ -83,7 +94,7 @@ impl Certify {
                 .cloned()
         };
         batched.or_else(rivals).or_else(|| {
-            self.locks.sleeping(reader, slot).filter(|payment| fits(&payment.payment.id()))
+            self.locks.stored_payment(reader, slot).filter(|payment| fits(&payment.payment.id()))
         })
     }
 
@@ -109,15 +120,17 @@ impl Certify {
         }
     }
 
-    /// Returns whether one more contested slot from a peer can be kept. At the limit, the slot that
-    /// is furthest ahead is evicted for a nearer one, so that one payer cannot crowd out the
-    /// others.
+    /// Makes room for the rivals of `slot`, and returns whether that succeeded.
+    ///
+    /// The number of slots with rivals is limited, but a slot that occurs in a live batch is always
+    /// accepted. At the limit, this evicts the slot that is furthest ahead of its payer's next seq,
+    /// provided that `slot` is less far ahead. So one payer cannot crowd out the others.
     fn make_room(&mut self, cx: &Cx<'_>, slot: &Slot) -> bool {
         if self.rivals.len() < MAX_CONTESTED || self.slots.contains_key(slot) {
             return true;
         }
-        let furthest = self.rivals.keys().map(|other| (ahead(cx, other), *other)).max();
-        let Some((_, furthest)) = furthest.filter(|(distance, _)| *distance > ahead(cx, slot))
+        let furthest = self.rivals.keys().map(|other| (seqs_ahead(cx, other), *other)).max();
+        let Some((_, furthest)) = furthest.filter(|(distance, _)| *distance > seqs_ahead(cx, slot))
         else {
             return false;
         };
@@ -133,8 +146,8 @@ impl Certify {
         let [first, _] = &pair;
         let slot = first.payment.slot();
         // A peer must not be able to fill our memory with invented slots. So accept only a bounded
-        // number, and only those of existing accounts that are not far ahead.
-        if ahead(cx, &slot) > cx.id.params.hold_per_payer || !is_open(cx, &slot) {
+        // number of slots, and only if the payer has an account and the seq is not far ahead.
+        if seqs_ahead(cx, &slot) > cx.id.params.hold_per_payer || !is_open(cx, &slot) {
             cx.ignore(Ignored::FarSlot);
             return;
         }
@@ -147,8 +160,8 @@ impl Certify {
         }
     }
 
-    /// Records a payment that was seen outside a batch and conflicts with another one, which is
-    /// either known or about to be recorded.
+    /// Records a payment that a peer has sent outside a batch, and marks its slot as contested once
+    /// two payments are known there. Two payments prove the conflict, so a third is not kept.
     pub(crate) fn learn_rival(&mut self, cx: &mut Cx<'_>, payment: SignedPayment) {
         let (slot, id) = (payment.payment.slot(), payment.payment.id());
         if slot.seq < cx.ledger.cut_seq(&slot.payer)
@@ -177,11 +190,11 @@ impl Certify {
     }
 
     /// Returns the contested slots for a report, in ascending order. If there are more than `room`,
-    /// it picks those nearest to their payers' next seqs.
+    /// the slots nearest to their payers' next seqs are chosen.
     pub(crate) fn contested_slots(&self, cx: &Cx<'_>, room: usize) -> Vec<Slot> {
         let mut slots: Vec<Slot> =
             self.contested.iter().copied().filter(|slot| is_due(cx, slot)).collect();
-        slots.sort_by_cached_key(|slot| ahead(cx, slot));
+        slots.sort_by_cached_key(|slot| seqs_ahead(cx, slot));
         slots.truncate(room.min(MAX_CONTESTED));
         slots.sort_unstable();
         slots
@@ -193,7 +206,7 @@ impl Certify {
         let is_listed = |slot: &Slot| report.lists(slot);
         let unlisted = self.contested.iter().filter(|slot| is_due(cx, slot) && !is_listed(slot));
         let pairs: Vec<_> = unlisted
-            .take(SENT_AGAIN_MAX)
+            .take(RESENT_SLOTS_MAX)
             .filter_map(|slot| self.contested_pair(cx.reader, slot))
             .collect();
         for pair in pairs {
@@ -201,8 +214,9 @@ impl Certify {
         }
     }
 
-    /// Records evidence against every replica that has voted for both of two certified payments at
-    /// one slot. This happens only with more faulty replicas than the committee tolerates.
+    /// Handles two payments that are both certified at one slot, which is possible only with more
+    /// faulty replicas than the committee tolerates. Records evidence against every replica that
+    /// has voted for both.
     pub(crate) fn record_two_certificates(
         &mut self,
         cx: &mut Cx<'_>,

@@ -1,13 +1,19 @@
-//! Evicts batches from memory, loads them again when a cut needs them, and restores them at a start
+//! Evicts batches from memory, reloads them when a cut needs them, and restores them at startup
 //! (protocol.md 5.6).
 //!
-//! A batch is *live* while it is in memory. The *window* is the bounded set of live batches through
-//! which a replica votes and applies payments. A *guest* is a live batch outside the window, which
-//! is loaded only for the next cut. A cut *passes* a slot (payer, seq) when it moves the payer's
-//! next seq beyond it, and until then the slot is *open*.
+//! A batch is *live* while it is in memory. Most live batches are in the *window*, the bounded set
+//! of batches whose payments this replica votes on and applies. A *guest* is a live batch outside
+//! the window, which is loaded only because the next cut needs it.
 //!
-//! A batch stays in memory until its receipts are complete, because only batches in memory are
-//! retransmitted. That wait is limited, since a replica may be down for long.
+//! A slot is *open* until a cut *passes* it, that is, moves the payer's next seq beyond it. A batch
+//! is normally evicted once cuts have passed all of its slots. Some slots stay open for ever, so
+//! there is also a timeout.
+//!
+//! Eviction is postponed while the batch's payments lack a quorum of applied records, because only
+//! live batches are retransmitted. That wait is limited too, since a replica may be down for a long
+//! time.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::{BatchState, Certify, Place, SlotState};
 use crate::clocks::{Limit, Stamp};
@@ -21,8 +27,8 @@ use smt_types::vote::{Vote, VotePart};
 use smt_types::{BatchNumber, Bitmap, Canonical as _, CutValue, Digest, Epoch, PaymentId, Slot};
 use std::collections::BTreeSet;
 
-/// The number of epochs for which a batch stays live after its cut while some of its payments lack
-/// a quorum of applied records here. It stays because only live batches are retransmitted.
+/// The maximum number of epochs for which a batch stays live after its cut, waiting for a quorum of
+/// applied records.
 const KEEP_FOR_RECEIPTS: u64 = 16;
 
 /// Limits how many batches of other gateways stay live only to await applied records. Together they
@@ -49,11 +55,11 @@ impl Certify {
 
     /// Returns whether a batch may be evicted, leaving aside any wait for applied records.
     /// `decided` is the epoch of the newest cut.
-    fn is_over(&self, cx: &Cx<'_>, state: &BatchState, decided: Epoch) -> bool {
-        // An open slot keeps its batch live only if this replica has applied a payment at that
-        // slot. Such a slot will soon be passed, because the next cut will include the payment. Any
+    fn is_evictable(&self, cx: &Cx<'_>, state: &BatchState, decided: Epoch) -> bool {
+        // After the timeout, an open slot keeps its batch live only if this replica has applied a
+        // payment at that slot. The next cut will include that payment, so the wait is short. Any
         // other open slot might stay open for ever.
-        let is_held = |index: u16| {
+        let pins_batch = |index: u16| {
             let entry = state.slots.get(usize::from(index)).and_then(|slot| self.slots.get(slot));
             entry.is_some_and(|entry| entry.applied.is_some())
                 || (planted(Bug::KeepLockedBatches) && state.locked.get(index))
@@ -63,7 +69,8 @@ impl Certify {
             Place::Window if state.passed.is_full() => true,
             Place::Window => {
                 cx.now >= state.since.saturating_add(cx.id.params.keep_open_us)
-                    && !(0..state.count()).any(|index| !state.passed.get(index) && is_held(index))
+                    && !(0..state.count())
+                        .any(|index| !state.passed.get(index) && pins_batch(index))
             }
         }
     }
@@ -72,14 +79,18 @@ impl Certify {
     /// `decided` is the epoch of the newest cut. `next` is the value of the following cut, if that
     /// is decided but not executed yet.
     ///
-    /// This moves locks to the store, where only later steps can read them. So the step must end
-    /// before another batch becomes live.
+    /// The caller must end the current `Replica::step` before another batch becomes live. Eviction
+    /// moves locks to the store, and a step cannot read its own writes, so the replica could
+    /// otherwise vote without seeing those locks.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch, next: Option<&CutValue>) {
         let needed: BTreeSet<Digest> =
             next.iter().flat_map(|value| value.bits.iter()).map(|entry| entry.header).collect();
         let is_done = |digest: &Digest, state: &BatchState| {
-            !needed.contains(digest) && self.is_over(cx, state, decided)
+            !needed.contains(digest) && self.is_evictable(cx, state, decided)
         };
+        // `done` collects the batches to evict. `waiting` collects the batches that only await
+        // applied records, and that are evicted too if they take too much room. Our own batches in
+        // the window are exempt from that.
         let (mut done, mut waiting, mut waiting_payments) = (Vec::new(), Vec::new(), 0usize);
         for (digest, state) in self.batches.iter().filter(|(digest, state)| is_done(digest, state))
         {
@@ -94,9 +105,9 @@ impl Certify {
         }
         let is_crowded = waiting.len() > cx.id.gateway_batches() / ROOM_DIVISOR
             || waiting_payments > cx.id.share_of(cx.id.params.window_payments) / ROOM_DIVISOR;
-        // A closing committee does not evict the batches that await applied records. It needs no
-        // room for new batches, and after the hand-over its replicas exchange applied records only
-        // for the batches that they have kept.
+        // If the committee is about to hand over to the next, keep the waiting batches. This
+        // committee needs no room for new batches. And after the hand-over, replicas exchange
+        // applied records only for the batches that they have kept.
         if is_crowded && !cx.right.is_closing {
             done.append(&mut waiting);
         }
@@ -140,9 +151,11 @@ impl Certify {
         }
     }
 
-    /// Cleans up an open slot whose batch has been evicted. If that batch had the slot's only
-    /// certificate, the payment must be certified again, which its voters ensure by retrying their
-    /// locks. `is_own` tells whether this replica is the batch's gateway.
+    /// Allows payment `id` to be batched again, after its batch was evicted while its slot was
+    /// still open. `is_own` is true if this replica is the gateway of that batch.
+    ///
+    /// If the batch had the payment's only certificate, the payment no longer counts as certified.
+    /// The replicas that have locked the payment will put it into new batches.
     fn reopen(&mut self, cx: &mut Cx<'_>, slot: &Slot, id: &PaymentId, is_own: bool) {
         if self.certified_position(slot, id).is_none()
             && let Some(entry) = self.slots.get_mut(slot).filter(|entry| entry.applied.is_none())
@@ -157,9 +170,9 @@ impl Certify {
         self.line_up(cx, slot.payer);
     }
 
-    /// Loads a batch that the next cut needs, but that gets no place in the window, as a guest. Its
-    /// stored votes, certificates and applied records are loaded too.
-    pub(crate) fn take_guest(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch) {
+    /// Loads a batch as a guest, because the next cut needs it and it has no place in the window.
+    /// Its stored votes, certificates and applied records are loaded too.
+    pub(crate) fn load_guest(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch) {
         let (batch, vote) = stored::batch(cx.reader, &digest).unwrap_or((batch, None));
         let place = if planted(Bug::TakeEveryCertifiedBatch) { Place::Window } else { guest(cx) };
         self.restore_batch(cx, digest, batch, vote.clone(), place);
@@ -169,7 +182,7 @@ impl Certify {
         self.keep_batch(cx, &digest, vote);
     }
 
-    /// Restores the live batches from the store after a start.
+    /// Restores the live batches from the store at startup.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
         self.locks.restore(cx);
@@ -181,6 +194,7 @@ impl Certify {
                 || planted(Bug::CountOldCertificates)
             {
                 let place =
+                    // The stored value is `true` for a batch in the window.
                     if bool::from_bytes(&value, 1) == Ok(true) { Place::Window } else { guest(cx) };
                 self.restore_batch(cx, digest, batch, vote, place);
             } else {
@@ -191,9 +205,9 @@ impl Certify {
         // batch.
         let newest = cx.newest_number(me);
         self.next_number = newest.and_then(BatchNumber::next).unwrap_or_default();
-        // Our next stamp must also exceed the stamp of our newest batch, so merge that stamp here.
-        // The steps before may have missed it: if the batch's payments entered cuts through other
-        // batches, the batch may have been evicted while no cut has a higher stamp.
+        // Advance the clocks past the stamp of our newest batch, so that our next stamp is higher.
+        // The loop above has not done so if that batch was evicted. The newest cut's stamp may be
+        // lower too, if the batch's payments entered cuts through other batches.
         let newest = newest.and_then(|number| cx.numbered(me, number));
         if let Some((batch, _)) = newest.and_then(|digest| stored::batch(cx.reader, &digest)) {
             cx.clocks.merge_within(
@@ -256,7 +270,7 @@ impl Certify {
             for vote in certificate.votes().filter(|vote| vote.replica != me) {
                 self.merge_vote(cx, vote);
             }
-            self.keep_proof(cx, &certificate);
+            self.keep_extra_certificate(cx, &certificate);
         }
         self.recount(cx, digest);
     }

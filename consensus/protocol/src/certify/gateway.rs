@@ -1,13 +1,21 @@
 //! The gateway's role: it admits clients' payments to its mempool, batches them, collects votes,
 //! and retries the payments that missed their quorum (protocol.md 3.1 to 3.3).
 //!
-//! A *slot* is one sequence number (seq) of one payer. A payment is *held* while it cannot be
-//! batched because an earlier seq or its funds are missing. The *line* is the queue of payers that
-//! may have something to batch. The *window* is the bounded set of batches that a replica keeps in
-//! memory to vote on and apply.
+//! A payment usually takes this path:
 //!
-//! The mempool admits only as many payments as it can process in a quarter of a second. A longer
-//! queue would delay every payment, and under sustained overload just as many would be refused.
+//! 1. `on_submit` checks the payment and puts it into the mempool.
+//! 2. `on_flush_timer` *flushes* the mempool: it batches the payments that are ready, and sends the
+//!    batches to the voters.
+//! 3. `on_vote` counts the votes and distributes the certificate.
+//! 4. `Certify::settle` in `settle.rs` applies the payment, which then leaves the mempool.
+//!
+//! A payment is *held* while it cannot be batched, because an earlier payment of its payer or its
+//! funds are missing. If a payment waits too long, the gateway *gives it up*: it drops the payment
+//! and notifies the client.
+//!
+//! The mempool admits only about as many payments as it can process in a quarter of a second. A
+//! longer queue would delay every payment, and under sustained overload just as many would be
+//! refused.
 
 use super::mempool::Pending;
 use super::thrifty::Spared;
@@ -27,15 +35,16 @@ use smt_types::{
     Address, BatchNumber, Bounded, Digest, PaymentId, ReplicaIndex, Seq, SignedPayment, Slot,
 };
 
-/// The most times that a batch or its certificate is retransmitted to replicas that have not
-/// answered. After that, those replicas get the batch's payments with the cut.
+/// The maximum number of times that a batch or its certificate is retransmitted to replicas that
+/// have not answered. After that, those replicas get the batch's payments with the cut.
 const RESENDS: u32 = 8;
 
-/// The longest wait before a batch is first retransmitted to a slow committee, in microseconds.
-const PATIENCE_US_MAX: u64 = 3_200_000;
+/// The cap on the wait before a batch is first retransmitted, however slowly the voters have been
+/// answering, in microseconds.
+const RESEND_DELAY_US_MAX: u64 = 3_200_000;
 
-/// The most unanswered batches that count towards the delay of the next batch.
-const OPEN_COUNTED: usize = 64;
+/// Each unanswered batch delays our next batch. At most this many batches are counted.
+const UNANSWERED_COUNTED_MAX: usize = 64;
 
 /// A payment for the next batch, with its id and slot.
 type Chosen = (SignedPayment, PaymentId, Slot);
@@ -87,8 +96,8 @@ impl Certify {
         self.mempool.get(slot).filter(|pending| pending.id == *id).map(|_| Stage::Received)
     }
 
-    /// Checks the admission rules that depend on this replica's state. The signature has been
-    /// verified before.
+    /// Checks whether a payment may enter the mempool, given this replica's state. The payment's
+    /// signature has been verified already.
     pub(super) fn admit(
         &self,
         cx: &Cx<'_>,
@@ -121,13 +130,14 @@ impl Certify {
         if let Some(other) = other.filter(|other| other != id) {
             return Err(Reject::SeqConflict { seq: slot.seq, other });
         }
-        // A full mempool has a reserve for payments that can be batched at once and whose payer has
-        // not paid since the newest cut.
+        // A full mempool still has a few reserved places, so that busy payers cannot shut out the
+        // others. A payment qualifies if it can be batched at once and its payer has not paid since
+        // the newest cut.
         let max = cx.id.params.hold_max;
         let is_held = || self.is_held(cx, payment, &slot);
-        let has_waited = || slot.seq == cx.ledger.cut_seq(&slot.payer) && !is_held();
+        let qualifies_for_reserve = || slot.seq == cx.ledger.cut_seq(&slot.payer) && !is_held();
         let is_full = self.mempool.room(max) == 0
-            && !(has_waited() && self.mempool.has_reserve_for(&slot.payer, max));
+            && !(qualifies_for_reserve() && self.mempool.has_reserve_for(&slot.payer, max));
         if is_full || (!self.mempool.may_hold(max) && is_held()) {
             return Err(Reject::Overloaded { held: self.mempool.len() });
         }
@@ -156,6 +166,8 @@ impl Certify {
         };
         self.mempool.fresh = self.mempool.fresh.saturating_add(usize::from(!held));
         if self.mempool.fresh == usize::from(cx.id.params.batch_max) {
+            // Enough payments for a full batch have arrived, and a full batch does not wait for
+            // votes.
             self.flush_if_delayed(cx);
         }
         let wait = cx.id.params.hold_us;
@@ -186,8 +198,9 @@ impl Certify {
         !batched && self.mempool.get(&before).is_none_or(|pending| pending.held)
     }
 
-    /// Schedules a check of what the payer can batch now, either from the mempool or from its locks
-    /// in the store.
+    /// Queues a payer for the next flush, because its payments in the mempool may have become
+    /// ready. Also schedules a retry of the payer's locked payments that have moved to the store
+    /// (`locks.rs`).
     pub(crate) fn line_up(&mut self, cx: &mut Cx<'_>, payer: Address) {
         self.locks.wake_if_sleeping(cx, payer);
         if self.mempool.line_up(payer) && self.flush_at.is_none() {
@@ -195,15 +208,19 @@ impl Certify {
         }
     }
 
-    /// Returns how much longer the next batch has to wait, in microseconds. A full batch does not
-    /// wait for the votes on earlier ones.
+    /// Returns how much longer our next batch has to wait, in microseconds. Two delays run from
+    /// when our newest batch was sent, and the longer delay applies:
+    ///
+    /// - While earlier batches still await a quorum of votes, we wait so that more payments share
+    ///   the next batch. A full batch skips this delay.
+    /// - As our share of the window fills up, we slow down so that the room lasts until a cut.
     fn batch_wait_us(&self, cx: &Cx<'_>) -> u64 {
         let (me, params) = (cx.me().replica, &cx.id.params);
         let numbers = self
             .numbers
             .range((me, BatchNumber(0))..=(me, self.next_number))
             .rev()
-            .take(OPEN_COUNTED);
+            .take(UNANSWERED_COUNTED_MAX);
         let mut own = numbers.filter_map(|(_, digest)| self.batches.get(digest)).peekable();
         let Some(newest_at) = own.peek().map(|state| state.opened_at) else { return 0 };
         let is_full = self.mempool.fresh >= usize::from(params.batch_max);
@@ -216,12 +233,12 @@ impl Certify {
         for_answers.max(for_room).saturating_sub(cx.now.abs_diff(newest_at))
     }
 
+    /// Schedules the next flush for `wait` microseconds from now, replacing any earlier schedule.
     fn flush_in(&mut self, cx: &mut Cx<'_>, wait: u64) {
         cx.rearm(&mut self.flush_at, Some(wait), Timer::Flush);
     }
 
-    /// Checks at once whether a delayed batch can be sent, because the reason for its delay may be
-    /// gone.
+    /// Moves a scheduled flush forward to now, because the reason for its delay may be gone.
     pub(crate) fn flush_if_delayed(&mut self, cx: &mut Cx<'_>) {
         if self.flush_at.is_some() {
             self.flush_in(cx, 0);
@@ -234,7 +251,7 @@ impl Certify {
             return;
         }
         self.flush_at = None;
-        if !cx.is_working() || self.is_overloaded(cx, cx.me().replica) {
+        if !cx.is_working() || self.is_window_full(cx, cx.me().replica) {
             // Try again later, when this replica may vote or cuts have made room in the window. If
             // the mempool fills up meanwhile, clients get `overloaded`.
             let wait = cx.id.params.ask_us;
@@ -254,7 +271,7 @@ impl Certify {
             }
             if payments.len() >= limit {
                 self.open_batch(cx, std::mem::take(&mut payments));
-                if self.is_overloaded(cx, cx.me().replica) {
+                if self.is_window_full(cx, cx.me().replica) {
                     self.flush_in(cx, cx.id.params.ask_us);
                     break;
                 }
@@ -286,7 +303,7 @@ impl Certify {
                 break;
             }
             if is_forked || self.is_frozen(&slot) {
-                self.stop_at(cx, &slot);
+                self.hold_from(cx, &slot);
                 break;
             }
             let Some(pending) = self.mempool.get_mut(&slot) else { break };
@@ -296,7 +313,7 @@ impl Certify {
             let rest =
                 left.after_paying(pending.payment.payment.amount, cx.id.network.limits.fee());
             let (Some(rest), Some(after)) = (rest, next.next()) else {
-                self.stop_at(cx, &slot);
+                self.hold_from(cx, &slot);
                 break;
             };
             if batch.len() >= full {
@@ -315,11 +332,11 @@ impl Certify {
         false
     }
 
-    /// Marks the payer's payments from `slot` on as held, because they cannot be batched. Gives up
-    /// those that exceed the limit on held payments. A payer can stall its own payments at no cost,
-    /// so stalled payments must not take room away from other payers.
-    fn stop_at(&mut self, cx: &mut Cx<'_>, slot: &Slot) {
-        for surplus in self.mempool.stop_at(slot, cx.id.params.hold_max) {
+    /// Marks the payer's payments from `slot` on as held, because they cannot be batched. If that
+    /// exceeds the limit on held payments, the excess payments are given up. A payer can stall its
+    /// own payments at no cost, so stalled payments must not take room away from other payers.
+    fn hold_from(&mut self, cx: &mut Cx<'_>, slot: &Slot) {
+        for surplus in self.mempool.hold_from(slot, cx.id.params.hold_max) {
             self.give_up(
                 cx,
                 &surplus,
@@ -374,7 +391,7 @@ impl Certify {
     /// Returns how long to wait before retransmitting one of our batches. The wait grows when
     /// voters answer slowly, because an overloaded shard would otherwise do nothing but retransmit.
     fn resend_delay_us(&self, cx: &Cx<'_>) -> u64 {
-        self.answer_us.saturating_mul(4).min(PATIENCE_US_MAX).max(cx.wait_us(Wait::Batch))
+        self.answer_us.saturating_mul(4).min(RESEND_DELAY_US_MAX).max(cx.wait_us(Wait::Batch))
     }
 
     /// Returns the message that asks for votes on one of our batches. In a triad it carries our own
@@ -387,7 +404,8 @@ impl Certify {
     }
 
     /// Handles a vote on one of our batches. `advice` gives the voter's reasons for the payments
-    /// that it refused. Returns whether the cut in progress may now be able to advance.
+    /// that it refused. Returns `true` if the batch is in memory. The caller then tries to advance
+    /// the cut in progress, which may have been waiting for this vote.
     pub(crate) fn on_vote(
         &mut self,
         cx: &mut Cx<'_>,
@@ -399,6 +417,7 @@ impl Certify {
             cx.ignore(Ignored::NoBatch);
             return false;
         };
+        // Update the moving average of the time that voters take to answer.
         if state.opened_at > 0 && state.certified.is_empty() {
             let took = cx.now.saturating_sub(state.opened_at);
             self.answer_us = self.answer_us.saturating_mul(7).saturating_add(took) / 8;
@@ -423,7 +442,7 @@ impl Certify {
         }
         // Send the certificate before our applied record, because a replica that got the record
         // first would request the whole batch.
-        self.announce(cx, digest, voter);
+        self.distribute_certificate(cx, digest, voter);
         self.settle(cx);
         let all =
             self.batches.get(&digest).is_some_and(|s| s.votes.len() >= cx.id.committee.size());
@@ -435,7 +454,7 @@ impl Certify {
 
     /// After `voter` has answered one of our batches, sends the certificate to the replicas that
     /// may not know of all certified payments.
-    fn announce(&mut self, cx: &mut Cx<'_>, digest: Digest, voter: ReplicaIndex) {
+    fn distribute_certificate(&mut self, cx: &mut Cx<'_>, digest: Digest, voter: ReplicaIndex) {
         let me = cx.me().replica;
         let Some(state) = self.batches.get_mut(&digest) else { return };
         let is_new = !state.certified.is_subset(&state.sent);
@@ -498,6 +517,8 @@ impl Certify {
     pub(crate) fn on_batch_timer(&mut self, cx: &mut Cx<'_>, digest: Digest) {
         let (me, committee) = (cx.me().replica, &cx.id.committee);
         let Some(state) = self.batches.get_mut(&digest) else { return };
+        // In a triad, a replica whose vote was not needed gets only the proof that the batch is
+        // final (`thrifty.rs`). That replica sends no applied record, so do not wait for one.
         let is_told = matches!(state.spared, Some(Spared::Told(_)));
         let done = state.finals.is_full() && (is_told || state.applied.len() >= committee.size());
         if done || state.resent >= RESENDS {
@@ -532,10 +553,10 @@ impl Certify {
         cx.arm(self.resend_delay_us(cx).saturating_mul(times), Timer::Batch(digest));
     }
 
-    /// Checks each payment that has been in the mempool for `hold_us`, its initial wait, to see
-    /// whether it should be retried or given up.
+    /// Runs the first check of each payment that has now been in the mempool for `hold_us`, and
+    /// rearms the timer for the next payment. Later checks have a timer per payment.
     pub(crate) fn on_waits_timer(&mut self, cx: &mut Cx<'_>) {
-        while let Some(slot) = self.mempool.waited(cx.now) {
+        while let Some(slot) = self.mempool.pop_ended_wait(cx.now) {
             self.on_pending_timer(cx, slot);
         }
         if let Some(at) = self.mempool.first_wait() {
@@ -543,9 +564,11 @@ impl Certify {
         }
     }
 
-    /// Checks a payment that has waited in the mempool, and either retries it or gives it up. Time
-    /// spent behind earlier payments of the same payer does not count, so the payment that blocks
-    /// the others is given up before them.
+    /// Checks a payment that has waited in the mempool, and either retries it or gives it up.
+    ///
+    /// A held payment that was never batched is given up after `hold_us`, and any other payment
+    /// after `expire_us`. Time spent queued behind earlier payments of the same payer does not
+    /// count, so a payment that blocks later payments is given up before them.
     pub(crate) fn on_pending_timer(&mut self, cx: &mut Cx<'_>, slot: Slot) {
         let Some(pending) = self.mempool.get(&slot) else { return };
         let live = cx.ledger.account(&slot.payer).unwrap_or_default();

@@ -1,19 +1,23 @@
-//! Keeps and retries the locks whose payments get no certificate (protocol.md 5.1).
+//! Keeps a voter's locks, and retries the locked payments that get no certificate (protocol.md
+//! 5.1).
 //!
-//! A voter that accepts a payment *locks* its slot (payer, seq), and accepts no other payment
-//! there. A certificate may exist that the voter has not seen. So it must keep the lock until a cut
-//! *passes* the slot, that is, moves the payer's next seq beyond it.
+//! A voter that accepts a payment *locks* its slot, and accepts no other payment there. The lock
+//! cannot time out, because a certificate may exist that the voter has not seen. It lasts until a
+//! cut *passes* the slot, that is, moves the payer's next seq beyond it.
 //!
-//! That may never happen. For example, a conflicting payment may have won an earlier slot and spent
-//! the funds. So a lock must not keep its batch in memory. When the batch is evicted, the lock
-//! moves to the store, and only the payer's address stays in memory. The lock then *sleeps* until
-//! the payer's seq or balance changes.
+//! Usually the certificate arrives at once. If it does not, the payment's gateway may have crashed.
+//! The voter then *wakes* the payer. While a payer is *awake*, a timer (`Timer::Relock`) puts its
+//! locked payments into the voter's own mempool, to be batched again.
 //!
-//! A payer is *awake* while its next payment is locked and funded. That payment's gateway may be
-//! gone, so this replica puts the payment into its own mempool.
+//! Some locked payments can never succeed. For example, a conflicting payment may have won an
+//! earlier slot and spent the funds. So a lock must not keep its batch in memory. When the batch is
+//! evicted, the lock moves to the store, and only the payer's address stays in memory. If the
+//! payment cannot be retried, the payer *sleeps* until its seq or balance changes.
 //!
-//! A payer has at most 1,024 sleeping locks. A voter accepts only consecutive seqs that begin at
-//! the payer's next seq, and they must all be in one batch.
+//! The store holds at most 1,024 locks of a payer, which is the size of a batch. That is because a
+//! vote accepts only consecutive seqs that begin at the payer's next seq.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::{BatchState, Certify, RETRY_DOUBLINGS};
 use crate::context::{Cx, Timer};
@@ -31,13 +35,14 @@ use std::collections::BTreeMap;
 pub(crate) struct Locks {
     /// Payers that have locks in the store.
     stored: Table<Address, ()>,
-    /// The payers that are awake, each with the next seq that it had when it woke, or when a cut
-    /// last voided one of its slots.
+    /// The payers that are awake. The value is the payer's next seq when the retries began, so the
+    /// distance from it is the number of payments that have succeeded since. It is reset when a cut
+    /// voids a slot of the payer.
     awake: BTreeMap<Address, Seq>,
 }
 
 impl Locks {
-    /// Finds the payers with locks in the store after a start, and wakes them.
+    /// Finds the payers with locks in the store at startup, and wakes them.
     pub(super) fn restore(&mut self, cx: &mut Cx<'_>) {
         let mut from = Slot { payer: Address::default(), seq: Seq(0) };
         while let Some(Slot { payer, .. }) = stored::next_lock(cx.reader, &from) {
@@ -49,7 +54,7 @@ impl Locks {
 
     /// Returns the payment that is locked at `slot` in the store. It reads the store only for
     /// payers that have locks there.
-    pub(super) fn sleeping(&self, reader: &dyn Reader, slot: &Slot) -> Option<SignedPayment> {
+    pub(super) fn stored_payment(&self, reader: &dyn Reader, slot: &Slot) -> Option<SignedPayment> {
         self.has_stored(&slot.payer).then(|| stored::lock(reader, slot)).flatten()
     }
 
@@ -70,7 +75,7 @@ impl Locks {
         }
     }
 
-    /// Wakes a payer that has sleeping locks. Call it when the payer's seq or balance changes,
+    /// Wakes a payer that has locks in the store. Call it when the payer's seq or balance changes,
     /// because a locked payment may then be ready.
     pub(crate) fn wake_if_sleeping(&mut self, cx: &mut Cx<'_>, payer: Address) {
         if self.has_stored(&payer) {
@@ -97,7 +102,7 @@ impl Locks {
     }
 
     /// Deletes a payer's locks on slots that cuts have passed. Returns the lowest seq that still
-    /// has one in the store.
+    /// has a lock in the store.
     fn delete_passed(&mut self, cx: &mut Cx<'_>, payer: Address) -> Option<Seq> {
         let mut from = self.has_stored(&payer).then_some(Slot { payer, seq: Seq(0) })?;
         while let Some(slot) =
@@ -127,14 +132,15 @@ impl Certify {
     }
 
     /// Handles the timeout of a batch's locks. Requests the certificate if a locked payment still
-    /// lacks one, and wakes the payers whose locked payments are not applied yet.
+    /// lacks one, and wakes the payers whose locked payments are not applied yet. Also broadcasts
+    /// our applied record if its payments are not final yet.
     pub(crate) fn on_locks_timer(
         &mut self,
         cx: &mut Cx<'_>,
         fetcher: &mut Fetcher,
         digest: Digest,
     ) {
-        self.spread_applied(cx, &digest);
+        self.rebroadcast_applied(cx, &digest);
         let Some(state) = self.batches.get(&digest) else { return };
         let open = state.locked.without(&state.applied_here).without(&state.passed);
         if !open.is_subset(&state.certified) {
@@ -145,20 +151,21 @@ impl Certify {
             .for_each(|(_, _, slot)| self.locks.wake(cx, slot.payer));
     }
 
-    /// Puts the locked payments of all awake payers into the mempool, as far as they are ready. A
-    /// payer with none ready falls asleep.
+    /// Retries the locked payments of all awake payers, and lets the payers with nothing left to do
+    /// sleep. Rearms the timer if any payer stays awake.
     pub(crate) fn on_relock_timer(&mut self, cx: &mut Cx<'_>) {
         let mut awake = self.locks.awake.clone();
-        awake.retain(|payer, since| self.relock(cx, *payer, *since));
+        awake.retain(|payer, since| self.retry_locked(cx, *payer, *since));
         if let Some(first) = awake.keys().next() {
             cx.arm(cx.id.jitter(&Digest(first.0), cx.wait_us(Wait::Lock)), Timer::Relock);
         }
         self.locks.awake = awake;
     }
 
-    /// Puts one payer's locked payments into the mempool, as far as they are next in line and
-    /// funded. Returns whether the payer stays awake. `since` is the payer's seq in `Locks::awake`.
-    fn relock(&mut self, cx: &mut Cx<'_>, payer: Address, since: Seq) -> bool {
+    /// Puts one payer's locked payments into the mempool, starting at the payer's next seq and
+    /// stopping at the first payment that is not funded. Returns whether the payer stays awake.
+    /// `since` is the payer's value in `Locks::awake`.
+    fn retry_locked(&mut self, cx: &mut Cx<'_>, payer: Address, since: Seq) -> bool {
         let live = cx.ledger.account(&payer).unwrap_or_default();
         // In two cases the payer stays awake even if none of its payments is ready:
         //
@@ -196,7 +203,7 @@ impl Certify {
         stays_awake
     }
 
-    /// The payment that is locked at a slot, in memory or in the store.
+    /// Returns the payment that is locked at a slot, in memory or in the store.
     fn locked_payment(
         &self,
         reader: &dyn Reader,
@@ -204,7 +211,7 @@ impl Certify {
     ) -> Option<(SignedPayment, PaymentId)> {
         let payment = match self.slots.get(slot) {
             Some(entry) => self.payment_at(reader, slot, |id| entry.lock == Some(*id))?,
-            None => self.locks.sleeping(reader, slot)?,
+            None => self.locks.stored_payment(reader, slot)?,
         };
         let id = payment.payment.id();
         Some((payment, id))

@@ -1,8 +1,15 @@
 //! The gateway's mempool: the payments that it has admitted and not yet applied, by payer and seq.
+//! `gateway.rs` adds the payments and makes batches of them.
 //!
-//! A payment is *held* while it cannot be batched because an earlier seq or its funds are missing.
-//! Held payments have a limit of their own, so that they cannot crowd out the others. The *line* is
-//! the queue of payers that may have something to batch.
+//! The *line* is a FIFO queue of the payers that may have payments ready for a batch. The gateway
+//! serves the payers in that order.
+//!
+//! A payment is *held* while it cannot be batched, because an earlier payment of its payer or its
+//! funds are missing. Held payments have a limit of their own, so that they cannot crowd out the
+//! others.
+//!
+//! The mempool's capacity adapts to how fast it drains. In all methods, `max` is the configured
+//! upper limit of that capacity.
 
 use crate::table::Table;
 use crate::timeouts::{RoundTrip, Wait};
@@ -19,6 +26,7 @@ pub(crate) struct Pending {
     pub(crate) since: u64,
     /// The earliest time at which the payment may be batched again.
     pub(crate) not_before: u64,
+    /// How often the payment has missed its quorum. It determines the backoff before a retry.
     pub(crate) tries: u32,
     /// Whether the payment is in one of our batches that is still collecting votes.
     pub(crate) in_batch: bool,
@@ -46,31 +54,34 @@ struct Queue {
 }
 
 impl Queue {
+    /// Returns `Ok` with the index of the payment at `seq`, or `Err` with the index to insert it
+    /// at.
     fn position(&self, seq: Seq) -> Result<usize, usize> {
         self.waiting.binary_search_by_key(&seq, |(seq, _)| *seq)
     }
 }
 
-/// The number of payments that the mempool admits however slowly it has been draining.
+/// The capacity that the mempool has at least, however slowly it has been draining.
 pub const ROOM_MIN: usize = 1_024;
 
-/// The number of payments that the mempool admits in a burst, if it was empty a moment ago. Such a
-/// burst does not delay anybody yet.
+/// Replaces `ROOM_MIN` as the minimum capacity if the mempool was empty a moment ago. This admits a
+/// short burst of payments, which does not delay anybody yet.
 pub const BURST_MAX: usize = 8_192;
 
 /// The number of extra payments that a full mempool admits from payers who have not paid recently.
 /// These extra places are called the reserve.
 pub const RESERVE: usize = 256;
 
-/// The length of the windows in which a [`Rate`] counts, in microseconds.
+/// The length of the time windows in which a [`Rate`] counts payments, in microseconds.
 const WINDOW_US: u64 = 100_000;
 
 /// A moving average of payments per second, over the last few tenths of a second up to the newest
 /// payment.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rate {
-    /// The number of the current window.
+    /// The number of the current time window: the time divided by `WINDOW_US`.
     window: u64,
+    /// The number of payments in the current time window.
     counted: u64,
     /// The payments per second before the current window.
     rate: u64,
@@ -83,10 +94,11 @@ impl Rate {
         if window != self.window {
             // Average the old rate with that of the finished window, and halve the result for each
             // empty window since.
-            let gone = u32::try_from(window.saturating_sub(self.window).saturating_sub(1))
+            let empty_windows = u32::try_from(window.saturating_sub(self.window).saturating_sub(1))
                 .unwrap_or(u32::MAX);
-            let seen = self.counted.saturating_mul(1_000_000 / WINDOW_US);
-            self.rate = (self.rate.saturating_add(seen) / 2).checked_shr(gone).unwrap_or(0);
+            let last_rate = self.counted.saturating_mul(1_000_000 / WINDOW_US);
+            self.rate =
+                (self.rate.saturating_add(last_rate) / 2).checked_shr(empty_windows).unwrap_or(0);
             (self.window, self.counted) = (window, 0);
         }
         self.counted = self.counted.saturating_add(1);
@@ -108,11 +120,12 @@ pub(crate) struct Mempool {
     /// while their votes are in flight.
     pub(crate) round_trip: RoundTrip,
     payers: Table<Address, Queue>,
+    /// The total number of payments, including held payments.
     payments: usize,
     /// The number of payments that count as held.
     held: usize,
-    /// Two times: when the mempool last contained nothing but held payments, and when the newest
-    /// payment arrived. Their difference is how long the mempool has been busy.
+    /// The start and the end of the current busy period. It starts when a payment arrives and the
+    /// mempool has only held payments or none. It ends with the newest arrival.
     busy: (u64, u64),
     /// The payers that may have something to batch, first come, first served.
     line: VecDeque<Address>,
@@ -123,9 +136,9 @@ pub(crate) struct Mempool {
 }
 
 impl Mempool {
-    /// Returns how many more payments the mempool admits, given its hard limit `max`. It admits
-    /// only as many as can drain within [`Wait::Queue`] at the current rate, because a longer queue
-    /// only delays everybody (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012).
+    /// Returns how many more payments the mempool admits. It admits only as many as can drain
+    /// within [`Wait::Queue`] at the current rate, because a longer queue only delays everybody
+    /// (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012).
     pub(crate) fn room(&self, max: usize) -> usize {
         self.room_beyond(max, 0)
     }
@@ -143,10 +156,10 @@ impl Mempool {
         self.held < max / 2
     }
 
-    /// Marks a payer's payments from `slot` on as held, because its queue has stalled there.
-    /// Returns the slots of those that exceed the limit on held payments, for the caller to give
-    /// up.
-    pub(crate) fn stop_at(&mut self, slot: &Slot, max: usize) -> Vec<Slot> {
+    /// Marks a payer's payments from `slot` on as held, because the payment at `slot` cannot be
+    /// batched. Once the limit on held payments is reached, payments that were never batched are
+    /// not marked. Their slots are returned, and the caller must drop those payments.
+    pub(crate) fn hold_from(&mut self, slot: &Slot, max: usize) -> Vec<Slot> {
         let Some(queue) = self.payers.get_mut(&slot.payer) else { return Vec::new() };
         let first = queue.position(slot.seq).unwrap_or_else(|behind| behind);
         let mut surplus = Vec::new();
@@ -162,24 +175,25 @@ impl Mempool {
         surplus
     }
 
-    /// Returns how many more payments fit if the limits are raised by `more`.
+    /// Returns how many more payments fit if the capacity is raised by `more`, which is either 0 or
+    /// the reserve.
     fn room_beyond(&self, max: usize, more: usize) -> usize {
         let wait_us = self.round_trip.wait_us(Wait::Queue);
-        let soon = self.departures.per_second().saturating_mul(wait_us) / 1_000_000;
+        let drainable = self.departures.per_second().saturating_mul(wait_us) / 1_000_000;
         // There are two limits. The first depends on how fast the mempool drains, and ignores held
         // payments because they delay nobody. The second is `max`, which counts all payments. Held
         // payments may use only part of `max`, so they cannot shut out payments that are ready.
-        let moving = self.payments.saturating_sub(self.held);
+        let not_held = self.payments.saturating_sub(self.held);
         let (since, newest) = self.busy;
-        let least = if moving == 0 || newest.saturating_sub(since) < wait_us {
+        let min_capacity = if not_held == 0 || newest.saturating_sub(since) < wait_us {
             BURST_MAX
         } else {
             ROOM_MIN
         };
-        let limit = usize::try_from(soon).unwrap_or(max).max(least).min(max);
+        let limit = usize::try_from(drainable).unwrap_or(max).max(min_capacity).min(max);
         limit
             .saturating_add(more)
-            .saturating_sub(moving)
+            .saturating_sub(not_held)
             .min(max.saturating_add(more).saturating_sub(self.payments))
     }
 
@@ -247,6 +261,8 @@ impl Mempool {
         since
     }
 
+    /// Removes and returns the payment at `slot`. If the payer is in the line, its empty queue
+    /// stays until `next_payer` reaches it.
     pub(crate) fn remove(&mut self, slot: &Slot) -> Option<Pending> {
         let queue = self.payers.get_mut(&slot.payer)?;
         let at = queue.position(slot.seq).ok()?;
@@ -290,7 +306,7 @@ impl Mempool {
 
     /// Pops the slot of a payment whose initial wait has ended by `now`. The payment may have left
     /// the mempool already.
-    pub(crate) fn waited(&mut self, now: u64) -> Option<Slot> {
+    pub(crate) fn pop_ended_wait(&mut self, now: u64) -> Option<Slot> {
         let (at, _) = self.waits.front()?;
         if *at > now {
             return None;

@@ -5,9 +5,16 @@
 //! payment is *final*, and the records form its *receipt*. Votes and records have one bit per
 //! payment.
 //!
-//! A batch is *live* while it is in memory. A *guest* is a live batch that is loaded only because
-//! the next cut names it. A cut *passes* a slot (payer, seq) when it moves the payer's next seq
-//! beyond it.
+//! A batch is *live* while it is in memory. A *guest* is a live batch that is loaded only so that
+//! the next cut can be checked and executed. This replica neither votes on a guest nor applies its
+//! payments ahead of that cut.
+//!
+//! A slot is *open* until a cut *passes* it, that is, moves the payer's next seq beyond it.
+//!
+//! Certificates and applied records can arrive before their batch. `Fetcher::hint` then schedules a
+//! request for the batch, and returns a buffer that keeps these early records.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::{BatchState, Certify, Need, Place, SlotState};
 use crate::context::Cx;
@@ -27,8 +34,11 @@ use smt_types::{
 use std::collections::BTreeMap;
 
 impl Certify {
-    /// Handles a certificate, which any node may have sent. Returns whether the cut in progress may
-    /// now be able to advance.
+    /// Handles a certificate, which any node may have sent. `need` tells whether the cut in
+    /// progress names the certificate's batch.
+    ///
+    /// Returns `true` if the votes were added to a live batch. The caller then tries to advance the
+    /// cut, which may have been waiting for them.
     pub(crate) fn on_certificate(
         &mut self,
         cx: &mut Cx<'_>,
@@ -43,6 +53,8 @@ impl Certify {
             self.merge_certificate(cx, certificate);
             self.settle(cx);
             if self.batches.get(&digest).is_none_or(|state| state.certified == known) {
+                // A gateway retransmits a certificate until it has our applied record, so answer a
+                // duplicate with that record.
                 cx.ignore(Ignored::Known);
                 send_applied(cx, from, &digest);
             }
@@ -56,7 +68,7 @@ impl Certify {
                 cx.ignore(Ignored::Unfit)
             }
             Some((batch, _)) if is_named && self.certifies_open(cx, &batch, &certificate) => {
-                self.take_guest(cx, digest, batch);
+                self.load_guest(cx, digest, batch);
                 self.merge_certificate(cx, certificate);
                 self.settle(cx);
                 return true;
@@ -91,7 +103,7 @@ impl Certify {
         batch: &Batch,
         certificate: &Certificate,
     ) -> bool {
-        self.names_open(
+        self.selects_open_slot(
             cx,
             batch,
             &certificate.certified(batch.header.count, cx.id.committee.quorum()),
@@ -99,7 +111,7 @@ impl Certify {
     }
 
     /// Returns whether `bits` selects a payment of `batch` whose slot no cut has passed.
-    pub(crate) fn names_open(&self, cx: &Cx<'_>, batch: &Batch, bits: &Bitmap) -> bool {
+    pub(crate) fn selects_open_slot(&self, cx: &Cx<'_>, batch: &Batch, bits: &Bitmap) -> bool {
         let slots = bits.iter().filter_map(|index| batch.payments.get(usize::from(index)));
         slots
             .map(|signed| signed.payment.slot())
@@ -112,17 +124,18 @@ impl Certify {
         for vote in certificate.votes() {
             self.merge_vote(cx, vote);
         }
-        self.keep_proof(cx, &certificate);
+        self.keep_extra_certificate(cx, &certificate);
         self.recount(cx, digest);
     }
 
-    /// Keeps a certificate if it certifies payments that the votes we have collected do not. From
-    /// then on, this replica serves it to peers along with those votes.
+    /// Keeps an extra certificate for a batch on which a Byzantine voter has cast two different
+    /// votes.
     ///
-    /// This happens if a Byzantine voter has sent us a different vote than the one in the
-    /// certificate. We count only the first vote of each voter, so such a voter could otherwise
-    /// stop the certificate from counting here.
-    pub(crate) fn keep_proof(&mut self, cx: &mut Cx<'_>, certificate: &Certificate) {
+    /// We count only the first vote that we receive from each voter. If `certificate` contains the
+    /// voter's other vote, it may certify payments that our count does not. In that case this
+    /// stores a certificate with the other vote, so that the payments count as certified here too
+    /// and we can prove that to peers.
+    pub(crate) fn keep_extra_certificate(&mut self, cx: &mut Cx<'_>, certificate: &Certificate) {
         let (quorum, me) = (cx.id.committee.quorum(), cx.me().replica);
         let Some(state) = self.batches.get_mut(&certificate.header) else { return };
         let (count, header) = (state.count(), &state.batch.header);
@@ -216,6 +229,7 @@ impl Certify {
         let Some(state) = batches.get(&digest).filter(|state| state.place == Place::Window) else {
             return;
         };
+        // Warm the CPU cache, unless the batch has only just been loaded, which did so already.
         if state.since < cx.now {
             state.prefetch(slots, cx.ledger);
         }
@@ -229,9 +243,9 @@ impl Certify {
                     entry.certified_at = entry.certified_at.or(Some((digest, index)))
                 }
                 Some(other) => {
-                    // Two payments are certified at one slot, which takes more faulty replicas than
-                    // the committee tolerates. Keep both as evidence, and stop voting and applying
-                    // at this slot.
+                    // Two payments are certified at one slot, which is possible only with more
+                    // faulty replicas than the committee tolerates. Keep both as evidence, and stop
+                    // voting and applying at this slot.
                     entry.forked = true;
                     forks.push((slot, other, id));
                     continue;
@@ -293,9 +307,9 @@ impl Certify {
             Ok(()) => {}
             Err(ApplyError::Unfunded { .. }) if planted(Bug::NegativeIntermediates) => {}
             Err(ApplyError::Unfunded { .. }) => {
-                // The voters saw enough funds, or they would have refused this payment. So an
-                // incoming payment is final at other replicas, but not here yet. This replica will
-                // learn of it from applied records or from the cut.
+                // The voters saw enough funds, or they would have refused this payment. So a
+                // payment to this payer is final at other replicas, but not here yet. Try again
+                // once applied records or a cut have credited the payer.
                 self.unfunded.insert(payer);
                 return false;
             }
@@ -340,8 +354,9 @@ impl Certify {
         let Some(state) = self.batches.get(digest) else { return };
         let (mut bits, gateway) = (state.applied_bits(), state.batch.header.gateway);
         if cx.right.is_closing && !planted(Bug::ApplyAfterClosing) {
-            // A closing committee signs only for slots that a cut has passed. Any other payment
-            // could become final without being in the committee's last cut.
+            // The committee is about to hand over to the next, so sign only for slots that a cut
+            // has passed. Any other payment could become final without being in the committee's
+            // last cut.
             bits = bits.both(&state.passed);
         }
         let grown = state.applied.get(&me).is_none_or(|before| !bits.is_subset(&before.bits));
@@ -349,8 +364,8 @@ impl Certify {
         if !has_new_bits || state.is_final_without_us(cx.id) || !cx.is_voting() {
             return;
         }
-        // Keep all bits of our previous record, even where a cut has since voided the slot (rule
-        // applied-stays).
+        // Keep all bits of our previous record, even where a cut has since voided the slot, because
+        // that record may have made payments final (rule "applied-stays" in protocol.md).
         if let Some(before) = state.applied.get(&me) {
             bits.join(&before.bits);
         }
@@ -378,9 +393,9 @@ impl Certify {
         self.merge_applied(cx, applied);
     }
 
-    /// Broadcasts our applied record of a batch whose payments are not all final yet, because the
-    /// batch's gateway may be gone.
-    pub(crate) fn spread_applied(&self, cx: &mut Cx<'_>, digest: &Digest) {
+    /// Broadcasts our applied record of a batch if some of its payments are not final yet. In a
+    /// triad the record first goes only to the gateway, which may have crashed.
+    pub(crate) fn rebroadcast_applied(&self, cx: &mut Cx<'_>, digest: &Digest) {
         let Some(state) = self.batches.get(digest) else { return };
         if let Some(own) =
             state.applied.get(&cx.me().replica).filter(|own| !own.bits.is_subset(&state.finals))
@@ -389,7 +404,9 @@ impl Certify {
         }
     }
 
-    /// Handles an applied record from a peer.
+    /// Handles an applied record from a peer. If the batch is live, the record counts towards
+    /// finality. If the batch has been evicted, the record is only stored for receipts. If the
+    /// batch is unknown, it is requested, unless the record is from a pruned epoch.
     pub(crate) fn on_applied(&mut self, cx: &mut Cx<'_>, fetcher: &mut Fetcher, applied: Applied) {
         if applied.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
@@ -428,8 +445,9 @@ impl Certify {
         }
     }
 
-    /// Adds an applied record to its live batch. Payments that it makes final are reported, and
-    /// their payees credited.
+    /// Adds an applied record to its live batch. For the payments that become final, this emits an
+    /// event and credits the payees. In a triad, a gateway then sends a final batch to the replica
+    /// that it did not ask to vote (`thrifty.rs`).
     pub(super) fn merge_applied(&mut self, cx: &mut Cx<'_>, applied: Applied) {
         let quorum = cx.id.committee.quorum();
         let digest = applied.header;
@@ -517,9 +535,9 @@ impl Certify {
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &Vote) {
         let stored = stored::batch(cx.reader, &vote.header).and_then(|(_, own)| own);
         if stored.is_none() && cx.is_number_deleted(vote.gateway, vote.number) {
-            // The vote was pruned, not lost: pruning deletes a vote together with the row of its
-            // batch number. The store may still have the batch, if the batch was received again
-            // after the pruning.
+            // The vote was pruned, not lost: pruning deletes a vote together with the stored record
+            // of its batch number. The store may still have the batch, if the batch was received
+            // again after the pruning.
             return;
         }
         let live = self.batches.get(&vote.header).and_then(|s| s.votes.get(&cx.me().replica));
@@ -538,9 +556,8 @@ pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
     let is_deleted = if planted(Bug::RetireForDeletedRecord) {
         mine.is_none() && applied.open_epoch <= stored::pruned(cx.reader)
     } else {
-        // The peer's record may have been pruned here even if the store has a record for this
-        // batch. After pruning, the batch may have been received again, and we may have signed a
-        // new record.
+        // Check for pruning even if the store has a record for this batch. We may have pruned the
+        // record that the peer holds, received the batch again, and signed a different record.
         stored::was_applied_deleted(cx.reader, applied.open_epoch)
     };
     if !is_deleted && mine.is_none_or(|mine| !applied.bits.is_subset(&mine.bits)) {
@@ -549,7 +566,7 @@ pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
 }
 
 /// Stores an applied record of a batch that is not live, for use in receipts. It replaces the
-/// signer's stored record only if it extends that one. Returns whether it was stored.
+/// signer's stored record only if it extends the stored record. Returns whether it was stored.
 pub(super) fn keep_applied(cx: &mut Cx<'_>, applied: &Applied) -> bool {
     let known = stored::applied_by(cx.reader, &applied.header, applied.replica);
     let is_new = known.is_none_or(|known| extends(applied, &known));
@@ -594,10 +611,12 @@ fn extends(applied: &Applied, before: &Applied) -> bool {
     before.bits.is_subset(&applied.bits) && applied.bits != before.bits
 }
 
-/// Returns the latest epoch whose cut can include the final payment at `index`.
+/// Returns the epoch by whose cut, at the latest, the final payment at `index` is in the shard's
+/// state.
 ///
 /// Each applied record carries its signer's *open epoch*, the first epoch for which the signer had
-/// not reported yet. A receipt uses the q records with the lowest open epochs among those that name
+/// not reported yet. The signer's report for that epoch will list the payment, unless an earlier
+/// cut includes it. A receipt uses the q records with the lowest open epochs among those that name
 /// the payment. The result is the highest of these q epochs.
 fn final_epoch<'a>(records: impl Iterator<Item = &'a Applied>, index: u16, quorum: usize) -> Epoch {
     let mut epochs: SmallVec<[Epoch; 9]> =

@@ -1,9 +1,13 @@
-//! An optimisation for a triad under load: the gateway requests a vote from only one voter, and
-//! sends the outcome to the other, *spared* replica afterwards (protocol.md 3.4).
+//! Saves the third vote in a triad under load (protocol.md 3.4).
 //!
-//! The gateway's vote and one more are a quorum, so a third would only cost a sync, two signatures
-//! and a message. The name "thrifty" is from Moraru et al., "There Is More Consensus in Egalitarian
-//! Parliaments", SOSP 2013.
+//! In a triad, the gateway's vote and one more are a quorum. A third vote would only cost a disk
+//! sync, two signatures and a message. So the gateway requests a vote from the faster of its two
+//! peers only. The other peer is *spared*: it gets the batch afterwards, with the proof that the
+//! payments are final. If the chosen voter is late or refuses a payment, the gateway asks the
+//! spared replica to vote after all.
+//!
+//! The name "thrifty" is from Moraru et al., "There Is More Consensus in Egalitarian Parliaments",
+//! SOSP 2013.
 
 use super::{BatchState, Certify};
 use crate::context::{Cx, Identity, Timer};
@@ -14,7 +18,8 @@ use smt_types::{Digest, ReplicaIndex};
 /// Every batch whose number is a multiple of this goes to both voters, to find the faster one.
 const PROBE_EVERY: u64 = 64;
 
-/// How much longer than twice its usual time the chosen voter may take, in microseconds.
+/// The chosen voter is late after twice the average response time plus this margin, in
+/// microseconds.
 const GRACE_US: u64 = 4_000;
 
 /// The replica that was not asked to vote on a batch of ours.
@@ -102,8 +107,10 @@ impl Certify {
         }
     }
 
-    /// Answers an applied record from a spared replica with our own, which completes its receipts.
+    /// Replies to a spared replica's first applied record with our own record.
+    ///
     /// A spared replica signs such a record only if part of the proof of finality did not reach it.
+    /// Its record and ours are a quorum, so our reply makes the payments final there too.
     pub(super) fn answer_spared(&self, cx: &mut Cx<'_>, applied: &Applied) {
         let state = self
             .batches

@@ -1,12 +1,18 @@
-//! The voter's role: it receives batches and casts at most one vote per (gateway, batch number),
-//! ever (protocol.md 3.3, 5.1).
+//! The voter's role: it receives batches and votes on their payments (protocol.md 3.3, 5.1).
 //!
-//! A vote has one bit per payment. Accepting a payment *locks* its slot (payer, seq) against any
-//! other payment, until a cut *passes* the slot by moving the payer's next seq beyond it.
+//! A gateway numbers its batches, and a voter votes at most once per (gateway, batch number), even
+//! across restarts. A vote has one bit per payment. It is sent with *advice*: unsigned reasons for
+//! the payments that the voter refuses.
 //!
-//! A batch is *live* while it is in memory. The *window* is the bounded set of live batches through
-//! which a replica votes and applies payments, and each gateway has an equal share of it. A batch
-//! that gets no place there, but that the cut in progress needs, is loaded as a *guest*.
+//! Accepting a payment *locks* its slot against any other payment. The lock lasts while the slot is
+//! *open*, which is until a cut *passes* the slot by moving the payer's next seq beyond it.
+//!
+//! A batch is *live* while it is in memory. The *window* is the bounded set of live batches whose
+//! payments a replica votes on and applies. Each gateway has an equal share of the window. If a
+//! batch gets no place there but the cut in progress needs it, it is loaded as a *guest*, which
+//! gets no vote.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::{BatchState, Certify, Need, Place};
 use crate::clocks::{Limit, Stamp};
@@ -29,13 +35,13 @@ use smt_types::{Address, Amount, Bitmap, Bounded, Digest, ReplicaIndex, Seq, Sig
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BatchOutcome {
     /// This replica has not voted on the batch yet. The batch enters the window, unless it is there
-    /// already, and gets our vote if we may sign one.
+    /// already, and gets our vote if we are allowed to sign.
     New,
     /// This replica has dealt with the same batch before, so it casts no new vote.
     Duplicate,
     /// The gateway has used this batch's number for another batch, or the number has been pruned so
     /// that we cannot tell. This replica may have voted on a batch with that number, so it must not
-    /// vote on this one (rule one-vote).
+    /// vote on this one (rule "one-vote" in protocol.md).
     Conflicting,
     /// The batch gets no place in the window, but the cut in progress needs it. It is loaded as a
     /// guest, without a vote.
@@ -60,13 +66,15 @@ enum NumberUse {
     ThisBatch,
     /// The number belongs to the batch with this header digest, so the gateway has equivocated.
     OtherBatch(Digest),
-    /// The number's row may have been pruned, so this replica may have voted on any batch with it.
+    /// The number is so old that its record may have been pruned. This replica cannot tell whether
+    /// it has voted on a batch with that number.
     Pruned,
 }
 
 /// A batch that has just been received, with what this replica knew about it beforehand.
 struct Received {
     batch: Batch,
+    /// The payments' ids and slots, and whether their signatures have been verified.
     payments: BatchPayments,
     digest: Digest,
     gateway: NodeId,
@@ -94,8 +102,9 @@ impl Certify {
         let number = self.number_use(cx, &batch.header, digest);
         match number {
             NumberUse::OtherBatch(other) => self.record_two_batches(cx, &batch, other),
-            // The batch has our own signature, but our store lacks it. This replica stops voting,
-            // but still handles the batch, because it must execute any cut that includes it.
+            // The batch has our own signature but is not in our store, so the store has lost data.
+            // This replica stops voting. It still handles the batch, because it must be able to
+            // execute a cut that includes the batch.
             NumberUse::Unused if gateway == cx.me() => cx.lost_record("a batch"),
             NumberUse::Unused | NumberUse::ThisBatch | NumberUse::Pruned => {}
         }
@@ -191,8 +200,8 @@ impl Certify {
             self.store_batch(cx, &digest, None);
         } else if may_vote {
             self.vote_on(cx, digest, gateway);
-            // If the batch was already final when its first copy arrived, we have not signed an
-            // applied record for it yet.
+            // Have `settle` check whether to sign an applied record. We skipped that record if an
+            // earlier copy of the batch arrived when the batch was final already.
             self.dirty.insert(digest);
         } else if is_first_copy {
             self.store_batch(cx, &digest, None);
@@ -211,7 +220,8 @@ impl Certify {
     }
 
     /// Ignores a batch that must not get a new vote, but counts the gateway's vote that came with
-    /// it. That vote may be new, because a copy that a peer passes on does not carry it.
+    /// it. That vote may be new, because a copy of the batch that a peer passes on comes without
+    /// the gateway's vote.
     fn ignore_batch(&mut self, cx: &mut Cx<'_>, digest: Digest, gateway_vote: Option<Vote>) {
         cx.ignore(Ignored::Known);
         if let Some(vote) = gateway_vote {
@@ -224,7 +234,7 @@ impl Certify {
     /// Loads a batch as a guest of the cut in progress. It gets no vote, now or later.
     fn on_needed_batch(&mut self, cx: &mut Cx<'_>, fetcher: &mut Fetcher, received: Received) {
         let Received { batch, digest, number, .. } = received;
-        self.take_guest(cx, digest, batch);
+        self.load_guest(cx, digest, batch);
         if number == NumberUse::Unused {
             self.store_number(cx, &digest);
         }
@@ -253,13 +263,13 @@ impl Certify {
         if is_used && !planted(Bug::RecomputeVote) {
             Some(Ignored::Known)
         } else if !is_wanted
-            && !self.names_open(cx, batch, &Bitmap::from_fn(batch.header.count, |_| true))
+            && !self.selects_open_slot(cx, batch, &Bitmap::from_fn(batch.header.count, |_| true))
         {
             // Cuts have passed all of the batch's slots, so it is of no use. If such batches were
             // admitted, a Byzantine replica could replay an honest gateway's old batches that we
             // have missed, and so fill that gateway's share of the window.
             Some(Ignored::Decided)
-        } else if self.is_overloaded(cx, batch.header.gateway) {
+        } else if self.is_window_full(cx, batch.header.gateway) {
             Some(Ignored::Full)
         } else {
             repeats_a_slot(batch).then_some(Ignored::Unfit)
@@ -286,7 +296,11 @@ impl Certify {
         need == Need::Decided || (is_claimed && is_certified())
     }
 
-    /// Makes a batch live and indexes its slots. It neither votes on the batch nor stores it.
+    /// Makes a batch live and indexes its payments by slot. It neither votes on the batch nor
+    /// stores it.
+    ///
+    /// The slots may have a history already. So this also reloads their stored locks, marks the
+    /// payments that are applied or in a cut, and detects contested slots.
     pub(crate) fn make_live(
         &mut self,
         cx: &mut Cx<'_>,
@@ -310,12 +324,14 @@ impl Certify {
             // A payment applied through another batch, or in a cut, counts as applied in this one
             // too.
             let passed = slot.seq < cx.ledger.cut_seq(&slot.payer);
+            // If a cut includes the payment, this is its batch, its index there and the cut's
+            // epoch.
             let joined = if passed { self.index.joined(cx.reader, &id) } else { None };
             if passed {
                 state.passed.set(index);
             }
             let entry = self.slots.entry(slot).or_default();
-            if let Some(locked) = self.locks.sleeping(cx.reader, &slot) {
+            if let Some(locked) = self.locks.stored_payment(cx.reader, &slot) {
                 entry.lock = Some(locked.payment.id());
             }
             entry.add_position((id, digest, index));
@@ -343,8 +359,8 @@ impl Certify {
         }
     }
 
-    /// Whether a gateway has used up its share of the window.
-    pub(crate) fn is_overloaded(&self, cx: &Cx<'_>, gateway: ReplicaIndex) -> bool {
+    /// Returns whether a gateway has used up its share of the window.
+    pub(crate) fn is_window_full(&self, cx: &Cx<'_>, gateway: ReplicaIndex) -> bool {
         let load = self.load.get(&gateway).copied().unwrap_or_default();
         load.batches >= cx.id.gateway_batches()
             || load.payments >= cx.id.share_of(cx.id.params.window_payments)
@@ -376,7 +392,7 @@ impl Certify {
     }
 
     /// Votes on a live batch. The batch and the vote are synced as one record before the vote is
-    /// sent.
+    /// sent. If the batch's stamp is too far in the future, the vote refuses all payments.
     pub(crate) fn vote_on(&mut self, cx: &mut Cx<'_>, digest: Digest, gateway: NodeId) {
         let Some(state) = self.batches.get(&digest) else { return };
         let header = state.batch.header.clone();
@@ -409,8 +425,8 @@ impl Certify {
             state.votes.insert(vote.replica, part);
         }
         if gateway != cx.me() {
-            let held = self.certificates_for(&digest, &advice, gateway);
-            self.send_vote(cx, gateway, vote, advice, &held);
+            let certified_in = self.certificates_for(&digest, &advice, gateway);
+            self.send_vote(cx, gateway, vote, advice, &certified_in);
         }
         self.recount(cx, digest);
     }
@@ -464,6 +480,7 @@ impl Certify {
         if is_void {
             return Err(VoteRefusal::SeqPassed(next));
         }
+        // A slot is frozen while a cut is deciding between two payments there.
         if self.is_frozen(&slot) {
             return Err(VoteRefusal::Frozen);
         }
@@ -488,7 +505,7 @@ impl Certify {
             return Err(VoteRefusal::SeqTooHigh(next));
         }
         // Never vote for two payments at one slot. Any two quorums share an honest voter, so this
-        // is what keeps both from being certified (rule lock).
+        // is what keeps both from being certified (rule "lock" in protocol.md).
         let is_other_locked = entry.and_then(|entry| entry.lock).is_some_and(|lock| lock != id);
         if is_other_locked && !planted(Bug::IgnoreLock) {
             return Err(conflict());
@@ -500,8 +517,11 @@ impl Certify {
         next.next().zip(rest).ok_or(VoteRefusal::Unfunded)
     }
 
-    /// Returns the batches that hold the certificates of the payments which we refused as already
-    /// certified. Payments that `to` is known to have applied are left out.
+    /// Returns the digests of the batches whose certificates the gateway `to` lacks.
+    ///
+    /// We refuse a payment of the batch `digest` if it is certified already, usually in another
+    /// batch. The gateway needs that certificate to apply the payment, unless its applied record
+    /// shows that it has done so.
     fn certificates_for(
         &self,
         digest: &Digest,
@@ -526,7 +546,8 @@ impl Certify {
         found
     }
 
-    /// Sends our vote to the gateway, followed by the batches in `certificates` with their votes.
+    /// Sends our vote to the gateway. Then sends each batch whose digest is in `certificates`, with
+    /// its certificate, to prove that payments which we refused are certified already.
     fn send_vote(
         &self,
         cx: &mut Cx<'_>,
@@ -562,14 +583,15 @@ impl Certify {
         // batch, and receiving that batch can make the peer resend a vote in turn. If two batches
         // share a payment and each explains a refusal in the other, they would be sent back and
         // forth for ever.
-        let again = cx.wait_us(Wait::Answer);
+        let interval_us = cx.wait_us(Wait::Answer);
         let due = self.batches.get_mut(digest).is_some_and(|state| {
-            let due = cx.now >= state.reasons_at.saturating_add(again);
+            let due = cx.now >= state.reasons_at.saturating_add(interval_us);
             state.reasons_at = if due { cx.now } else { state.reasons_at };
             due
         });
-        let held = if due { self.certificates_for(digest, &advice, gateway) } else { Vec::new() };
-        self.send_vote(cx, gateway, vote, advice, &held);
+        let certified_in =
+            if due { self.certificates_for(digest, &advice, gateway) } else { Vec::new() };
+        self.send_vote(cx, gateway, vote, advice, &certified_in);
     }
 
     /// Records evidence that a gateway has signed both `batch` and the batch `other` with one

@@ -4,6 +4,12 @@
 //! The proposer of a view merges a quorum (q) of *reports*, in which replicas list what they have
 //! applied, into the *value* of the cut. [`super::vote_keeper`] tracks the votes and views, and
 //! decides what they allow. This module validates values, and signs, stores and sends the records.
+//!
+//! A value *names* batches, credits and log entries by their digests. A replica proposes or
+//! prepares a value only once it has that data. `Cx::ask_soon` schedules requests for whatever is
+//! missing.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::EpochState;
 use super::value::{Held, check};
@@ -27,15 +33,16 @@ use smt_types::{Bounded, CutValue, Digest, LogHead, ReplicaIndex, Signature, Vie
 const REPORT_GRACE_US: u64 = 10_000;
 
 /// How long a proposer waits for further reports when they could complete the quorum for a new
-/// sequencer, a reconfiguration or a void slot, in microseconds. See `awaits_quorum`.
+/// sequencer, a reconfiguration (new keys, rules or budgets) or a void slot, in microseconds. See
+/// `awaits_quorum`.
 const QUORUM_GRACE_US: u64 = 2_000_000;
 
 /// A replica counts as up if it has sent a report within one epoch plus this time, in microseconds.
 const UP_US: u64 = 5_000_000;
 
 impl EpochState {
-    /// Returns whether the proposer should wait for more reports than those in `backed`, for which
-    /// it has all data.
+    /// Returns whether the proposer should wait for more reports than it has in `backed`. Those are
+    /// the reports whose batches and log entries it holds.
     ///
     /// Three outcomes need q reports that call for them: a new sequencer, a reconfiguration and a
     /// void slot. The proposer waits if its own report calls for such an outcome, and the missing
@@ -44,6 +51,8 @@ impl EpochState {
     fn awaits_quorum(&self, cx: &Cx<'_>, backed: &[&Report], log: &LogHead) -> bool {
         let Some(own) = self.reports.get(&cx.me().replica) else { return false };
         let committee = &cx.id.committee;
+        // Whether we can expect a report from a peer. A seat is *left out* if it is being replaced
+        // and has no vote on that.
         let is_up = |replica| {
             let reported_at = self
                 .reported_at
@@ -53,6 +62,8 @@ impl EpochState {
                 cx.now.saturating_sub(*at) <= UP_US.saturating_add(cx.id.params.epoch_us)
             })
         };
+        // Whether the reports that satisfy `agrees` are short of a quorum, but could still reach
+        // it. No report is expected from the replica `unlikely`.
         let awaits = |agrees: &dyn Fn(&Report) -> bool, unlikely: Option<ReplicaIndex>| {
             let may_agree = |replica: &ReplicaIndex| match self.reports.get(replica) {
                 Some(report) => agrees(report),
@@ -61,11 +72,14 @@ impl EpochState {
             backed.iter().filter(|report| agrees(report)).count() < committee.quorum()
                 && committee.indices().filter(may_agree).count() >= committee.quorum()
         };
-        // Do not wait for the sequencer's report. It may just have crashed, and it is the last to
-        // suspect itself anyway.
+        // Normally, do not wait for the sequencer to suspect itself. It may just have crashed, and
+        // its own timeout is the longest. Do wait if a reconfiguration is announced, because all
+        // reports then suspect it, or if repeated suspicions have raised the backoff (`patience`)
+        // to its maximum.
         let sequencer =
             Some(log.sequencer).filter(|_| self.announced.is_none() && log.patience < PATIENCE_MAX);
         let lists_all = |report: &Report| own.contested.iter().all(|slot| report.lists(slot));
+        // `doubt` means that a report suspects the sequencer.
         (own.doubt && awaits(&|report| report.doubt, sequencer))
             || (!own.contested.is_empty() && awaits(&lists_all, None))
             || own.approvals.iter().any(|approval| {
@@ -91,13 +105,14 @@ impl Parts {
             self.try_execute(cx);
             return;
         }
-        self.epoch.time_view(cx);
+        self.epoch.start_view_timeout(cx);
         self.try_propose(cx);
         self.try_prepare(cx);
     }
 
-    /// Proposes a value if this replica is the view's proposer and has q reports with their
-    /// certificates.
+    /// Proposes a value if this replica is the proposer of the current view and has not proposed
+    /// yet. If the view changes carry a prepared value, it must repeat that value. Otherwise it
+    /// builds a new value from at least q reports.
     fn try_propose(&mut self, cx: &mut Cx<'_>) {
         let (epoch, view, me) = (self.epoch.current(), self.epoch.keeper.view(), cx.me().replica);
         let may_sign = cx.is_voting() && !self.epoch.forked;
@@ -137,8 +152,8 @@ impl Parts {
             signature: Signature([0; 64]),
         };
         proposal.signature = cx.id.signer.sign(&proposal.digest());
-        // Sync the proposal first, so that after a restart this replica resends the same one and
-        // never gives its stamp to another value.
+        // Sync the proposal first, so that after a restart this replica resends the same proposal
+        // and never gives its stamp to another value.
         cx.write(stored::put(Column::Proposal, Vec::new(), &proposal));
         cx.sync();
         cx.broadcast(Message::Proposal(Box::new(proposal.clone())));
@@ -190,6 +205,8 @@ impl Parts {
         let reports: Vec<Report> = own.into_iter().chain(others).cloned().collect();
         let Some((mut value, chosen)) = epoch.best_value(cx, certify, links, &order.log, &reports)
         else {
+            // No quorum of reports gives a usable value. Check whether the reason is two payments
+            // at one slot, which proves a fork.
             if let Some(Err(error)) = epoch
                 .value_of(cx, certify, &order.log, &reports)
                 .map(|value| check(cx, certify, links, &value))
@@ -198,6 +215,8 @@ impl Parts {
             }
             return None;
         };
+        // Stamp the value above everything that it depends on, including its reports and the
+        // headers that prove its credits.
         let causes = epoch.causes(cx, held, &value).join(Stamp::new(value.lamport, value.dense));
         let causes = value
             .consumed
@@ -228,7 +247,7 @@ impl Parts {
             return;
         }
         for change in proposal.view_changes.iter() {
-            self.take_view_change(change.clone());
+            self.record_view_change(change.clone());
         }
         self.follow_views(cx);
         let Parts { certify, epoch, order, .. } = self;
@@ -261,27 +280,27 @@ impl Parts {
         }
         let voted = epoch.keeper.has_cast(view, Phase::Prepare);
         let Some(proposal) = epoch.proposals.get(&view).filter(|_| !voted) else { return };
-        // Every payment message triggers this function. While a batch is still missing, one look-up
-        // is enough to return early.
+        // This function runs after every batch, vote and certificate. So return early and cheaply
+        // if the batch that was missing last time is still missing.
         if let Some((of, lacking)) = &epoch.lacking
             && *of == view
-            && !certify.holds_entry(lacking)
+            && !certify.holds_batch_bits(lacking)
         {
             return;
         }
         if stored::cut_vote(cx.reader, number, view, Phase::Prepare).is_some() {
             return;
         }
-        let lacking = proposal.value.bits.iter().find(|entry| !certify.holds_entry(entry));
+        let lacking = proposal.value.bits.iter().find(|entry| !certify.holds_batch_bits(entry));
         epoch.lacking = lacking.map(|entry| (view, entry.clone()));
         let has_all_batches = epoch.lacking.is_none();
         if !has_all_batches {
             return;
         }
-        // If the proposal *vouches* for credits, which means it proves that an honest replica has
-        // verified them, it is enough to have fetched them. They are not checked against our header
-        // of their source shard, because a faulty source could give each replica a different
-        // header.
+        // Normally we accept credits only if we have a header of the sending shard that proves
+        // them. But a faulty shard could give each replica a different header. So if the proposal
+        // *vouches* for the credits, by proving that an honest replica has verified them, it is
+        // enough to have fetched them.
         let stamp = Stamp::new(proposal.value.lamport, proposal.value.dense);
         let has_credits = |point| match epoch.vouches(cx.id, proposal, point) {
             true => links.has_fetched(point),
@@ -316,8 +335,8 @@ impl Parts {
         self.cast(cx, view, Phase::Prepare, value);
     }
 
-    /// Signs, stores and broadcasts a cut vote. A replica must never cast two for one (epoch, view,
-    /// phase).
+    /// Signs, stores and broadcasts a cut vote. A replica must never cast two votes for the same
+    /// (epoch, view, phase).
     fn cast(&mut self, cx: &mut Cx<'_>, view: View, phase: Phase, value: Digest) {
         let (epoch, me) = (self.epoch.current(), cx.me().replica);
         let mut vote = CutVote {
@@ -340,6 +359,8 @@ impl Parts {
     /// Handles a cut vote from a peer.
     pub(crate) fn on_cut_vote(&mut self, cx: &mut Cx<'_>, from: NodeId, vote: CutVote) {
         if vote.replica == cx.me().replica {
+            // A peer has sent our own vote back. If the store lacks the vote and has not pruned it,
+            // the store has lost data.
             cx.ignore(Ignored::Own);
             let is_missing =
                 stored::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase).is_none();
@@ -389,10 +410,8 @@ impl Parts {
         if prepared.has_moved {
             self.epoch.begin_view(cx);
         }
-        if prepared.may_commit
-            && cx.is_voting()
-            && stored::cut_vote(cx.reader, epoch, view, Phase::Commit).is_none()
-        {
+        let has_committed = || stored::cut_vote(cx.reader, epoch, view, Phase::Commit).is_some();
+        if prepared.may_commit && cx.is_voting() && !has_committed() {
             self.cast(cx, view, Phase::Commit, value);
         }
     }

@@ -1,12 +1,19 @@
-//! Reconfigurations: new keys for a seat, new rules or new budgets (protocol.md 10).
+//! Reconfigures a running shard: new keys for a seat, new rules or new budgets (protocol.md 10).
 //!
-//! Operators *approve* a reconfiguration, and their replicas list it in their reports. A cut with a
-//! quorum (q) of such reports *announces* it, and it takes effect after the following cut. New keys
-//! make a new committee, so that following cut is then the old committee's *closing* cut. Its
-//! certified header and the new keys form the *hand-over*, which proves the change to other shards.
+//! 1. Node operators *approve* a reconfiguration, and their replicas list it in their reports.
+//! 2. A cut with a quorum (q) of such reports *announces* the reconfiguration.
+//! 3. The reconfiguration takes effect after the following cut.
 //!
-//! New rules begin with a new term of the log. Replicas run entries ahead of cuts, so only a
-//! position in the log is the same moment for all of them.
+//! New keys make a new committee. The cut of step 3 is then the old committee's last, and is called
+//! its *closing* cut. That cut's certified header and the new keys form the *hand-over*, which
+//! proves the change to other shards.
+//!
+//! All replicas must switch to new rules at the same log entry, but they normally run entries ahead
+//! of the cuts. So every report for the cut of step 3 suspects the sequencer (`Report::doubt`).
+//! That ends the sequencer's term, and no replica runs an entry beyond that cut under the old
+//! rules.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::EpochState;
 use crate::context::{Cx, Identity, Timer};
@@ -25,14 +32,14 @@ use smt_types::{
     Succession, View,
 };
 
-/// The furthest that the cut after a closing one may have to be stamped ahead of the wall clock, in
-/// microseconds. That cut must be stamped in the next round of the global cut, so replicas delay
-/// their reports until the next round is this near.
-const LIFT_US: u64 = 1_000_000;
+/// How long before the end of a closing header's round replicas may report for the next cut, in
+/// microseconds. That cut must be stamped in a later round (see `closing_round_end`), so this
+/// limits how far its stamp is ahead of the wall clock.
+const REPORT_LEAD_US: u64 = 1_000_000;
 
 impl EpochState {
     /// Returns whether `approval` can be announced now: no other reconfiguration is in progress,
-    /// and this one has not been made yet.
+    /// and `approval` has not taken effect already.
     fn applies(&self, cx: &Cx<'_>, approval: &Reconfiguration) -> bool {
         if self.announced.is_some() && !planted(Bug::AnnounceTwice) {
             return false;
@@ -53,8 +60,9 @@ impl EpochState {
         approvals
     }
 
-    /// Returns the reconfiguration that a cut of `reports` announces: of those that q reports
-    /// approve, the one with the smallest encoding.
+    /// Returns the reconfiguration that a cut of `reports` announces, which needs the approval of q
+    /// reports. If several qualify, the one whose encoding sorts first is chosen, so that all
+    /// replicas agree.
     pub(super) fn announcement<'a>(
         &self,
         cx: &Cx<'_>,
@@ -73,13 +81,15 @@ impl EpochState {
         passed.min_by_key(|approval| approval.to_bytes()).cloned()
     }
 
-    /// The seat that is being replaced, from the announcement until the next committee takes over.
+    /// Returns the seat that is being replaced, from the announcement until the next committee
+    /// takes over.
     pub(super) fn replaced(&self) -> Option<ReplicaIndex> {
         self.announced.as_ref()?.seat()
     }
 
-    /// Returns the seat whose records do not count in this epoch. In a triad, that is the seat that
-    /// is being replaced (rule left-out).
+    /// Returns the *left-out* seat, whose signatures do not count in this epoch. Only a triad has
+    /// one: the seat that is being replaced. Otherwise a thief of that seat's key could form a
+    /// quorum with a replica that has been offline (rule "left-out" in protocol.md).
     pub(super) fn left_out(&self, id: &Identity) -> Option<ReplicaIndex> {
         if planted(Bug::LeaveOutOfNine) {
             self.replaced()
@@ -88,13 +98,14 @@ impl EpochState {
         }
     }
 
-    /// Whether this replica's committee has made its last cut.
+    /// Returns whether this replica's committee has made its last cut. The newest header then names
+    /// another committee as the signer of the next header.
     pub(crate) fn is_closed(&self, id: &Identity) -> bool {
         self.header.next != id.committee.element()
     }
 
-    /// The proposer of a view of this epoch. A seat that is being replaced gives its turn to the
-    /// next one.
+    /// Returns the proposer of a view of this epoch. If that would be the seat that is being
+    /// replaced, the next view's proposer stands in.
     pub(super) fn proposer(&self, id: &Identity, view: View) -> ReplicaIndex {
         let usual = id.committee.proposer(self.current(), view);
         let next = || id.committee.proposer(self.current(), View(view.0.saturating_add(1)));
@@ -109,8 +120,8 @@ impl EpochState {
     }
 
     /// Returns whether a message relies on a vote or a view change that the left-out seat has
-    /// signed for this epoch.
-    pub(crate) fn rests_on_left_out(&self, id: &Identity, message: &Message) -> bool {
+    /// signed for this epoch. The caller ignores such a message.
+    pub(crate) fn relies_on_left_out(&self, id: &Identity, message: &Message) -> bool {
         let (Some(seat), epoch) = (self.left_out(id), self.current()) else { return false };
         let in_quorum =
             |quorum: &PhaseCertificate| quorum.votes.iter().any(|(voter, _)| *voter == seat);
@@ -138,8 +149,9 @@ impl EpochState {
         }
     }
 
-    /// Updates what this replica may still sign during a reconfiguration. Call it after a start, a
-    /// report and a cut.
+    /// Updates what this replica may still sign during a reconfiguration, and stops voting if this
+    /// release lacks the announced rules. Call it at startup, after signing a report, and after
+    /// executing a cut.
     pub(super) fn limit_signing(&self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
         cx.right.is_left_out = self.left_out(cx.id) == Some(me);
@@ -160,16 +172,19 @@ impl EpochState {
         id.succession.after(change, closing.next()?).ok()
     }
 
-    /// If the newest header is a closing one, returns the end of its round of the global cut. The
-    /// next header must be stamped after that, so that this round's global cut contains the closing
-    /// header.
+    /// Returns when the round of the global cut ends in which the newest header is stamped, in
+    /// microseconds. Returns `None` unless that header is a closing header.
+    ///
+    /// A global cut contains only each shard's newest header of the round. Proofs need the closing
+    /// header to follow the change of committee, so the next header must be stamped after this
+    /// time.
     pub(super) fn closing_round_end(&self, id: &Identity) -> Option<u64> {
         let round = round_us(id.params.epoch_us);
         let is_closing = self.header.is_closing() && !planted(Bug::SkipClosingHeader);
         is_closing.then(|| self.header.dense.time_us.div_ceil(round).saturating_mul(round))
     }
 
-    /// Whether this replica may sign its first report of this epoch now.
+    /// Returns whether this replica may sign its first report of this epoch now.
     pub(super) fn may_report(&self, cx: &Cx<'_>) -> bool {
         // The cut after a closing header must be stamped in the next round of the global cut. Wait
         // until that round is near, or the stamp would be far ahead of the wall clock. Do not wait
@@ -178,7 +193,7 @@ impl EpochState {
         let is_due = is_set_back
             || self
                 .closing_round_end(cx.id)
-                .is_none_or(|end| end <= cx.now.saturating_add(LIFT_US));
+                .is_none_or(|end| end <= cx.now.saturating_add(REPORT_LEAD_US));
         cx.is_voting()
             && !self.forked
             && !self.is_closed(cx.id)
@@ -196,9 +211,10 @@ impl Parts {
             return;
         }
         if shard == me.shard {
-            self.epoch.shown = self.epoch.shown.max(epoch);
+            self.epoch.newest_certified = self.epoch.newest_certified.max(epoch);
             self.epoch.note_claimed_epoch(cx, epoch);
-            // Trigger another step, which will find the hand-over in the store.
+            // Arm a timer only to trigger another `Replica::step`. That step can read the hand-over
+            // from the store, and switch to the next committee.
             cx.arm(1, Timer::Certify(epoch));
             let seat = hand_over.members.get(usize::from(me.replica.0));
             if epoch > self.epoch.decided
@@ -211,25 +227,26 @@ impl Parts {
             // In a large network, not all shards are adjacent to the shard that handed over, so
             // pass the hand-over on. A hand-over whose sender has a follower's id is not passed on.
             // It was fetched on request, so the other shards have it already.
-            spread(cx, &hand_over);
+            send_hand_over(cx, &hand_over);
         } else if from.shard != me.shard {
             // Each replica of the other shard sends the hand-over to its partner in our committee,
             // but the replaced seat sends nothing. Broadcast the hand-over, so that this seat's
             // partner gets it too.
             cx.broadcast(Message::HandOver(Box::new(hand_over.clone())));
         }
-        keep(cx, hand_over);
+        store_hand_over(cx, hand_over);
     }
 
-    /// Completes the hand-over after this replica's committee has made its last cut. Once the
-    /// closing header is certified, this sends the hand-over out and returns the shard's committees
-    /// including the next one.
+    /// Completes the hand-over after this replica's committee has made its last cut. Sends the
+    /// hand-over out, and returns the list of the shard's committees including the next one.
+    /// Returns `None` if the hand-over is not available yet.
     pub(crate) fn hand_over(&mut self, cx: &mut Cx<'_>) -> Option<Succession> {
         let (here, closing) = (cx.me().shard, self.epoch.decided);
         let mut hand_overs = stored::hand_overs(cx.reader, here);
         hand_overs.retain(|hand_over| hand_over.header.epoch <= closing);
         let certified = stored::header(cx.reader, here, closing);
         match (hand_overs.last().filter(|last| last.header.epoch == closing), certified) {
+            // The hand-over arrived first. Its signatures certify our closing header.
             (Some(HandOver { header, signatures, .. }), None) => {
                 let changes = stored::own_header(cx.reader, closing)?.changes;
                 let certified = CertifiedHeader {
@@ -239,13 +256,14 @@ impl Parts {
                 };
                 self.header_is_certified(cx, certified);
             }
+            // The closing header was certified first. Build the hand-over from that header.
             (None, Some(CertifiedHeader { header, signatures, .. })) => {
                 // A replica that has fetched this state from peers does not know the new keys, and
                 // requests the hand-over instead.
                 if let Some(next) = self.epoch.successor(cx.id, closing) {
                     let members = Bounded::truncated(next.members().to_vec());
                     let hand_over = HandOver { header, signatures, members };
-                    keep(cx, hand_over.clone());
+                    store_hand_over(cx, hand_over.clone());
                     hand_overs.push(hand_over);
                 }
             }
@@ -255,12 +273,13 @@ impl Parts {
         if succession.newest().since() <= cx.id.committee.since() {
             return None;
         }
-        spread(cx, succession.hand_overs().next_back()?);
+        send_hand_over(cx, succession.hand_overs().next_back()?);
         Some(succession)
     }
 
-    /// Resets all parts for the committee that has just taken over. The old committee's votes and
-    /// locks no longer count, but waiting payments and operations are kept.
+    /// Resets the state of payments, cuts, the log and requests for the committee that has just
+    /// taken over. The old committee's votes and locks no longer count, but waiting payments and
+    /// operations are kept.
     pub(crate) fn open_committee(&mut self, cx: &mut Cx<'_>) {
         cx.ledger.drop_live();
         cx.restore_misbehaviour();
@@ -277,15 +296,16 @@ pub(crate) fn replaced_with(closing: Epoch) -> String {
     format!("its key was replaced after epoch {closing}; it follows the shard")
 }
 
-/// Stores a hand-over, which is never pruned, and notifies the driver.
-fn keep(cx: &mut Cx<'_>, hand_over: HandOver) {
+/// Stores a hand-over, which is never pruned, and emits the event by which the node updates its
+/// roster.
+fn store_hand_over(cx: &mut Cx<'_>, hand_over: HandOver) {
     cx.write(stored::put_hand_over(&hand_over));
     cx.sync();
     cx.event(Event::HandOver(Box::new(hand_over)));
 }
 
 /// Sends a hand-over to our own committee, and to one replica of each adjacent shard.
-fn spread(cx: &mut Cx<'_>, hand_over: &HandOver) {
+fn send_hand_over(cx: &mut Cx<'_>, hand_over: &HandOver) {
     let (id, message) = (cx.id, Message::HandOver(Box::new(hand_over.clone())));
     if id.node.is_follower() {
         return;

@@ -1,14 +1,22 @@
 //! Executes a decided cut: applies its value to the ledger, derives the header, and moves on to the
 //! next epoch (protocol.md 4.5).
 //!
-//! The ledger hashes a large cut in *slices*, one per step, so that payments can proceed in
-//! between. A *closing* cut is the last one of a committee.
+//! A value *names* batches, credits and log entries by their digests. Execution starts once this
+//! replica has fetched them all and has run the log entries.
+//!
+//! Hashing a large cut is slow. So the ledger does that work in *slices*, one per call of
+//! `Replica::step`, and payments proceed in between. Meanwhile an `UnindexedCut` holds the cut's
+//! payments and credits. It is finally passed to the index by which queries find them.
+//!
+//! A *closing* cut is the last cut of a committee.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::OpenHeader;
 use crate::certify::{Certify, Place, Position, SlotState};
 use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
-use crate::index::{JoinedPayment, Owed};
+use crate::index::{JoinedPayment, UnindexedCut};
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::{Arrivals, Column, Joined, Known};
@@ -18,13 +26,13 @@ use smt_types::cut::Decision;
 use smt_types::hash::{self, Domain};
 use smt_types::{CutValue, Digest, Reconfiguration, SnapshotHeader};
 
-/// The shortest pause between two steps of executing a cut, in microseconds.
+/// The shortest pause between two slices of a cut, in microseconds.
 pub(super) const PACE_US: u64 = 2_000;
 
 /// The pause after a slice of a cut, in microseconds per account in the slice. It is longer than
 /// the slice itself takes, because all replicas execute a cut at the same time and payments would
 /// otherwise queue up.
-const REST_US: u64 = 4;
+const PAUSE_US_PER_ACCOUNT: u64 = 4;
 
 /// The payments that a value names.
 #[derive(Default)]
@@ -33,6 +41,7 @@ pub(super) struct Named<'a> {
     /// The position of each payment: an index into `batches`, and the payment's index in that
     /// batch.
     positions: Vec<(u16, u16)>,
+    /// The header digests of the value's batches.
     batches: Vec<Digest>,
 }
 
@@ -58,7 +67,8 @@ impl<'a> Named<'a> {
         Some(named)
     }
 
-    /// Returns what the index needs to know about a payment that the cut has included.
+    /// Adds the payee and the position, which the index needs, to a payment that the ledger has
+    /// included in the cut.
     fn joined(&self, joined: &Joined) -> Option<JoinedPayment> {
         let index = usize::try_from(joined.index).ok()?;
         let payee = self.payments.get(index)?.payment.payee;
@@ -72,7 +82,8 @@ impl<'a> Named<'a> {
 }
 
 impl Parts {
-    /// Handles a decision that a peer has sent.
+    /// Handles a decision that a peer has sent. A decision is a cut's value with a quorum of commit
+    /// votes. It is used only if it is for our next cut.
     pub(crate) fn on_decision(&mut self, cx: &mut Cx<'_>, decision: Decision) {
         if decision.value.epoch != self.epoch.current() || self.epoch.decision.is_some() {
             let is_early = decision.value.epoch > self.epoch.current();
@@ -84,8 +95,8 @@ impl Parts {
             return;
         }
         if decision.value.base != self.epoch.base {
-            // A quorum has built on a different previous cut than ours, which takes more faulty
-            // replicas than the committee tolerates.
+            // A quorum has built on a different previous cut than ours, which is possible only with
+            // more faulty replicas than the committee tolerates.
             self.epoch.diverge(cx, "a decided cut extends another past than this replica's");
             return;
         }
@@ -96,11 +107,11 @@ impl Parts {
     /// everything that it names.
     pub(super) fn decide(&mut self, cx: &mut Cx<'_>, decision: Decision) {
         for entry in decision.value.bits.iter() {
-            // A batch that has been evicted from memory may still be in the store.
+            // Reload a batch that has been evicted from memory, if it is still in the store.
             if !self.certify.batches.contains_key(&entry.header)
                 && let Some((batch, _)) = stored::batch(cx.reader, &entry.header)
             {
-                self.certify.take_guest(cx, entry.header, batch);
+                self.certify.load_guest(cx, entry.header, batch);
             }
         }
         cx.clocks.see_decision(&decision);
@@ -122,8 +133,9 @@ impl Parts {
             .decision
             .as_ref()
             .filter(|_| epoch.executing.is_none() && epoch.unknown_rules().is_none());
-        // Check the log first, because that is much cheaper. While the cut waits for the executor,
-        // every payment message triggers this function.
+        // Check that the cut's log entries have run (`cover`) before checking the batches, because
+        // that is much cheaper. While those entries are running, every batch, vote and certificate
+        // triggers this function.
         let waiting =
             waiting.filter(|decision| order.cover(cx, &decision.value) && is_here(&decision.value));
         let Some(Decision { value, .. }) = waiting else { return };
@@ -135,7 +147,7 @@ impl Parts {
             Ok(Arrivals { joined, paid, fees }) => {
                 let mut payments = Vec::with_capacity(joined.len());
                 payments.extend(joined.iter().filter_map(|joined| named.joined(joined)));
-                epoch.executing = Some(Owed::new(
+                epoch.executing = Some(UnindexedCut::new(
                     cx.me().shard,
                     value.epoch,
                     named.batches,
@@ -144,6 +156,7 @@ impl Parts {
                     paid,
                     fees,
                 ));
+                // Apply the change of rules or budgets that the previous cut has announced.
                 match epoch.announced {
                     Some(Reconfiguration::Rules(rules)) => cx.ledger.change_rules(rules),
                     Some(Reconfiguration::Budgets(budgets)) => cx.ledger.change_budgets(budgets),
@@ -152,8 +165,8 @@ impl Parts {
                 self.execute(cx);
             }
             Err(error) => {
-                // A quorum has decided a value that does not fit our state, which takes more faulty
-                // replicas than the committee tolerates.
+                // A quorum has decided a value that does not fit our state, which is possible only
+                // with more faulty replicas than the committee tolerates.
                 epoch.decision = None;
                 epoch.stop_cuts(cx, error.to_string());
                 epoch.diverge(cx, "a decided cut cannot be executed on this replica's state");
@@ -165,14 +178,14 @@ impl Parts {
     /// its header and begins the next epoch.
     pub(crate) fn execute(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
-        let Some(owed) = epoch.executing.take() else { return };
+        let Some(unindexed) = epoch.executing.take() else { return };
         let mut writes = Vec::new();
         let Some(snapshot) = cx.ledger.continue_cut(&mut writes) else {
-            epoch.executing = Some(owed);
+            epoch.executing = Some(unindexed);
             // A replica that is behind takes only the shortest pause.
             let slice =
                 if epoch.claimed > epoch.current() { 0 } else { cx.id.params.cut_slice as u64 };
-            cx.arm(slice.saturating_mul(REST_US).max(PACE_US), Timer::Execute);
+            cx.arm(slice.saturating_mul(PAUSE_US_PER_ACCOUNT).max(PACE_US), Timer::Execute);
             return;
         };
         let Some(decision) = epoch.decision.take() else { return };
@@ -209,18 +222,20 @@ impl Parts {
             links: changes.digest(),
             ..epoch.header.clone()
         };
-        let mut joined: Vec<(_, Position)> = Vec::with_capacity(owed.payments().len());
-        joined.extend(owed.positions());
-        certify.close_slots(cx, &owed);
+        // Update the state of the payments. Accounts that have received money may now be able to
+        // fund their own certified payments.
+        let mut joined: Vec<(_, Position)> = Vec::with_capacity(unindexed.payments().len());
+        joined.extend(unindexed.positions());
+        certify.close_slots(cx, &unindexed);
         certify.unlock(cx, value, &snapshot.displaced);
-        for credit in owed.credits() {
+        for credit in unindexed.credits() {
             let (id, epoch) = (credit.payment, value.epoch);
             cx.event(Event::Credited { id, payee: credit.payee, amount: credit.amount, epoch });
             certify.queue_for_apply(credit.payee);
         }
-        owed.paid().iter().for_each(|credit| certify.queue_for_apply(credit.payee));
-        owed.fee_account().into_iter().for_each(|account| certify.queue_for_apply(account));
-        certify.index.owe(cx, owed);
+        unindexed.paid().iter().for_each(|credit| certify.queue_for_apply(credit.payee));
+        unindexed.fee_account().into_iter().for_each(|account| certify.queue_for_apply(account));
+        certify.index.add_cut(cx, unindexed);
         certify.close_batches(cx, value);
         certify.note_passed(cx);
         cx.clocks.execute(cx.now, &decision);
@@ -243,6 +258,8 @@ impl Parts {
         epoch.sign_header(cx, OpenHeader { header, changes, signed: None, joined, since: cx.now });
         epoch.limit_signing(cx);
         if value.announced.is_some() {
+            // The change that this cut announces takes effect after the next cut, so start that at
+            // once.
             cx.arm(1, Timer::Report);
         }
         certify.settle(cx);
@@ -251,7 +268,7 @@ impl Parts {
         // So broadcast our records now.
         if cx.id.is_pair_enough() {
             for entry in value.bits.iter() {
-                certify.spread_applied(cx, &entry.header);
+                certify.rebroadcast_applied(cx, &entry.header);
             }
         }
         // Log entries may have been waiting for this cut, and the cut may have brought messages to
@@ -279,11 +296,12 @@ impl Parts {
 
 impl Certify {
     /// Marks the payments of an executed cut as certified, applied and credited at their slots.
-    fn close_slots(&mut self, cx: &mut Cx<'_>, owed: &Owed) {
-        for payments in owed.payments().chunks(PREFETCH_MAX) {
+    fn close_slots(&mut self, cx: &mut Cx<'_>, unindexed: &UnindexedCut) {
+        for payments in unindexed.payments().chunks(PREFETCH_MAX) {
             self.slots
                 .prefetch_values(payments.iter().map(|payment| &payment.slot), SlotState::touch);
             for JoinedPayment { slot, id, payee, .. } in payments {
+                // The money may fund a payment of the payee that we have voted for and must retry.
                 self.locks.wake_if_sleeping(cx, *payee);
                 let entry = self.slots.entry(*slot).or_default();
                 entry.certified.get_or_insert(*id);
@@ -313,8 +331,8 @@ impl Certify {
                 state.decided.join(&entry.bits);
                 state.decided_at = value.epoch;
                 if state.place != Place::Window {
-                    // The batch is in memory only for this cut, so an applied record for its
-                    // payments can be signed only now.
+                    // The batch was loaded only for this cut. We sign applied records for such a
+                    // batch only once its payments are in a cut, so queue it for signing now.
                     self.dirty.insert(entry.header);
                 }
             }

@@ -3,6 +3,10 @@
 //! Each replica computes the header of a cut by executing it. The header is *open* until a quorum
 //! (q) has signed it, and *certified* from then on. A *closing* header is the last one of a
 //! committee.
+//!
+//! To *publish* a header is to gossip it to the other shards of our triangle. A replica has
+//! *diverged* if a quorum has signed a different header than it computed, and it then stops
+//! signing.
 
 use super::{EpochState, OPEN_HEADERS_MAX, OpenHeader};
 use crate::context::{Cx, Timer};
@@ -17,7 +21,7 @@ use smt_types::message::{Message, NodeId};
 use smt_types::{Bounded, Digest, Epoch, PaymentId, SnapshotHeader, View};
 use std::collections::BTreeMap;
 
-/// How many epochs beyond the newest executed cut this replica keeps header signatures for.
+/// Peers' signatures are kept for headers up to this many epochs beyond our newest executed cut.
 const SIGNATURES_AHEAD: u64 = 4;
 
 impl EpochState {
@@ -29,7 +33,7 @@ impl EpochState {
             let signed = SignedHeader { header: open.header.clone(), signature };
             // Do not broadcast if this header or a later one is certified already. A replica that
             // still lacks the signature will request it.
-            if epoch > self.shown {
+            if epoch > self.newest_certified {
                 cx.broadcast(Message::HeaderSignature(Box::new(signed.clone())));
             }
             open.signed = Some(signed);
@@ -43,8 +47,8 @@ impl EpochState {
         // Sync the cut and its header as one record, so that a decided epoch is never decided again
         // after a crash.
         cx.sync();
-        // Certify in a separate step, because that reads the credits which this step has only just
-        // written.
+        // Count the signatures in a later `Replica::step`. Certifying the header sends out the
+        // cut's credits, which are read from the store, and a step cannot read its own writes.
         cx.arm(1, Timer::Certify(epoch));
         self.open_headers.insert(epoch, open);
         while self.open_headers.len() > OPEN_HEADERS_MAX {
@@ -78,9 +82,9 @@ impl EpochState {
             || Some(signature.replica) != self.left_out(cx.id)
     }
 
-    /// Handles two different certified headers of one epoch, which takes more faulty replicas than
-    /// the committee tolerates. Records evidence against each replica that signed both, and stops
-    /// the shard's cuts.
+    /// Handles two different certified headers of one epoch, which is possible only with more
+    /// faulty replicas than the committee tolerates. Records evidence against each replica that
+    /// signed both, and stops the shard's cuts.
     fn record_two_headers(
         &mut self,
         cx: &mut Cx<'_>,
@@ -100,8 +104,8 @@ impl EpochState {
         self.stop_cuts(cx, format!("two headers of epoch {} are certified", first.header.epoch));
     }
 
-    /// Publishes a certified header, unless this replica has meanwhile received it from another
-    /// one.
+    /// Publishes the certified header of `epoch`, unless another replica has meanwhile sent or
+    /// published it.
     pub(crate) fn on_publish_timer(&mut self, cx: &mut Cx<'_>, epoch: Epoch) {
         if self.unpublished.remove(&epoch)
             && let Some(header) = stored::header(cx.reader, cx.me().shard, epoch)
@@ -112,7 +116,8 @@ impl EpochState {
 }
 
 impl Parts {
-    /// Handles a peer's signature of a header of our shard.
+    /// Handles a peer's signature of a header of our shard. Keeps the signature until the header
+    /// has a quorum, and records evidence if its signer has signed two headers for one epoch.
     pub(crate) fn on_header_signature(
         &mut self,
         cx: &mut Cx<'_>,
@@ -193,7 +198,9 @@ impl Parts {
         self.header_is_certified(cx, certified);
     }
 
-    /// Handles a certified header of this or another shard.
+    /// Handles a certified header of this or another shard. Another shard's header goes to `Links`,
+    /// which tracks credits. A header of our shard either certifies the header that we have
+    /// computed, or shows that we are behind.
     pub(crate) fn on_header(&mut self, cx: &mut Cx<'_>, certified: CertifiedHeader) {
         let header = &certified.header;
         if header.shard != cx.me().shard {
@@ -212,7 +219,7 @@ impl Parts {
             return;
         }
         self.epoch.unpublished.remove(&header.epoch);
-        self.epoch.shown = self.epoch.shown.max(header.epoch);
+        self.epoch.newest_certified = self.epoch.newest_certified.max(header.epoch);
         cx.clocks.see_header(&certified);
         if header.epoch > self.epoch.decided {
             cx.ignore(Ignored::Early);
@@ -246,7 +253,7 @@ impl Parts {
             state.diverge(cx, "a quorum signed another header for a cut this replica executed");
             return;
         }
-        state.shown = state.shown.max(epoch);
+        state.newest_certified = state.newest_certified.max(epoch);
         let still_open = &state.open_headers;
         state.header_signatures.retain(|other, _| *other > epoch || still_open.contains_key(other));
         let key = stored::shard_number_key(cx.me().shard, epoch.0);
@@ -269,7 +276,8 @@ impl Parts {
             cx.arm(cx.wait_us(Wait::Publish), Timer::Publish(epoch));
         }
         if certified.header.is_closing() {
-            // Trigger another step, which makes the hand-over to the next committee.
+            // Arm a timer only to trigger another `Replica::step`, which hands over to the next
+            // committee.
             cx.arm(1, Timer::Certify(epoch));
         }
         self.links.push_credits(cx, &certified);

@@ -1,9 +1,13 @@
-//! Reports, in which each replica lists what the next cut should contain: above all, the payments
-//! that it has applied and that are in no cut yet (protocol.md 4.1).
+//! Signs this replica's reports, and handles the reports of its peers (protocol.md 4.1).
 //!
-//! A report also states whether its signer *suspects* that the log's sequencer has failed. Only a
-//! cut can replace the sequencer, so a suspicion triggers an *early cut*, which does not wait for
-//! the end of the epoch.
+//! In a report, a replica lists what the next cut should contain. Above all, these are the payments
+//! that it has applied and that are in no cut yet.
+//!
+//! A report also states whether its signer *suspects* that the log's sequencer has failed (the
+//! field `doubt`). Only a cut can replace the sequencer, so a suspicion triggers an *early cut*,
+//! which does not wait for the end of the epoch.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::execute::PACE_US;
 use super::value::Held;
@@ -24,21 +28,22 @@ use smt_types::message::{Message, NodeId};
 use smt_types::report::{CONTESTED_BYTES, Report};
 use smt_types::{Bounded, Canonical as _, Digest, Signature, SignedPayment};
 
-/// The most early cuts in a row. That is enough to skip several dead sequencers.
+/// The maximum number of early cuts in a row. That is enough to skip several dead sequencers.
 const EARLY_CUTS: u64 = 4;
 
-/// The time after which one more early cut is allowed, in microseconds.
+/// After a burst of `EARLY_CUTS`, one more early cut is allowed per this interval, in microseconds.
 const EARLY_CUT_US: u64 = 2_000_000;
 
 impl EpochState {
-    /// Returns whether the rate limit allows an early cut now, and if so counts one. The limit
-    /// exists because much data is retained for a fixed number of epochs. If a lasting suspicion
-    /// made epochs pass many times faster, that data would be deleted too soon.
+    /// Returns whether the rate limit allows an early cut now, and if so counts the cut against the
+    /// limit. The limit exists because much data is retained for a fixed number of epochs. If a
+    /// lasting suspicion made epochs pass many times faster, that data would be deleted too soon.
     fn take_early_cut(&mut self, now: u64) -> bool {
-        let paid_at = self.early_cuts_paid_at.max(now).saturating_add(EARLY_CUT_US);
-        let is_allowed = paid_at <= now.saturating_add(EARLY_CUTS * EARLY_CUT_US);
+        // This is a leaky bucket, stored as the time at which it will be empty again.
+        let drained_at = self.early_cuts_drained_at.max(now).saturating_add(EARLY_CUT_US);
+        let is_allowed = drained_at <= now.saturating_add(EARLY_CUTS * EARLY_CUT_US);
         if is_allowed {
-            self.early_cuts_paid_at = paid_at;
+            self.early_cuts_drained_at = drained_at;
         }
         is_allowed || planted(Bug::StormOfCuts)
     }
@@ -66,15 +71,16 @@ impl Parts {
         self.poll_epoch(cx);
     }
 
-    /// Signs, syncs and broadcasts our report for the current epoch and view. If one is stored
-    /// already, it is resent instead, because a replica must never sign two.
+    /// Signs, syncs and broadcasts our report for the current epoch and view. If such a report is
+    /// stored already, it is resent instead, because a replica must never sign two reports for one
+    /// view.
     pub(super) fn sign_report(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
         let (number, view, me) = (epoch.current(), epoch.keeper.view(), cx.me().replica);
         epoch.reported_at.insert(me, cx.now);
         if let Some(stored) = stored::report(cx.reader, number, view) {
             cx.broadcast(Message::Report(Box::new(stored.clone())));
-            epoch.take_report(stored);
+            epoch.record_report(stored);
             epoch.limit_signing(cx);
             certify.open_epoch = epoch.open_epoch(me);
             return;
@@ -110,17 +116,20 @@ impl Parts {
             approvals: Bounded::truncated(epoch.approvals(cx)),
             signature: Signature([0; 64]),
         };
+        // List all credits from other shards that the next cut could consume.
         report.sources =
             Bounded::truncated(links.offer(cx, epoch.header.supply, |_, held| held.last()));
         // Contested slots may take half of the report's remaining space. A committee's last cut
-        // decides none of them.
+        // decides no contested slots, so list none while a seat is being replaced.
         let room = Report::bytes_max(committee.quorum()).saturating_sub(report.to_bytes().len());
         let slots = if epoch.replaced().is_some() { 0 } else { room / 2 / CONTESTED_BYTES };
         report.contested = Bounded::truncated(certify.contested_slots(cx, slots));
+        // Raise the stamp to that of the other shards' headers that prove the listed credits.
         let headers = report.sources.iter().filter_map(|point| links.stamp(cx, point));
         Stamp { lamport: report.lamport, dense: report.dense } =
             headers.fold(Stamp::new(lamport, dense), Stamp::join);
         report.signature = cx.id.signer.sign(&report.digest());
+        // Stop voting and applying at the listed contested slots until the cut is executed.
         certify.freeze(&report);
         cx.write(stored::put(Column::Report, stored::view_key(number, view), &report));
         cx.sync();
@@ -129,13 +138,14 @@ impl Parts {
             epoch.last_report_at = cx.now;
             epoch.begin_view(cx);
         }
-        epoch.take_report(report);
+        epoch.record_report(report);
         epoch.limit_signing(cx);
         certify.open_epoch = epoch.open_epoch(me);
     }
 
-    /// Signs the first report of an epoch ahead of time in two cases: a reconfiguration has been
-    /// announced, or this replica suspects the sequencer, whom the cut may then replace.
+    /// Signs the first report of an epoch ahead of time in two cases: a change of keys, rules or
+    /// budgets has been announced, or this replica suspects the sequencer, whom the cut may then
+    /// replace.
     pub(crate) fn report_early(&mut self, cx: &mut Cx<'_>) {
         let may_report = self.epoch.may_report(cx) && self.epoch.decision.is_none();
         let suspects = |parts: &mut Parts| {
@@ -147,10 +157,13 @@ impl Parts {
         }
     }
 
-    /// Handles a report from a peer.
+    /// Handles a report from a peer. Keeps each peer's newest report for the next cut, and signs
+    /// our own report if enough peers have reported.
     pub(crate) fn on_report(&mut self, cx: &mut Cx<'_>, from: NodeId, report: Report) {
         let Parts { certify, epoch, .. } = self;
         if report.replica == cx.me().replica {
+            // A peer has sent our own report back. If the store lacks the report and has not pruned
+            // it, the store has lost data.
             cx.ignore(Ignored::Own);
             let is_missing = stored::report(cx.reader, report.epoch, report.view).is_none();
             if is_missing && !stored::was_deleted(cx.reader, report.epoch) {
@@ -188,7 +201,7 @@ impl Parts {
         }
         let newer = epoch.reports.get(&report.replica).is_none_or(|known| known.view < report.view);
         if newer {
-            epoch.take_report(report);
+            epoch.record_report(report);
             epoch.propose_at = 0;
         } else {
             cx.ignore(Ignored::Known);
@@ -215,13 +228,14 @@ impl Parts {
 impl Certify {
     /// Records evidence if a report omits a payment that it must list. A report must list a payment
     /// if no cut contains it yet, and the report's signer applied it before reporting. The signer's
-    /// applied record proves this if its `open_epoch` is not later than the report's epoch.
+    /// applied record proves that order: its `open_epoch` is the first epoch for which the signer
+    /// had not reported when it signed the record.
     fn check_omission(&self, cx: &mut Cx<'_>, report: &Report) {
         let omission = self.batches.iter().find_map(|(digest, state)| {
             let applied =
                 state.applied.get(&report.replica).filter(|a| a.open_epoch <= report.epoch)?;
-            // Search all entries, as the verification of evidence does, because a Byzantine replica
-            // may list a batch twice.
+            // Search the report's whole list of batches, because a Byzantine replica may list a
+            // batch twice. The code that verifies the evidence does the same.
             let lists = |batch: &Digest, index| {
                 report.bits.iter().any(|e| e.header == *batch && e.bits.get(index))
             };

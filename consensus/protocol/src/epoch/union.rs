@@ -1,5 +1,8 @@
-//! The union of the replicas' reports, which determines the payments of a cut (protocol.md 4.2). It
-//! is always a union of sets of payments, never of counts or sums.
+//! Merges the replicas' reports into the set of payments of a cut (protocol.md 4.2). The proposer
+//! uses this to build the cut's value, and the other replicas to check that value.
+//!
+//! A report lists its payments as one bitmap per batch. Replicas may have applied different
+//! payments of a batch, so the union is taken payment by payment, never over counts or sums.
 
 use smt_types::report::{BatchBits, Report};
 use smt_types::{BatchNumber, Bitmap, DenseTime, Digest, Lamport, ReplicaIndex};
@@ -16,7 +19,7 @@ pub struct Union {
     pub dense: DenseTime,
 }
 
-/// The union of reports. `None` if two of them disagree about the size of a batch.
+/// Returns the union of `reports`, or `None` if two of them disagree about the size of a batch.
 ///
 /// Order and repetition of reports do not matter.
 #[must_use]

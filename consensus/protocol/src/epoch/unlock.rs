@@ -1,10 +1,17 @@
-//! How a cut decides contested slots, at which a payer has signed two payments with one seq
-//! (protocol.md 5.2).
+//! Decides contested slots, at which a payer has signed two payments with the same seq (protocol.md
+//! 5.2).
 //!
-//! If a report contains a payment at the slot, the cut *keeps* that payment. Otherwise, if all
-//! reports list the slot as contested, the cut *voids* it, and the payer's seq moves on without a
-//! payment. Otherwise the slot *waits* for a later cut. Between its report and the cut, a replica
-//! *freezes* the slots that it has listed: it neither votes nor applies there.
+//! The outcome follows from the reports that a cut merges. The first matching rule applies:
+//!
+//! 1. If a report contains a payment at the slot, the cut *keeps* that payment.
+//! 2. If all reports list the slot as contested, the cut *voids* it: the payer's seq moves on
+//!    without a payment.
+//! 3. Otherwise the slot waits for a later cut.
+//!
+//! A payment must not become final while a cut is voiding its slot. So a replica *freezes* the
+//! slots that its report lists: it neither votes nor applies there until it has executed the cut.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use crate::certify::Certify;
 use crate::context::Cx;
@@ -16,9 +23,11 @@ use smt_types::report::{BatchBits, MAX_CONTESTED, Report};
 use smt_types::{Address, Bitmap, CutValue, Digest, PaymentId, Seq, Slot};
 use std::collections::BTreeMap;
 
-/// The set of slots that are taken by the payments in `bits`. All their batches must be in memory.
+/// The set of slots that the payments of a report or a cut occupy. All batches of those payments
+/// must be in memory.
 struct Taken<'a> {
     certify: &'a Certify,
+    /// The payments, as a bitmap for each batch's digest.
     bits: BTreeMap<&'a Digest, &'a Bitmap>,
 }
 
@@ -27,6 +36,7 @@ impl<'a> Taken<'a> {
         Taken { certify, bits: bits.iter().map(|entry| (&entry.header, &entry.bits)).collect() }
     }
 
+    /// Returns whether one of the payments is at `slot`.
     fn has(&self, slot: &Slot) -> bool {
         let named = |digest, index| self.bits.get(digest).is_some_and(|bits| bits.get(index));
         let entry = self.certify.slots.get(slot);
@@ -35,7 +45,7 @@ impl<'a> Taken<'a> {
         })
     }
 
-    /// The payer's next seq after the cut.
+    /// Returns the next seq that `payer` will have once these payments are added to the newest cut.
     fn next(&self, ledger: &dyn Ledger, payer: Address) -> Seq {
         let mut seq = ledger.cut_seq(&payer);
         while self.has(&Slot { payer, seq }) {
@@ -96,7 +106,7 @@ impl Certify {
             (entry.applied, entry.credited) = (None, false);
             // If the cut has voided the slot, leave the payment out of our new applied records. A
             // cut can undo a payment for another reason only if more replicas are faulty than the
-            // committee tolerates. Such a payment stays in our reports.
+            // committee tolerates. In that case the payment stays in our reports.
             let void = slot.seq < cx.ledger.cut_seq(&slot.payer);
             for (_, digest, index) in
                 entry.positions.iter().filter(|(other, _, _)| void && other == id)
@@ -111,7 +121,9 @@ impl Certify {
         }
     }
 
-    /// Marks a slot as void, and reports that for every payment known at it.
+    /// Marks a slot as voided by the cut of `value`, and lets its payer continue with the next seq.
+    /// Each payment at the slot is dropped from the mempool or recorded as void, and waiting
+    /// clients are notified.
     fn void(&mut self, cx: &mut Cx<'_>, slot: &Slot, value: &CutValue) {
         let next = cx.ledger.account(&slot.payer).unwrap_or_default().next_seq;
         self.give_up(cx, slot, Reject::Void { seq: slot.seq, next });

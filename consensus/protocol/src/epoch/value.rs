@@ -3,15 +3,17 @@
 //!
 //! A value names:
 //!
-//! - the cut's payments and void slots;
+//! - the cut's payments, as one bitmap per batch (`BatchBits`), and its void slots;
 //! - the last log entry that the cut includes;
 //! - the credits to consume from each *source* shard. A source's credits form a hash chain, and the
-//!   value names a *point* of it: a count of credits and the chain's digest there.
+//!   value names a *point* of it: the number of credits so far, and the chain's digest after them.
 //!
 //! The records that a value depends on, such as batches and log entries, are its *causes*. The
 //! value's stamp must be higher than all of theirs.
 //!
 //! A cut *passes* a slot (payer, seq) when it moves the payer's next seq beyond it.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::EpochState;
 use super::execute::Named;
@@ -33,10 +35,10 @@ use smt_types::{Bounded, CutValue, LogHead, LogPoint, ReplicaIndex, Slot, View};
 use std::collections::BTreeMap;
 
 impl Certify {
-    /// Returns whether this replica can confirm one batch entry of a report or value: it has the
-    /// batch under that gateway and number, the listed payments are certified, and no cut has
-    /// passed their slots.
-    pub(super) fn holds_entry(&self, entry: &BatchBits) -> bool {
+    /// Returns whether this replica can confirm the payments that a report or value lists for one
+    /// batch. That requires that the batch is in memory with the same gateway and number, the
+    /// listed payments are certified, and no cut has passed their slots.
+    pub(super) fn holds_batch_bits(&self, entry: &BatchBits) -> bool {
         self.batches.get(&entry.header).is_some_and(|state| {
             let header = &state.batch.header;
             (header.gateway, header.number) == (entry.gateway, entry.number)
@@ -69,16 +71,18 @@ pub(super) struct Held<'a> {
 }
 
 impl Held<'_> {
-    /// Returns whether a report can be used for a cut: this replica has all its batches and log
-    /// entries, and its stamp is not further ahead than they or the wall clock justify. Every
-    /// report goes through this check before it is used, however it arrived.
+    /// Returns whether a report can be used for a cut. This replica must have all batches and log
+    /// entries that the report names. And the report's stamp must not be far ahead of the wall
+    /// clock, unless the stamps of those records are equally far ahead.
+    ///
+    /// The proposer checks every report this way, however the report arrived.
     pub(super) fn backs(self, cx: &Cx<'_>, report: &Report) -> bool {
         let is_near = || {
             let limit = Limit::Report(self.causes(&report.bits, report.log));
             cx.clocks.check(cx.now, limit, Stamp::new(report.lamport, report.dense)).is_some()
         };
         self.order.log.proves(report.log)
-            && report.bits.iter().all(|entry| self.certify.holds_entry(entry))
+            && report.bits.iter().all(|entry| self.certify.holds_batch_bits(entry))
             && (is_near() || planted(Bug::JoinUncheckedStamp))
     }
 
@@ -93,7 +97,8 @@ impl Held<'_> {
     }
 }
 
-/// Checks that the ledger can execute a value.
+/// Checks that the ledger can execute a value. The caller must ensure that this replica has the
+/// value's batches and credits, because missing data is left out of the check.
 pub(super) fn check(
     cx: &Cx<'_>,
     certify: &Certify,
@@ -106,7 +111,7 @@ pub(super) fn check(
 }
 
 /// Returns whether a point of a source's chain of credits is *attested*, which means that more than
-/// n − q reports name it.
+/// n − q reports name it. n is the size of the committee, and q that of a quorum.
 ///
 /// At most n − q replicas may be faulty or down. So at least one of these reports is from an honest
 /// replica that stays up. That replica has verified and stored the credits, and others can fetch
@@ -225,9 +230,10 @@ impl EpochState {
         log: &Log,
         reports: &[Report],
     ) -> Option<(CutValue, Vec<Report>)> {
-        // First try a subset of the reports that voids more slots. That subset may contain a false
-        // report, and without it may no longer be a quorum. In that case, fall back to all reports.
-        let listing = self.prefer_listing(cx, certify, log, reports);
+        // First try a subset of the reports that voids more slots. This fails if a Byzantine report
+        // has to be left out of the subset and the rest are no quorum. In that case, fall back to
+        // all reports.
+        let listing = self.subset_voiding_more(cx, certify, log, reports);
         listing
             .and_then(|listing| self.largest_union(cx, certify, links, log, &listing))
             .or_else(|| self.largest_union(cx, certify, links, log, reports))
@@ -235,6 +241,8 @@ impl EpochState {
 
     /// Returns the union of all `reports` if it fits into a message and can be executed. Otherwise
     /// it picks reports greedily, in the given order, and returns their union if they are a quorum.
+    ///
+    /// The result is the value, and the reports that it merges.
     fn largest_union(
         &self,
         cx: &Cx<'_>,
@@ -279,7 +287,7 @@ impl EpochState {
     /// Looks for a subset of `reports` that voids more slots than all of them do. A slot is voided
     /// only if every report in the cut lists it, so it can help to leave out the reports that do
     /// not. Returns `None` if the remaining reports are not a quorum, or void no more slots.
-    fn prefer_listing(
+    fn subset_voiding_more(
         &self,
         cx: &Cx<'_>,
         certify: &Certify,
@@ -308,7 +316,10 @@ impl EpochState {
     }
 
     /// Returns the stamp that a value must exceed, not counting the headers that prove its credits.
+    /// It covers the value's batches and log entries, and the previous cut.
     pub(super) fn causes(&self, cx: &Cx<'_>, held: Held<'_>, value: &CutValue) -> Stamp {
+        // After a committee's last cut, the next cut must be stamped in a later round of the global
+        // cut.
         let round = Stamp::at(self.closing_round_end(cx.id).map_or(0, |end| end.saturating_add(1)));
         held.causes(&value.bits, value.log.end).join(self.stamp()).join(round)
     }

@@ -1,12 +1,17 @@
 //! View timeouts and view changes, which replace a proposer that fails to get the cut decided
 //! (protocol.md 4.4).
 //!
-//! Later views get more time, because the network may be slow. But that backoff must not delay
-//! recovery once a fault has ended. So it is capped, a replica retransmits its messages at a steady
-//! pace within a view, and it does not wait long for a proposer that is absent.
+//! Each view gets twice the time of the previous view, because the network may be slow. But long
+//! timeouts must not delay recovery once a fault has ended. Three rules ensure that:
+//!
+//! - The timeout is capped.
+//! - Within a view, a replica retransmits its messages at a steady pace.
+//! - A view whose proposer seems to be down gets only the timeout of the first view.
 //!
 //! A replica does not advance through views without a quorum, so replicas that come back after an
 //! outage meet in the same view.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::{EpochState, ViewTimer};
 use crate::context::{Cx, Timer};
@@ -20,13 +25,14 @@ use smt_types::cut::ViewChange;
 use smt_types::message::{Message, NodeId};
 use smt_types::{Canonical as _, CutValue, Epoch, Signature, View};
 
-/// The cap on a view's timeout, as a multiple of `view_timeout_us`. Up to this cap, each view gets
-/// twice the time of the one before. A Byzantine proposer can waste a view's whole timeout.
-const TIMES_MAX: u64 = 16;
+/// The cap on a view's timeout, as a multiple of `view_timeout_us`. It limits how much time a
+/// Byzantine proposer can waste.
+const TIMEOUT_FACTOR_MAX: u64 = 16;
 
-/// The cap on a view's timeout is never lower than this, in microseconds. This matters with short
-/// epochs, which have short timeouts although the network is no faster.
-const LONGEST_US_MIN: u64 = 8_000_000;
+/// If `TIMEOUT_FACTOR_MAX` gives a lower cap than this, in microseconds, this is the cap instead.
+/// That happens with short epochs, which have a short `view_timeout_us` although the network is no
+/// faster.
+const TIMEOUT_CAP_US_MIN: u64 = 8_000_000;
 
 /// The pause between two retransmissions, in microseconds per byte. It limits them to one megabit
 /// per second on each link.
@@ -39,14 +45,18 @@ impl EpochState {
         self.arm_view_timer(cx);
     }
 
+    /// Arms the view timer. In every view it fires at intervals of the first view's timeout, so
+    /// that `on_view_timer` can retransmit long before a later view times out.
     fn arm_view_timer(&mut self, cx: &mut Cx<'_>) {
         let wait = if planted(Bug::LongBackOff) { self.view_us(cx) } else { first_view_us(cx) };
         self.view_timer.due = cx.now.saturating_add(wait);
         cx.arm(wait, Timer::View(self.current(), self.keeper.view()));
     }
 
-    /// Starts the view's timeout once a quorum has reached the view.
-    pub(super) fn time_view(&mut self, cx: &mut Cx<'_>) {
+    /// Starts the view's timeout once this replica has reported and a quorum has reached the view.
+    /// No proposal is possible before then. View 0 has no view changes, so a quorum of reports
+    /// counts there.
+    pub(super) fn start_view_timeout(&mut self, cx: &mut Cx<'_>) {
         if self.view_timer.quorum_at.is_none()
             && self.reports.contains_key(&cx.me().replica)
             && (self.keeper.view() > View(0) || self.reports.len() >= cx.id.committee.quorum())
@@ -57,15 +67,21 @@ impl EpochState {
         }
     }
 
-    /// How long the current view may take, in microseconds.
+    /// Returns the timeout of the current view, in microseconds. It doubles with each view up to
+    /// the cap, unless the proposer has taken part in neither this view nor the previous view.
     fn view_us(&self, cx: &Cx<'_>) -> u64 {
         let view = self.keeper.view();
         let first = first_view_us(cx);
         let doubled = first.saturating_mul(1 << view.0.min(6));
         match self.keeper.is_present(self.proposer(cx.id, view)) {
             _ if planted(Bug::LongBackOff) => doubled,
-            true => doubled
-                .min(cx.id.params.view_timeout_us.saturating_mul(TIMES_MAX).max(LONGEST_US_MIN)),
+            true => doubled.min(
+                cx.id
+                    .params
+                    .view_timeout_us
+                    .saturating_mul(TIMEOUT_FACTOR_MAX)
+                    .max(TIMEOUT_CAP_US_MIN),
+            ),
             false => first,
         }
     }
@@ -108,14 +124,15 @@ impl EpochState {
     }
 }
 
-/// How long the first view of a cut may take, in microseconds.
+/// Returns how long the first view of a cut may take, in microseconds.
 fn first_view_us(cx: &Cx<'_>) -> u64 {
     cx.id.params.view_timeout_us.max(cx.wait_us(Wait::View))
 }
 
 impl Parts {
-    /// Moves to a higher view if the current one has timed out, and otherwise retransmits this
-    /// replica's messages.
+    /// Moves to a higher view if the current view has timed out or, in a triad, if a peer is ahead.
+    /// Otherwise retransmits this replica's messages. `number` and `view` are the epoch and the
+    /// view for which the timer was armed.
     pub(crate) fn on_view_timer(&mut self, cx: &mut Cx<'_>, number: Epoch, view: View) {
         let epoch = &mut self.epoch;
         let is_stale = (number, view) != (epoch.current(), epoch.keeper.view())
@@ -139,7 +156,7 @@ impl Parts {
             }
         }
         epoch.arm_view_timer(cx);
-        epoch.time_view(cx);
+        epoch.start_view_timeout(cx);
     }
 
     /// Enters `view`, and broadcasts a view change and a new report. The view change is a durable
@@ -159,7 +176,7 @@ impl Parts {
         cx.write(stored::put(Column::ViewChange, stored::view_key(epoch, view), &change));
         cx.sync();
         cx.broadcast(self.epoch.view_change_message(change.clone()));
-        self.take_view_change(change);
+        self.record_view_change(change);
         self.sign_report(cx);
         self.epoch.begin_view(cx);
         self.poll_epoch(cx);
@@ -174,6 +191,8 @@ impl Parts {
         value: Option<CutValue>,
     ) {
         if change.replica == cx.me().replica {
+            // A peer has sent our own view change back. If the store lacks it and has not pruned
+            // it, the store has lost data.
             cx.ignore(Ignored::Own);
             let is_missing = !stored::view_changes(cx.reader, change.epoch)
                 .iter()
@@ -189,12 +208,13 @@ impl Parts {
         if let Some(value) = value {
             self.epoch.values.insert(value.digest(), value);
         }
-        self.take_view_change(change);
+        self.record_view_change(change);
         self.follow_views(cx);
         self.poll_epoch(cx);
     }
 
-    pub(super) fn take_view_change(&mut self, change: ViewChange) {
+    /// Adds a view change to the tally, if it is for the cut in progress.
+    pub(super) fn record_view_change(&mut self, change: ViewChange) {
         if change.epoch == self.epoch.current() {
             self.epoch.keeper.take(change);
         }

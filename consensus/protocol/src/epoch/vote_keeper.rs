@@ -1,10 +1,16 @@
 //! One replica's tally of the votes and view changes for one cut, which determines what it may sign
 //! next (protocol.md 4.3, 4.4).
 //!
-//! A quorum (q) of prepare votes makes a value *prepared*, and q commit votes decide it. This
-//! module sees only digests, voters and views, but no values, disks or keys. Its caller verifies
-//! the inputs, and signs, stores and sends the outputs. There are two callers: the replica, and the
-//! simulator's search for forks.
+//! A quorum (q) of prepare votes makes a value *prepared*, and q commit votes decide it. If a view
+//! fails, each replica signs a *view change* to enter the next view. The view change carries the
+//! replica's highest *prepare quorum*: the q prepare votes of the latest view in which it knows a
+//! value to be prepared.
+//!
+//! This module sees only digests, voters and views, but no values, disks or keys. Its caller
+//! verifies the inputs, and signs, stores and sends the outputs. There are two callers: the
+//! replica, and the simulator's search for forks.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use crate::planted::{Bug, planted};
 use smt_types::cut::{CutVote, Phase, PhaseCertificate, ViewChange};
@@ -19,11 +25,14 @@ const VIEWS_AHEAD: u32 = 16;
 #[derive(Clone, Debug)]
 pub struct VoteKeeper {
     me: ReplicaIndex,
+    /// The number of replicas in the committee.
     size: usize,
     quorum: usize,
     view: View,
+    /// The voters' signatures, by view, phase and the digest of the value.
     votes: BTreeMap<(View, Phase, Digest), BTreeMap<ReplicaIndex, Signature>>,
     view_changes: BTreeMap<View, BTreeMap<ReplicaIndex, ViewChange>>,
+    /// The prepare quorum of the highest view, if any is known.
     prepared: Option<PhaseCertificate>,
 }
 
@@ -86,13 +95,13 @@ impl VoteKeeper {
         self.prepared = None;
     }
 
-    /// The view this replica is in.
+    /// Returns the view this replica is in.
     #[must_use]
     pub fn view(&self) -> View {
         self.view
     }
 
-    /// Returns the prepare quorum of the highest view that this replica knows one for.
+    /// Returns the known prepare quorum with the highest view.
     #[must_use]
     pub fn prepared(&self) -> Option<&PhaseCertificate> {
         self.prepared.as_ref()
@@ -104,7 +113,7 @@ impl VoteKeeper {
         view.0 <= self.view.0.saturating_add(VIEWS_AHEAD)
     }
 
-    /// Whether anybody has voted for a value.
+    /// Returns whether anybody has voted for a value.
     #[must_use]
     pub fn is_voted(&self, value: &Digest) -> bool {
         self.votes.keys().any(|(_, _, voted)| voted == value)
@@ -133,7 +142,8 @@ impl VoteKeeper {
         })
     }
 
-    /// Adds a vote, this replica's own included.
+    /// Counts a vote, which may be this replica's own. Returns whether its value now has a quorum,
+    /// or its voter has equivocated.
     pub fn count(&mut self, vote: CutVote) -> Counted {
         let other = self.votes.iter().find_map(|((view, phase, value), votes)| {
             let differs = *view == vote.view && *phase == vote.phase && *value != vote.value;
@@ -172,8 +182,8 @@ impl VoteKeeper {
         // If the quorum is of a higher view than ours, move up to that view. Otherwise our next
         // view change might be for a lower view, and could not carry this certificate.
         //
-        // We enter the view without sending a view change, and so promise nothing. That is safe,
-        // because the view's proposal relies only on the replicas that did send one.
+        // We enter the view without signing a view change. That is safe, because the view's
+        // proposal relies only on the replicas that did sign a view change.
         let has_moved = view > self.view;
         self.view = self.view.max(view);
         // A replica must not commit in a view that it has left, because its view change has already
@@ -185,9 +195,9 @@ impl VoteKeeper {
         }
     }
 
-    /// Returns the view to enter when the current one times out, or `None` while fewer than q
-    /// replicas have reached the current one. No replica moves on alone, so that those which come
-    /// back can catch up.
+    /// Returns the view to enter when the current view times out, or `None` while fewer than q
+    /// replicas have reached the current view. A replica never moves on alone, so that peers which
+    /// return from an outage can catch up with it.
     #[must_use]
     pub fn next_view(&self) -> Option<View> {
         // In a triad, a peer that is ahead may be the only one left to form a quorum with, so join
@@ -195,7 +205,7 @@ impl VoteKeeper {
         self.has_quorum().then(|| self.view.next().max(self.peer_ahead())).flatten()
     }
 
-    /// Whether q replicas have reached this view, this one included.
+    /// Returns whether q replicas, counting this replica, have reached the current view.
     #[must_use]
     pub fn has_quorum(&self) -> bool {
         self.view == View(0) || self.seen(self.view).len().saturating_add(1) >= self.quorum
@@ -208,12 +218,14 @@ impl VoteKeeper {
         self.seen(self.view).into_values().max().filter(|view| self.size == 3 && *view > self.view)
     }
 
-    /// Whether a replica has taken part in this view or the one before.
+    /// Returns whether `replica` seems to be up: it is this replica, or it has signed a vote or a
+    /// view change for the previous view or a later view.
     pub(crate) fn is_present(&self, replica: ReplicaIndex) -> bool {
         replica == self.me || self.seen(View(self.view.0.saturating_sub(1))).contains_key(&replica)
     }
 
-    /// The highest view, from `lowest` on, in which each other replica has been seen.
+    /// Returns the highest view for which each peer has signed a vote or a view change. Views below
+    /// `lowest` are ignored.
     fn seen(&self, lowest: View) -> BTreeMap<ReplicaIndex, View> {
         let changed = self.view_changes.range(lowest..);
         let changed =
@@ -236,9 +248,11 @@ impl VoteKeeper {
         self.prepared.clone()
     }
 
-    /// Records a view change, which may be this replica's own. Only a replica's first one for each
-    /// view counts.
+    /// Records a view change, which may be this replica's own. Only a replica's first view change
+    /// for each view counts.
     pub fn take(&mut self, change: ViewChange) {
+        // To bound memory, keep only one view change per replica among the views that are far
+        // ahead. Remove the replica's older view change there, and any view that is left empty.
         if !self.is_near(change.view) {
             if self.newest_change(change.replica).is_some_and(|newest| newest.view >= change.view) {
                 return;
@@ -251,8 +265,8 @@ impl VoteKeeper {
         self.view_changes.entry(change.view).or_default().entry(change.replica).or_insert(change);
     }
 
-    /// Returns a higher view that so many peers have reached that one of them is honest. This
-    /// replica should follow them.
+    /// Returns the highest view above ours that more peers have reached than can be faulty. At
+    /// least one of those peers is honest, so this replica should follow them.
     #[must_use]
     pub fn ahead(&self) -> Option<View> {
         let mut views: Vec<View> = self.seen(self.view).into_values().collect();
@@ -298,7 +312,7 @@ impl VoteKeeper {
         Some(highest.map_or(Opening::Free, |certificate| Opening::Bound(certificate.value)))
     }
 
-    /// The newest vote of a replica in a phase: view, value, signature.
+    /// Returns the newest vote of a replica in a phase, as (view, digest of the value, signature).
     pub(crate) fn newest_vote(
         &self,
         replica: ReplicaIndex,
@@ -310,19 +324,19 @@ impl VoteKeeper {
         })
     }
 
-    /// The newest view change of a replica.
+    /// Returns the newest view change of a replica.
     pub(crate) fn newest_change(&self, replica: ReplicaIndex) -> Option<&ViewChange> {
         self.view_changes.values().rev().find_map(|changes| changes.get(&replica))
     }
 
-    /// This replica's own view change to the view it is in.
+    /// Returns the view change with which this replica entered its current view, if it signed one.
     #[must_use]
     pub fn own_change(&self) -> Option<&ViewChange> {
         self.view_changes.get(&self.view).and_then(|changes| changes.get(&self.me))
     }
 
-    /// Restores, after a start, the view changes and votes that this replica has signed in this
-    /// epoch, and its highest stored prepare quorum.
+    /// Restores at startup the view changes and votes that this replica has signed in this epoch,
+    /// and its highest stored prepare quorum.
     pub(crate) fn restore(
         &mut self,
         changes: Vec<ViewChange>,

@@ -1,4 +1,5 @@
-//! The credits that have arrived from one source shard and that no cut has consumed yet.
+//! Fetches, verifies and stores the credits from one adjacent shard, the *source*, until a cut
+//! consumes them. `Links` keeps one `Inbox` for each source.
 //!
 //! Credits come in parcels that form a hash chain. A position in the chain is a *count*, the number
 //! of credits before it. A *point* is a count together with the chain's digest there. The *cursor*
@@ -8,8 +9,8 @@
 //! verified backwards from that end, which is called a *walk*. Each answer to a request brings a
 //! *stretch*, a run of consecutive parcels.
 //!
-//! From oldest to newest, the unconsumed credits fall into three groups. All three are in the
-//! store, however many credits there are.
+//! From oldest to newest, the unconsumed credits fall into three groups. All three groups are in
+//! the store, so memory use is bounded however many credits wait.
 //!
 //! 1. The credits that the next cut can consume. These are also *held* in memory. They are read
 //!    forwards from the store, checking that each parcel continues the previous one.
@@ -17,8 +18,12 @@
 //! 3. The credits that the current walk has verified so far. They follow after a gap, which the
 //!    walk is closing.
 //!
-//! A cut may also name a point that is not held. The credits up to that point are then verified
-//! backwards from it, and are kept separately in memory (`Fetched`).
+//! A cut may also name a point that is not held, for example because a dishonest source has signed
+//! two chains. If an honest replica is known to have verified that point, the point is *vouched*
+//! for and needs no header. A second walk then fetches the credits up to that point, and keeps them
+//! in memory (`Fetched`).
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use crate::clocks::Stamp;
 use crate::context::Cx;
@@ -33,8 +38,9 @@ use smt_types::report::SourceCount;
 use smt_types::{Canonical, Epoch, ShardAddress};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The most headers of a source whose stamps are kept. Beyond that, a new header replaces the
-/// previous one, whose credits it proves too.
+/// The maximum number of headers of a source whose stamps are kept. Beyond that, a new header
+/// replaces the newest header kept. No proof is lost, because a header also proves all earlier
+/// credits.
 const HEADERS_MAX: usize = 1024;
 
 /// How long a peer that has sent one stretch gets to send the next before other peers are asked, in
@@ -59,6 +65,8 @@ impl Proof {
 struct Walk {
     /// The count at the end of the chain.
     end: u64,
+    /// The point down to which the chain is verified. `Descent::take` returns the parcels of a
+    /// stretch that lead up to this point, and moves the point back to their start.
     descent: Descent,
     /// The time until which we wait for the peer that was last asked for the next stretch.
     awaited_until: u64,
@@ -69,7 +77,8 @@ impl Walk {
         Walk { end: descent.count, descent, awaited_until: 0 }
     }
 
-    /// The request for the next stretch, unless the walk has reached credit number `first`.
+    /// Returns the request for the next stretch, or `None` if the walk has come down to the count
+    /// `first`.
     fn ask(&self, source: ShardAddress, first: u64) -> Option<Ask> {
         (self.descent.count > first).then_some(Ask::Chain {
             source,
@@ -78,7 +87,7 @@ impl Walk {
         })
     }
 
-    /// Requests the next stretch from the peer that has sent the last one.
+    /// Requests the next stretch from `peer`, which has sent the previous stretch.
     fn continue_with(&mut self, cx: &mut Cx<'_>, peer: NodeId, source: ShardAddress, first: u64) {
         if let Some(ask) = self.ask(source, first) {
             self.awaited_until = cx.now.saturating_add(NEXT_STRETCH_US);
@@ -101,9 +110,11 @@ pub(super) struct Inbox {
     source: ShardAddress,
     /// The state of the channel as far as the newest cut has consumed it.
     cursor: Channel,
+    /// The parcels that the next cut can consume, oldest first.
     held: VecDeque<Parcel>,
     /// The headers whose credits are all stored, by the number of credits that each proves.
     headers: BTreeMap<u64, Proof>,
+    /// The current walk, and the header from which it started.
     walk: Option<(Walk, Proof)>,
     /// Where the next walk will start: the end of the chain according to the newest header that has
     /// not been walked yet.
@@ -146,7 +157,7 @@ impl Inbox {
         self.cursor
     }
 
-    /// The parcels that the next cut can consume, oldest first.
+    /// Returns the parcels that the next cut can consume, oldest first.
     pub(super) fn held(&self) -> impl Iterator<Item = &Parcel> {
         self.held.iter()
     }
@@ -167,7 +178,7 @@ impl Inbox {
         self.headers.range(count..).next().map(|(_, proof)| *proof)
     }
 
-    /// The highest count that is proven by a header whose stamp is acceptable.
+    /// Returns the highest count that is proven by a header whose stamp satisfies `is_acceptable`.
     pub(super) fn proven(&self, is_acceptable: impl Fn(Stamp) -> bool) -> Option<u64> {
         self.headers.iter().rfind(|(_, proof)| is_acceptable(proof.stamp)).map(|(count, _)| *count)
     }
@@ -196,7 +207,9 @@ impl Inbox {
         Some(parcels.iter().take_while(move |parcel| parcel.after().count <= count))
     }
 
-    /// Notes that a certified header of the source has this `outbox` for this shard.
+    /// Handles a certified header of the source. `outbox` is the end of the chain according to that
+    /// header. If it is beyond our credits, a walk starts from there once the current walk has
+    /// finished.
     pub(super) fn on_header(
         &mut self,
         cx: &mut Cx<'_>,
@@ -209,7 +222,8 @@ impl Inbox {
         self.advance(cx, &[]);
     }
 
-    /// Stores the parcels of a stretch that continue the walk. Returns whether there were any.
+    /// Stores the parcels of a stretch that continue the walk, and requests the next stretch from
+    /// their sender. Returns whether any parcels were stored.
     pub(super) fn take(&mut self, cx: &mut Cx<'_>, from: NodeId, stretch: &Stretch) -> bool {
         let mut has_taken = false;
         // Loop, because one stretch may contain the credits of several headers.
@@ -221,10 +235,11 @@ impl Inbox {
                 break;
             };
             if parcels.first().is_some_and(|parcel| parcel.before().count < stored)
-                || !self.are_fit(cx, parcels)
+                || !self.are_valid(cx, parcels)
             {
-                // The source has more faulty replicas than it tolerates. Abandon these credits
-                // before any cut of ours can name them.
+                // The source has certified a conflicting chain or invalid credits, so it has more
+                // faulty replicas than it tolerates. Abandon these credits before any cut of ours
+                // can name them.
                 self.walk = None;
                 self.advance(cx, &[]);
             } else {
@@ -304,16 +319,17 @@ impl Inbox {
             self.cursor = cx.ledger.cursor(self.source);
             self.headers.retain(|count, _| *count > point.count);
         }
-        // Load the next credits into memory, unless this step has stored parcels, which the reader
-        // cannot see yet. In that case, the next header or cut will load them.
+        // Load the next credits into memory, unless the current `Replica::step` has stored parcels,
+        // because a step cannot read its own writes. In that case, the next header or cut will load
+        // them.
         if self.stored_at != cx.now {
             self.advance(cx, &[]);
         }
     }
 
-    /// Returns whether an honest source could have sent these credits: each is well formed, and
-    /// this hop is on its route.
-    fn are_fit(&self, cx: &Cx<'_>, parcels: &[Parcel]) -> bool {
+    /// Returns whether an honest source could have sent these credits: each is well formed, and its
+    /// route leads from the source to this shard.
+    fn are_valid(&self, cx: &Cx<'_>, parcels: &[Parcel]) -> bool {
         let (routes, here) = (cx.id.network.routes, cx.me().shard);
         let mut credits = parcels.iter().flat_map(Parcel::credits);
         credits.all(|credit| routes.carries(self.source, here, credit) && credit.is_well_formed())
@@ -337,8 +353,9 @@ impl Inbox {
             .for_each(|parcel| cx.write(stored::put_parcel(Column::Inbox, self.source, parcel)));
     }
 
-    /// Finishes the walk if it has reached the stored credits, and starts the next one.
-    /// `just_stored` are the parcels that this step has written, which the reader cannot see yet.
+    /// Finishes the walk if it has reached the stored credits, and starts the next walk.
+    /// `just_stored` are the parcels that the current `Replica::step` has written. They cannot be
+    /// read from the store yet.
     fn advance(&mut self, cx: &mut Cx<'_>, just_stored: &[Parcel]) {
         let stored = self.stored();
         if let Some((walk, proof)) = self.walk.take_if(|(walk, _)| walk.descent.count <= stored)
@@ -365,11 +382,13 @@ impl Inbox {
     }
 
     /// Loads further stored parcels into memory, up to the furthest point that the next cut may
-    /// name.
+    /// name. Emits `Event::Incoming` for each of their payments to an account of this shard.
+    /// `just_stored` is as in `advance`.
     fn fill(&mut self, cx: &mut Cx<'_>, just_stored: &[Parcel]) {
-        let most = super::share(cx, self.source).saturating_add(MAX_PARCEL_CREDITS as u64);
+        let credits_max =
+            super::source_limit(cx, self.source).saturating_add(MAX_PARCEL_CREDITS as u64);
         let (end, here) =
-            (self.stored().min(self.cursor.count.saturating_add(most)), cx.me().shard);
+            (self.stored().min(self.cursor.count.saturating_add(credits_max)), cx.me().shard);
         let (prefix, from) = (
             stored::shard_key(self.source),
             stored::shard_number_key(self.source, self.tip().count),
@@ -387,7 +406,7 @@ impl Inbox {
                 });
             let Some(parcel) = parcel.filter(|parcel| parcel.before() == tip) else {
                 // The next parcel does not continue this chain, so the later headers belong to
-                // another one.
+                // another chain. Forget those headers.
                 return self.headers.retain(|count, _| *count <= tip.count);
             };
             for credit in parcel

@@ -1,5 +1,10 @@
-//! The backlog of final log entries that have not run yet. This module hands them to the executor
-//! as jobs, and limits how far the log may get ahead of it (protocol.md 9.4).
+//! The *backlog*: the log entries that are final but have not run yet (protocol.md 9.4).
+//!
+//! Entries run on the *executor*, which in a node is the programs thread. This module passes them
+//! to the executor in *jobs*, one job at a time. It also applies backpressure, so that the log
+//! cannot get far ahead of the executor. A *member* here is a replica of the committee.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::Order;
 use super::log::OPEN_MAX;
@@ -12,7 +17,7 @@ use std::collections::VecDeque;
 /// A member stops voting while this many final entries have not run.
 pub const BACKLOG_MAX: u64 = 32;
 
-/// The most entries in one job.
+/// The maximum number of entries in one job.
 const JOB_MAX: u64 = 256;
 
 /// The work that waits for the executor.
@@ -20,13 +25,14 @@ const JOB_MAX: u64 = 256;
 pub(super) struct Backlog {
     /// The job whose results are awaited.
     pub(super) job: Option<JobId>,
-    /// When the log became ready to run up to each position, as ascending (position, time) pairs.
-    /// Positions that have run are removed.
+    /// Pairs of a log position and the time at which all entries up to that position were final and
+    /// present here. They are in ascending order, and are removed once the position has run.
     ready: VecDeque<(u64, u64)>,
 }
 
 impl Order {
-    /// Hands the next final entries to the executor, unless it is busy.
+    /// Records when entries became ready to run, and passes the next entries to the executor unless
+    /// it is busy. The job stops before the first entry that has to wait for a cut.
     pub(super) fn execute_final_entries(&mut self, cx: &mut Cx<'_>) {
         let (ran, ready) = (cx.ledger.ran(), self.log.ready().position);
         let times = &mut self.backlog.ready;
@@ -51,7 +57,7 @@ impl Order {
         cx.effects.run = Some(Job { id, runner, entries });
     }
 
-    /// Whether the executor has a job.
+    /// Returns whether the executor has a job.
     pub(crate) fn is_running(&self) -> bool {
         self.backlog.job.is_some()
     }
@@ -91,8 +97,9 @@ impl Order {
     }
 }
 
-/// Returns whether an entry delivers messages from a cut that this replica has not executed yet
-/// (rule cut-first).
+/// Returns whether an entry delivers messages from a cut that this replica has not executed yet.
+/// Such an entry cannot run until that cut has put the messages into the state (rule "cut-first" in
+/// protocol.md).
 pub(super) fn waits_for_cut(cx: &Cx<'_>, entry: &Entry) -> bool {
     entry.needs_cut_after(cx.ledger.epoch()) && !planted(Bug::DeliverBeforeCut)
 }

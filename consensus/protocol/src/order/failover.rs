@@ -2,9 +2,14 @@
 //! (protocol.md 9).
 //!
 //! A replica that *suspects* the sequencer of having failed states that in its report for the next
-//! cut. If a quorum (q) of reports do, the cut appoints the next sequencer, which begins a new
-//! term. *Patience* is the exponent of the suspicion timeout. It rises with suspicions and falls in
-//! calm epochs.
+//! cut (the field `doubt`). If a quorum (q) of reports do, the cut appoints the next sequencer,
+//! which begins a new term.
+//!
+//! The timeout for suspecting the sequencer backs off exponentially, and *patience* is the number
+//! of times that it has doubled. Patience rises with each cut in which more replicas suspect the
+//! sequencer than can be Byzantine. Otherwise it slowly falls.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::log::{Log, LogReport};
 use crate::planted::{Bug, planted};
@@ -15,7 +20,8 @@ use std::collections::BTreeMap;
 /// The highest patience. Each step doubles [`Wait::Sequencer`].
 pub const PATIENCE_MAX: u8 = DOUBLINGS_MAX;
 
-/// The longest that an operation may wait while other operations become final, in microseconds.
+/// The cap on how long the sequencer may skip a waiting operation while other operations become
+/// final, in microseconds.
 const STARVED_US: u64 = 10_000_000;
 
 /// The time without a final entry after which the sequencer suspects itself, in microseconds. It is
@@ -32,14 +38,22 @@ pub struct Progress {
     pub appointed_at: u64,
     /// When an entry last became final here.
     pub final_at: u64,
-    /// Since when the oldest operation that is ready to run has been waiting.
+    /// When the oldest operation or task that is ready to run began to wait.
     pub waiting_since: Option<u64>,
     /// The number of reports for the next cut that suspect the sequencer.
     pub suspecting: usize,
 }
 
 /// Returns the time from which this replica suspects the sequencer if nothing changes, or `None` if
-/// it has no reason to. From then on it signs its first report of an epoch at once.
+/// it has no reason to. From then on the replica reports for the next cut without waiting for the
+/// end of the epoch.
+///
+/// There are two deadlines, and the earlier applies:
+///
+/// - The sequencer is *silent*: work has waited for one timeout, and no entry has become final in
+///   that time.
+/// - Work is *starved*: it has waited for eight timeouts, or `STARVED_US` if that is shorter, even
+///   if other entries have become final.
 #[must_use]
 pub fn suspects_from(log: &Log, progress: &Progress, round_trip: RoundTrip) -> Option<u64> {
     if log.is_sequencer() {
@@ -51,12 +65,13 @@ pub fn suspects_from(log: &Log, progress: &Progress, round_trip: RoundTrip) -> O
     }
     let (_, liars) = log.committee();
     // If more replicas suspect the sequencer than can be Byzantine, at least one of them is honest.
-    // In that case, suspect it after half the usual time. Otherwise our report might come without a
-    // suspicion, and the cut would keep a dead sequencer.
+    // In that case, suspect it after half the usual time, even if no work waits here. Otherwise our
+    // report might come without a suspicion, and the cut would keep a dead sequencer.
     let follows = progress.suspecting > liars;
     let wait = round_trip.backed_off_us(Wait::Sequencer, log.cut().patience.into());
     let starved = wait.saturating_mul(8).min(STARVED_US);
-    // Count no time before the sequencer's appointment, so that a new one gets the whole timeout.
+    // Count no time before the sequencer's appointment, so that a new sequencer gets the whole
+    // timeout.
     let after =
         |at: u64, us: u64| {
             at.max(progress.appointed_at)
@@ -74,8 +89,8 @@ pub fn suspects_from(log: &Log, progress: &Progress, round_trip: RoundTrip) -> O
 /// Why no cut can be derived from a set of reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoCut {
-    /// The report of this replica names entries that we lack, or lack the votes for. The caller
-    /// should request them or leave the report out.
+    /// The report of the given replica names entries that we lack, or lack the votes for. The
+    /// caller should request them or leave the report out.
     Unproved(ReplicaIndex),
     /// The log has forked, so the shard's cuts must stop.
     Forked,
@@ -111,15 +126,17 @@ pub fn next_cut(
         cut.patience = cut.patience.saturating_sub(1);
     }
     if suspecting >= quorum || (suspecting > 0 && planted(Bug::HandOverIfOneDoubts)) {
-        cut.sequencer = after(cut.sequencer, reports.keys().copied());
+        cut.sequencer = next_sequencer(cut.sequencer, reports.keys().copied());
         cut.term = epoch;
     }
     Ok(cut)
 }
 
-/// Like `next_cut`, but for the cut after a reconfiguration is announced. Every report for it
-/// suspects the sequencer, so patience does not change. The `replaced` seat is not appointed,
-/// because it may be absent for a while.
+/// Computes the same as `next_cut`, for the cut after which new keys, rules or budgets take effect.
+///
+/// Every report for that cut has to suspect the sequencer, in order to end the term. That is no
+/// sign of a fault, so patience does not change. `replaced` is the seat that gets new keys. It is
+/// not appointed as the sequencer, because it may be offline for a while.
 pub(crate) fn last_cut(
     log: &Log,
     epoch: Epoch,
@@ -128,13 +145,17 @@ pub(crate) fn last_cut(
 ) -> Result<LogHead, NoCut> {
     let (before, cut) = (log.cut(), next_cut(log, epoch, reports)?);
     let staying = reports.keys().copied().filter(|replica| Some(*replica) != replaced);
-    let sequencer =
-        if cut.term == epoch { after(before.sequencer, staying) } else { before.sequencer };
+    let sequencer = if cut.term == epoch {
+        next_sequencer(before.sequencer, staying)
+    } else {
+        before.sequencer
+    };
     Ok(LogHead { patience: before.patience, sequencer, ..cut })
 }
 
+/// Chooses the next sequencer round-robin among the replicas that have reported, and so are up.
 /// Returns the first of the ascending `reporters` after `old`, wrapping around at the end.
-fn after(
+fn next_sequencer(
     old: ReplicaIndex,
     mut reporters: impl Iterator<Item = ReplicaIndex> + Clone,
 ) -> ReplicaIndex {

@@ -1,9 +1,14 @@
-//! The gateway's role for operations: it admits them from clients, sends them to the other members,
-//! and retransmits them until they have run (protocol.md 9.1).
+//! The gateway's role for operations: it admits them from clients, sends them to the other
+//! *members* of the committee, and retransmits them until they have run (protocol.md 9.1). The
+//! other members keep the operations in their mempools too, so that they notice if the sequencer
+//! ignores one.
 //!
-//! A *lane* is a caller's sequence of operations on one object, numbered by seq. A *confirmation*
-//! is an empty operation that a member signs itself. Once it has run, that member's state includes
-//! everything that was answered before, which makes a *confirmed read* possible.
+//! This file also serves *confirmed reads*, which must see every operation whose result any client
+//! has already received. For such a read, the gateway signs a *confirmation*, an empty operation of
+//! its own, and sends it through the log. Once the confirmation has run here, so have all those
+//! earlier operations.
+//!
+//! A `Token` identifies a client's request that waits for an answer.
 
 use super::Order;
 use super::load::{agreed_us, entry_time, is_paid};
@@ -77,9 +82,10 @@ impl Order {
         let (key, seq, time_us) = (operation.lane_id(), operation.seq, entry_time(cx));
         let state = match cx.ledger.lane(&key) {
             Some(state) if seq >= state.next && operation.is_timely(time_us) => state,
+            // The operation cannot run now, but it may be a resubmission of one that has run.
             state => {
                 let Some((ordinal, outcome)) = stored::outcome(cx.reader, &id) else {
-                    return Err(why_not(cx, operation, state, time_us));
+                    return Err(refusal_reason(cx, operation, state, time_us));
                 };
                 return Ok(Err(Done { id, ordinal, outcome }));
             }
@@ -101,8 +107,11 @@ impl Order {
         }
     }
 
-    /// Puts an operation into the mempool. If that displaces others, their clients get `overloaded`
-    /// and may resubmit.
+    /// Puts an operation into the mempool. If that evicts other operations, their clients get
+    /// `overloaded` and may resubmit.
+    ///
+    /// `from` is the member that the operation came from, which may be this replica. `state` is the
+    /// state of its lane, or `None` if a member has signed it, so that its seq does not matter.
     fn keep(
         &mut self,
         cx: &mut Cx<'_>,
@@ -169,8 +178,9 @@ impl Order {
         }
     }
 
-    /// Schedules the sending of new operations for when the driver has passed in all inputs that it
-    /// has ready.
+    /// Schedules a *flush*, which sends the new operations. The timer fires once the core thread
+    /// has handled the inputs that are already queued, so operations that arrive together share a
+    /// message.
     pub(crate) fn flush_soon(&mut self, cx: &mut Cx<'_>) {
         self.arm_waiting_check_timer(cx);
         if !std::mem::replace(&mut self.is_flushing, true) {
@@ -178,7 +188,8 @@ impl Order {
         }
     }
 
-    /// Sends the operations that have arrived since the last flush, and advances the log.
+    /// Signs a confirmation if reads are waiting, and sends the operations that have arrived since
+    /// the last flush. Then advances the log, which lets a sequencer make its next entry.
     pub(crate) fn on_flush_timer(&mut self, cx: &mut Cx<'_>) {
         (self.is_flushing, self.pace.held_at) = (false, None);
         if cx.is_working() {
@@ -188,7 +199,7 @@ impl Order {
         // The sequencer does not send its own clients' operations, because its entries carry them.
         for message in if self.log.is_sequencer() { Vec::new() } else { messages(fresh) } {
             // In a triad, send only to the sequencer. One suspicion is enough to start replacing
-            // it, so the third member needs a copy only if an operation is late.
+            // the sequencer, so the third member needs a copy only if an operation is late.
             if cx.id.is_pair_enough() {
                 cx.send(cx.id.peer(self.log.cut().sequencer), message);
             } else {
@@ -238,6 +249,7 @@ impl Order {
                 _ => return false,
             }
         };
+        // If another operation with the same seq is about to expire, the new operation replaces it.
         if let Some(Waiting { tokens, .. }) =
             state.and_then(|_| self.mempool.evict_expiring(operation, entry_time(cx)))
         {
@@ -262,6 +274,8 @@ impl Order {
     /// Checks on the waiting operations and entries, and retransmits them or gives them up.
     pub(crate) fn on_waiting_check_timer(&mut self, cx: &mut Cx<'_>) {
         self.is_waiting_check_armed = false;
+        // An object accepts no operations during an upgrade. Check whether an upgrade has begun or
+        // ended.
         if self.mempool.refresh_objects(cx.now, |lane| cx.ledger.lane(lane)) {
             self.flush_soon(cx);
         }
@@ -281,10 +295,14 @@ impl Order {
         self.arm_waiting_check_timer(cx);
     }
 
-    /// Drops the operations that have expired or are not paid for, and retransmits those due.
+    /// Makes one pass over the mempool. Drops the operations that have expired or whose payers
+    /// cannot pay, and retransmits the operations that are due. Our own clients' operations go to
+    /// all members, and the others only to the sequencer.
     fn sweep(&mut self, cx: &mut Cx<'_>) {
         let time_us = entry_time(cx);
         for Waiting { tokens, signed, .. } in self.mempool.remove_expired(cx.now, time_us) {
+            // `Overdue` means that the operation's own expiry has passed, and `Expired` that we
+            // have merely stopped retrying. An expiry of 0 marks a confirmation.
             let is_overdue = (1..=time_us).contains(&signed.operation.expires_us);
             let why = if is_overdue { Unordered::Overdue } else { Unordered::Expired };
             tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Err(why.clone()))));
@@ -314,9 +332,10 @@ impl Order {
     }
 }
 
-/// Returns why an operation that has no stored outcome is refused. `state` is the state of its
-/// lane.
-fn why_not(
+/// Returns the error for an operation that cannot run and has no stored outcome. `state` is the
+/// state of its lane, or `None` if its object does not exist. `time_us` is the time that a new log
+/// entry would have.
+fn refusal_reason(
     cx: &Cx<'_>,
     operation: &Operation,
     state: Option<LaneState>,
@@ -326,7 +345,8 @@ fn why_not(
     let next = cx.ledger.next_seq(&operation.lane_id());
     // The lack of a stored outcome does not always prove that the operation never ran. The outcome
     // may have been pruned. Or the operation may have run before this replica fetched its state
-    // from peers, and a fetched state has no outcomes.
+    // from peers, and a fetched state has no outcomes. So `why` is certain only if the stored
+    // outcomes cover the operation's whole possible lifetime.
     let unless_forgotten = |why| match stored::outcomes_since_us(cx.reader) {
         Some(since_us) if since_us <= expires_us.saturating_sub(LIFETIME_US) => why,
         _ => Unordered::Forgotten,
@@ -342,11 +362,13 @@ fn why_not(
     }
 }
 
-/// Returns the member and the share that an operation counts against in the mempool.
+/// Returns whose room in the mempool an operation uses. The mempool is divided equally among the
+/// members that send operations. Each member's part is divided among the paying parties (*shares*),
+/// weighted by their storage units.
 fn claim(cx: &Cx<'_>, from: ReplicaIndex, operation: &Operation) -> Claim {
     let share = cx.ledger.share(&operation.lane_id());
-    // Confirmations get the highest weight, because a member signs few of them and each serves many
-    // clients.
+    // Confirmations have no paying account (`holder`). They get the highest weight, because a
+    // member signs few of them and each serves many clients.
     let weight = share.holder().map_or(u32::MAX, |holder| cx.ledger.units(holder));
     Claim { from, members: cx.id.committee.size(), share, weight }
 }
@@ -360,7 +382,8 @@ pub(super) fn is_member(cx: &Cx<'_>, key: &PublicKey) -> bool {
         .any(|replica| cx.id.committee.keys(replica).is_some_and(|keys| keys.ed25519 == *key))
 }
 
-/// Splits operations into as many messages as they need.
+/// Packs operations into messages, within the limits on a message's count and size. An operation is
+/// estimated at 256 bytes plus its arguments.
 fn messages(operations: Vec<SignedOperation>) -> Vec<Message> {
     let (mut messages, mut part, mut length) = (Vec::new(), Vec::new(), 0usize);
     for signed in operations {

@@ -1,9 +1,14 @@
-//! Every member's accounting of the shard's load: who has used the budget, and who is waiting for
-//! it (protocol.md 9.8).
+//! Tracks who has used the shard's budget, and who is waiting for it (protocol.md 9.8).
 //!
-//! A *share* is a party that pays for work, and a *line* is one share's work of one kind. *Tasks*
-//! are the items of the log other than operations: deliveries, scheduled calls and upgrade steps.
-//! Budget is measured as the time that it takes to refill.
+//! The sequencer uses these figures to divide the budget fairly (`shares.rs`). Every other replica
+//! keeps them too, to detect a sequencer that delays work without a reason (`delays.rs`).
+//!
+//! - A *share* is a party that pays for work, such as a key or an object.
+//! - *Tasks* are the items of the log other than operations: deliveries of messages, calls from an
+//!   object's queue, and the steps of upgrades.
+//! - A *line* is the queue of one share's work of one kind (`Work`).
+//!
+//! The budget refills at a fixed rate, so amounts of it are measured in nanoseconds of refill time.
 
 use super::Order;
 use super::delays::Ready;
@@ -14,20 +19,24 @@ use smt_types::LaneId;
 use smt_types::log::{Entry, Item, UPGRADE_STEP};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most objects with due calls, and the most with upgrades, that compete for the budget at a
-/// time. The others wait for their turn in the ledger.
+/// Limits the tasks that compete for the budget at a time. This many objects with due calls are
+/// considered, and as many objects with upgrades. The other objects wait for their turn in the
+/// ledger.
 pub(super) const TASKS_MAX: usize = 256;
 
-/// The level of the budget, in nanoseconds, at which an honest sequencer can afford any item.
+/// With at least this much budget left, in nanoseconds, an honest sequencer can afford any item.
 pub(super) const HEADROOM_NS: u64 = 500_000_000;
 
 impl Order {
-    /// Charges the shares for an entry that has run. `used` is what each of its items has used.
+    /// Charges the shares for an entry that has run, and updates how long the remaining work has
+    /// waited. `used` has the cost of each item of the entry.
     pub(super) fn charge(&mut self, cx: &Cx<'_>, entry: &Entry, used: &[Used]) {
         let budgets = cx.ledger.budgets();
         let charge = |(item, &Used { share, cost, has_run, .. }): (&Item, &Used)| Charge {
             line: (share, work_of(item)),
             time_ns: cost.time_ns(&budgets),
+            // A confirmation is a replica's empty operation for a linearizable read. It runs no
+            // program, so it counts as run once it is in an entry.
             has_run: has_run || share == Share::Confirmations,
         };
         let charges: Vec<Charge> = entry.items.iter().zip(used).map(charge).collect();
@@ -38,18 +47,19 @@ impl Order {
         self.shares.settle(&charges, &contenders, |holder| cx.ledger.units(holder));
     }
 
-    /// Records whether the budget is holding the sequencer back, and which tasks a new cut has made
-    /// due.
+    /// Records whether the sequencer has a valid reason to make no entries: the budget is low, or
+    /// the log must wait for a cut. Also looks for newly due tasks after each cut, and whenever
+    /// this replica starts or stops voting.
     pub(super) fn track_sequencer_delays(&mut self, cx: &Cx<'_>) {
         let is_low = cx.ledger.budget().at(agreed_us(cx)).level_ns() < HEADROOM_NS;
         self.delays.hold(cx.now, is_low || needs_cut(cx));
         let seen = Some((cx.ledger.epoch(), cx.is_voting()));
-        if std::mem::replace(&mut self.watched, seen) != seen {
+        if std::mem::replace(&mut self.tasks_checked_for, seen) != seen {
             self.refresh_ready_work(cx);
         }
     }
 
-    /// Returns all lines with work that could run now, and starts timing the waits of new ones.
+    /// Returns all lines with work that could run now, and starts timing the waits of new lines.
     fn refresh_ready_work(&mut self, cx: &Cx<'_>) -> BTreeMap<Line, Ready> {
         let mut ready: BTreeMap<Line, Ready> = self.mempool.ready(entry_time(cx)).collect();
         let tasks =
@@ -62,23 +72,26 @@ impl Order {
     }
 }
 
-/// The earliest time that this replica's next entry can have.
+/// Returns the earliest time that an entry would have if this replica made it now, in microseconds.
+/// It is the latest of the wall clock, our logical clock, and the time of the last entry that has
+/// run.
 pub(super) fn entry_time(cx: &Cx<'_>) -> u64 {
     cx.now.max(cx.clocks.last().dense.time_us).max(cx.ledger.budget().time_us)
 }
 
-/// Returns the time of the newest cut or entry. Members judge the sequencer by this time, so that a
-/// member whose own clock is ahead does not depose sequencers.
+/// Returns the time of the newest cut or entry, in microseconds. Replicas judge the sequencer by
+/// this time, so that a replica whose own clock is ahead does not suspect an honest sequencer.
 pub(super) fn agreed_us(cx: &Cx<'_>) -> u64 {
     cx.clocks.cut_us().max(cx.ledger.budget().time_us)
 }
 
-/// Whether the entries that are in no cut hold so much memory that the log has to wait for one.
+/// Returns whether the entries that are in no cut hold so much memory that the log has to wait for
+/// the next cut.
 pub(super) fn needs_cut(cx: &Cx<'_>) -> bool {
     cx.ledger.uncut_bytes() >= UNCUT_BYTES_MAX
 }
 
-/// The share that an item belongs to now, and its kind.
+/// Returns the line of an item: the share that currently pays for the item, and its kind of work.
 pub(super) fn line_of(cx: &Cx<'_>, item: &Item) -> Line {
     (
         Share::of(item, cx.id.network.limits.prices.is_some(), |lane| cx.ledger.share(lane)),
@@ -86,6 +99,8 @@ pub(super) fn line_of(cx: &Cx<'_>, item: &Item) -> Line {
     )
 }
 
+/// Returns the kind of work that an item is. An upgrade step is encoded as a due call with a
+/// reserved number.
 fn work_of(item: &Item) -> Work {
     match item {
         Item::Operation(_) => Work::Operations,
@@ -94,8 +109,9 @@ fn work_of(item: &Item) -> Work {
     }
 }
 
-/// Returns whether a lane may keep waiting in `share`: it still belongs to that share, and its
-/// payer can pay for an operation.
+/// Returns whether a lane's operations may stay in the mempool, where they are queued under
+/// `share`. The lane must still belong to that share, and its payer must be able to pay for an
+/// operation.
 pub(super) fn is_paid(cx: &Cx<'_>, lane: &LaneId, share: Share) -> bool {
     cx.ledger.share(lane) == share && cx.ledger.unpaid(lane, agreed_us(cx)).is_none()
 }

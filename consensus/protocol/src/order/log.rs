@@ -1,18 +1,21 @@
-//! One replica's view of the log: which entries it holds, what it may sign next, and what is final
-//! (protocol.md 9).
+//! The safety rules of a shard's log (protocol.md 9). A `Log` tracks which entries one replica
+//! holds, what the replica may sign next, and which entries are final.
 //!
-//! An entry is *fixed* once no other entry can become final at its position. In a triad the
-//! sequencer's signature is enough for that, and a larger committee needs a quorum (q) of prepare
-//! votes. An entry is *final* with q commit votes, or once it is in a decided cut. A quorum for an
-//! entry also covers all earlier ones.
+//! Each entry contains the digest of the previous entry, so the entries form a hash chain, and a
+//! quorum for an entry also covers all earlier entries. An entry passes through two stages:
 //!
-//! This module sees only positions, digests and voters, but no operations, disks or keys. Its
-//! caller verifies signatures, passes in an entry once its stamps and items allow a vote, and
-//! signs, stores and sends the outputs.
+//! 1. It is *fixed* once no other entry can become final at its position. In a triad the
+//!    sequencer's signature is enough for that. A larger committee needs a quorum of prepare votes.
+//! 2. It is *final* once it has a quorum of commit votes, or once a decided cut includes it.
 //!
-//! All entries and votes here belong to one *term*, the tenure of the sequencer named by the newest
-//! executed cut. Those of other terms are ignored. A cut that replaces the sequencer drops the
-//! entries beyond its end.
+//! This module sees only positions, digests and votes. Its caller, `member.rs`, checks the stamps
+//! and items of entries, and signs, stores and sends the votes. Signatures are already verified.
+//!
+//! The log accepts only entries and votes of the current term, whose sequencer is named by the
+//! newest executed cut. When a cut replaces the sequencer, the entries that it does not include are
+//! dropped.
+//!
+//! `planted(Bug::…)` is false except in tests, which use it to switch on a deliberate bug.
 
 use crate::planted::{Bug, planted};
 use smt_types::cut::Phase;
@@ -20,10 +23,11 @@ use smt_types::log::{EntryHeader, LogCertificate, LogVote};
 use smt_types::{Bounded, Committee, Digest, Epoch, LogHead, LogPoint, ReplicaIndex, Signature};
 use std::collections::BTreeMap;
 
-/// The most entries that the sequencer may have signed and that are not final yet.
+/// The maximum number of *open* entries: those that the sequencer has signed and that are not final
+/// yet.
 pub const OPEN_MAX: u64 = 8;
 
-/// The most entries beyond the newest cut.
+/// The maximum number of entries beyond the newest cut.
 pub const UNCUT_MAX: u64 = 4_096;
 
 /// The fields of an entry's header that place it in the chain.
@@ -59,8 +63,8 @@ impl Link {
 pub struct LogReport {
     /// The newest entry that the reporter has signed a commit vote for, or the end of the last cut.
     pub log: LogPoint,
-    /// Whether the reporter suspects the sequencer and wants another one. If so, it signs nothing
-    /// for the log until it has executed the cut.
+    /// Whether the reporter suspects the sequencer and wants it replaced. If so, the reporter signs
+    /// nothing for the log until it has executed the cut.
     pub doubt: bool,
 }
 
@@ -71,8 +75,8 @@ pub enum Taken {
     Held,
     /// The entry is of another term or sequencer, is in a cut already, or is too far ahead for now.
     Ignored,
-    /// The sequencer has also signed the entry with this digest at the same position. The log keeps
-    /// whichever is fixed, or else the first.
+    /// The sequencer has signed two entries at this position. The field is the digest of the entry
+    /// that arrived first. The log keeps that entry, unless the new entry is known to be fixed.
     Twice(Digest),
 }
 
@@ -82,10 +86,10 @@ pub enum Counted {
     /// There is no new quorum. This includes votes that do not count: those of another term or of a
     /// non-member, and those for an entry that is final or too far ahead.
     Open,
-    /// The voter has already voted for the entry with this digest at the same position and phase.
-    /// The new vote is not counted.
+    /// The voter has already voted for a different entry at the same position and phase. The field
+    /// is that entry's digest. The new vote is not counted.
     Twice(Digest),
-    /// The entry has at least q votes. In the commit phase they prove that it is final.
+    /// The entry has a quorum of votes. In the commit phase they prove that it is final.
     Quorum(LogCertificate),
 }
 
@@ -93,9 +97,12 @@ pub enum Counted {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Log {
     me: ReplicaIndex,
+    /// The number of replicas in the committee.
     size: usize,
     quorum: usize,
+    /// The number of Byzantine replicas that the committee tolerates.
     liars: usize,
+    /// The log's end, term and sequencer as of the newest executed cut.
     cut: LogHead,
     /// One entry per position. With four or more replicas, an entry is replaced if another one
     /// turns out to be fixed.
@@ -111,9 +118,10 @@ pub struct Log {
     ready: LogPoint,
     /// The newest entry that this replica has signed a commit vote for, or the end of the cut.
     committed: LogPoint,
-    /// Whether this replica suspects the sequencer. This holds from its suspecting report until it
-    /// has executed that report's cut.
+    /// Whether this replica suspects the sequencer. This is set when the replica reports its
+    /// suspicion, and cleared when it executes the next cut.
     suspects: bool,
+    /// Whether two different entries have been seen to be fixed at one position.
     forked: bool,
 }
 
@@ -152,7 +160,7 @@ impl Log {
         (self.quorum, self.liars)
     }
 
-    /// Whether this replica signs the entries.
+    /// Returns whether this replica signs the entries.
     #[must_use]
     pub fn is_sequencer(&self) -> bool {
         self.me == self.cut.sequencer
@@ -178,8 +186,8 @@ impl Log {
         self.fixed.as_ref()
     }
 
-    /// Returns whether the log has forked, which takes more faulty members than the committee
-    /// tolerates. This replica then signs nothing more for the log or for a cut.
+    /// Returns whether the log has forked, which can happen only if more members are faulty than
+    /// the committee tolerates. This replica then signs nothing more for the log or for a cut.
     #[must_use]
     pub fn is_forked(&self) -> bool {
         self.forked
@@ -189,16 +197,21 @@ impl Log {
     /// if it holds them all.
     #[must_use]
     pub fn missing(&self, point: LogPoint) -> Option<LogPoint> {
-        let lowest = self.descend(point, self.ready.position);
+        let lowest = self.walk_back(point, self.ready.position);
         (self.held_at(lowest.position) != Some(lowest.entry)).then_some(lowest)
     }
 
-    /// Returns the position from which to request entries.
+    /// Returns the position from which to request entries from a peer.
     ///
-    /// An answer is limited in size, so it must begin with an entry that the log can accept. That
-    /// is the entry at the first gap, or the replacement for a held entry that differs from the one
-    /// known to be fixed. A replacement names its predecessor's digest, and so reveals whether that
-    /// entry must be replaced too.
+    /// The peer's answer is limited in size, so it must begin with an entry that the log can
+    /// accept. The result is therefore the lower of two positions:
+    ///
+    /// - the first position at which the log holds no entry;
+    /// - the position at which the log lacks an entry that is known to be fixed, possibly because
+    ///   it holds a conflicting entry there.
+    ///
+    /// Conflicting entries are replaced from the newest backwards. Each replacement contains its
+    /// predecessor's digest, which reveals whether the predecessor must be replaced too.
     #[must_use]
     pub fn first_missing(&self) -> u64 {
         let gap = (self.ready.position.saturating_add(1)..u64::MAX)
@@ -212,16 +225,16 @@ impl Log {
         replaced.map(|point| point.position).chain(gap).min().unwrap_or_default()
     }
 
-    /// Returns whether this replica holds the log up to `point` and knows it to be fixed. A report
-    /// counts only if it names such a point.
+    /// Returns whether this replica holds all entries up to `point` and knows that they are fixed.
+    /// A report counts towards a cut only if the log point in it passes this check.
     #[must_use]
     pub fn proves(&self, point: LogPoint) -> bool {
         self.missing(point).is_none() && self.fixed_at(point.position) == Some(point.entry)
     }
 
-    /// Follows the chain back from `point`, and stops at `position` or at the first entry that is
-    /// missing.
-    fn descend(&self, mut point: LogPoint, position: u64) -> LogPoint {
+    /// Follows the hash chain back from `point` to `position`, and returns the point that it
+    /// reaches. Stops early at the first entry that the log does not hold.
+    fn walk_back(&self, mut point: LogPoint, position: u64) -> LogPoint {
         while point.position > position {
             let Some(link) = self.entries.get(&point.position).filter(|link| link.point == point)
             else {
@@ -238,7 +251,8 @@ impl Log {
         self.liars == 0
     }
 
-    /// Returns the digest of the entry that the log holds at `position`, or of the cut's end.
+    /// Returns the digest of the entry that the log holds at `position`. The last entry of the
+    /// newest cut counts as held.
     fn held_at(&self, position: u64) -> Option<Digest> {
         if position == self.cut.end.position {
             return Some(self.cut.end.entry);
@@ -254,7 +268,7 @@ impl Log {
             return self.held_at(position);
         }
         let tops = [Some(self.last), self.fixed.as_ref().map(|certificate| certificate.point)];
-        let mut fixed = tops.into_iter().flatten().map(|top| self.descend(top, position));
+        let mut fixed = tops.into_iter().flatten().map(|top| self.walk_back(top, position));
         fixed.find(|point| point.position == position).map(|point| point.entry)
     }
 
@@ -266,7 +280,7 @@ impl Log {
     /// Returns whether the log accepts entries and votes that `signer` has signed at `position`.
     /// Our own are accepted however far ahead they are, because after a restart they tell us what
     /// we must never sign again.
-    fn is_open(&self, position: u64, signer: ReplicaIndex) -> bool {
+    fn accepts_position(&self, position: u64, signer: ReplicaIndex) -> bool {
         let fixed = self.fixed.as_ref().map_or(0, |certificate| certificate.point.position);
         let known = self.last.position.max(self.committed.position).max(fixed);
         // A triad accepts entries further ahead. While this replica suspects the sequencer it does
@@ -278,23 +292,25 @@ impl Log {
         position > self.cut.end.position && (position <= highest || signer == self.me)
     }
 
-    /// Adds an entry, which may be this replica's own.
+    /// Adds an entry to the log, unless it is out of range or conflicts with an entry that the log
+    /// keeps. The sequencer adds its own entries this way too.
     pub fn take(&mut self, link: Link) -> Taken {
         let LogPoint { position, entry } = link.point;
         let is_current = (link.term, link.sequencer) == (self.cut.term, self.cut.sequencer);
-        if !is_current || !self.is_open(position, link.sequencer) {
+        if !is_current || !self.accepts_position(position, link.sequencer) {
             return Taken::Ignored;
         }
         let other = self.held_at(position).filter(|held| *held != entry);
         if other.is_none() || self.fixed_at(position) == Some(entry) {
             self.entries.insert(position, link);
-            self.finish(self.last);
+            self.mark_final(self.last);
         }
         self.forked |= other.is_some() && self.is_triad();
         other.map_or(Taken::Held, Taken::Twice)
     }
 
-    /// Returns the first counted vote with the same voter, position and phase as `vote`.
+    /// Returns the counted vote with the same voter, position and phase as `vote`. If the two
+    /// differ, they are evidence of a double vote.
     #[must_use]
     pub fn first_vote(&self, vote: &LogVote) -> Option<LogVote> {
         let (entry, signature) =
@@ -302,24 +318,26 @@ impl Log {
         Some(LogVote { point: LogPoint { entry, ..vote.point }, signature, ..*vote })
     }
 
-    /// Whether an entry is held.
+    /// Returns whether the log holds the entry at `point`.
     #[must_use]
     pub fn holds(&self, point: LogPoint) -> bool {
         self.held_at(point.position) == Some(point.entry)
     }
 
-    /// The newest entry held, or the end of the cut.
+    /// Returns the newest entry that the log holds, or the last entry of the newest cut if it holds
+    /// none.
     #[must_use]
     pub fn end(&self) -> LogPoint {
         self.entries.values().next_back().map_or(self.cut.end, |link| link.point)
     }
 
-    /// Counts a vote, this replica's own included.
+    /// Counts a peer's vote or our own. If the entry then has a quorum, marks it as fixed or final,
+    /// depending on the vote's phase.
     pub fn count(&mut self, vote: &LogVote) -> Counted {
         let LogVote { committee, term, phase, point, replica, signature } = *vote;
         let is_member = usize::from(replica.0) < self.size;
         let is_current = term == self.cut.term || planted(Bug::CountLogVotesAcrossTerms);
-        if !is_current || !is_member || !self.is_open(point.position, replica) {
+        if !is_current || !is_member || !self.accepts_position(point.position, replica) {
             return Counted::Open;
         }
         if replica == self.me && phase == Phase::Commit && point.position > self.committed.position
@@ -351,8 +369,9 @@ impl Log {
         Counted::Quorum(certificate)
     }
 
-    /// Records a quorum of votes. It is accepted however far ahead it is, because it includes
-    /// honest replicas.
+    /// Records a quorum of votes: prepare votes fix their entry, and commit votes make it final.
+    /// Unlike a single vote, a quorum is accepted however far ahead it is, because honest replicas
+    /// are among its signers.
     pub fn prove(&mut self, certificate: LogCertificate) {
         let point = certificate.point;
         if certificate.term != self.cut.term || point.position <= self.cut.end.position {
@@ -360,7 +379,7 @@ impl Log {
         }
         self.forked |= self.contradicts(point);
         if certificate.phase == Phase::Commit || planted(Bug::AnswerAtFixed) {
-            self.finish(point);
+            self.mark_final(point);
         }
         let known = self.fixed.as_ref().map_or(0, |known| known.point.position);
         if certificate.phase == Phase::Prepare && point.position > known {
@@ -368,8 +387,9 @@ impl Log {
         }
     }
 
-    /// Marks `point` and all earlier entries as final.
-    fn finish(&mut self, point: LogPoint) {
+    /// Marks `point` and all earlier entries as final, and drops their votes. Advances `ready` if
+    /// the log holds all final entries.
+    fn mark_final(&mut self, point: LogPoint) {
         if point.position > self.last.position {
             self.last = point;
             self.votes.retain(|(position, _, _), _| *position > point.position);
@@ -415,25 +435,29 @@ impl Log {
             .next()
     }
 
-    /// Returns whether this replica may sign entries and votes. It may not while it suspects the
-    /// sequencer (rule suspicion), nor after a fork.
+    /// Returns whether this replica may sign entries and votes. It must not sign after a fork, or
+    /// while it suspects the sequencer (the rule "suspicion" in protocol.md).
     fn may_sign(&self) -> bool {
         (!self.suspects || planted(Bug::VoteWhileDoubting)) && !self.forked
     }
 
-    /// Returns whether this replica may commit to an entry. It commits only to fixed entries, in
-    /// order (rule commit).
+    /// Returns whether this replica may sign a commit vote for an entry. It commits only to fixed
+    /// entries, and only in order (the rule "commit" in protocol.md).
     fn may_commit(&self, link: &Link) -> bool {
         let is_next = link.previous().position == self.committed.position
             && self.missing(link.point).is_none();
         let covers_entry =
-            |proof: &LogCertificate| self.descend(proof.point, link.point.position) == link.point;
+            |proof: &LogCertificate| self.walk_back(proof.point, link.point.position) == link.point;
         let is_fixed = || self.is_triad() || self.fixed.as_ref().is_some_and(covers_entry);
         (is_next || planted(Bug::VoteWithoutTheEntryBefore)) && is_fixed()
     }
 
-    /// Returns whether this replica may prepare an entry. The previous entry must be fixed or be
-    /// one that it has prepared, so it abandons a chain only for a fixed entry (rule prepare).
+    /// Returns whether this replica may sign a prepare vote for an entry (the rule "prepare" in
+    /// protocol.md).
+    ///
+    /// It prepares at most one entry per position. The previous entry must either have our prepare
+    /// vote or be fixed. So if the sequencer signs two conflicting chains, this replica switches to
+    /// the other chain only after a quorum has voted for that chain.
     fn may_prepare(&self, link: &Link) -> bool {
         let prepared = |position| {
             self.votes.get(&(position, Phase::Prepare, self.me)).map(|(entry, _)| *entry)
@@ -473,7 +497,7 @@ impl Log {
     /// The newest entry up to `end` that this replica lacks.
     pub fn cover(&mut self, end: LogPoint) -> Result<(), LogPoint> {
         self.forked |= self.contradicts(end);
-        self.finish(end);
+        self.mark_final(end);
         if let Some(missing) = self.missing(end) {
             return Err(missing);
         }
@@ -483,7 +507,9 @@ impl Log {
         Ok(())
     }
 
-    /// Moves the log past a decided cut, which ends all suspicions.
+    /// Updates the log for a cut that has been executed: drops the cut's entries, and clears our
+    /// suspicion of the sequencer. If the cut begins a new term, all later entries and votes are
+    /// dropped too.
     ///
     /// # Errors
     /// An entry of the cut that this replica lacks. The cut cannot be executed until that entry has

@@ -1,10 +1,16 @@
-//! A member's work on the log: the sequencer makes entries, and all members vote on them and run
-//! those that are final (protocol.md 9.2).
+//! A committee member's work on the log: the sequencer makes entries, and all members vote on them
+//! and run the final entries (protocol.md 9.2).
 //!
-//! An entry is *fixed* once no other can become final at its position: with the sequencer's
-//! signature in a triad, and with a quorum of prepare votes in a larger committee. A quorum of
-//! commit votes makes it *final*. A *term* is the tenure of one sequencer. The *budget* limits the
-//! fuel and bytes that entries may use.
+//! An entry is *fixed* once no other entry can become final at its position. In a triad that
+//! requires the sequencer's signature, and in a larger committee a quorum of prepare votes. A
+//! quorum of commit votes then makes the entry *final*. `log.rs` decides which votes are safe, and
+//! this file signs, stores and sends them.
+//!
+//! Final entries go to the *executor*, which runs their programs and returns the results in a later
+//! step. In a node, the executor is the programs thread.
+//!
+//! `Order` is a replica's state of the log, and `Cx` is the context of the current step.
+//! `planted(Bug::…)` is false except in tests, which use it to switch on a deliberate bug.
 
 use super::backlog::waits_for_cut;
 use super::gateway::{UNSIGNED, is_member};
@@ -30,9 +36,9 @@ use smt_types::message::{Message, NodeId};
 use smt_types::{Address, Bounded, CutValue, LogPoint};
 use std::sync::Arc;
 
-/// How much older than the newest cut an entry's stamp may be, in addition to one epoch, in
-/// microseconds.
-const OLD_US: u64 = 30_000_000;
+/// An entry is too old for a prepare vote if its stamp precedes the newest cut by more than one
+/// epoch plus this many microseconds.
+const STAMP_AGE_MAX_US: u64 = 30_000_000;
 
 impl Order {
     /// Does everything that has become possible: casts votes, makes entries, and hands final
@@ -54,9 +60,12 @@ impl Order {
         self.arm_waiting_check_timer(cx);
     }
 
-    /// Makes and broadcasts the next entry, if this replica is the sequencer and has both items and
-    /// room. The entry and our vote are synced as one record. Returns whether it made one.
+    /// Makes and broadcasts the next entry, if this replica is the sequencer, has items, and need
+    /// not wait. The entry and our vote for it are written to disk atomically. Returns whether an
+    /// entry was made.
     fn make_entry(&mut self, cx: &mut Cx<'_>) -> bool {
+        // Wait if a timer is about to handle new operations, if we must not sign, if our executor
+        // is too far behind, or if the entries since the last cut use too much memory.
         if self.is_flushing || !cx.is_working() || self.is_far_ahead(cx) || needs_cut(cx) {
             return false;
         }
@@ -103,7 +112,9 @@ impl Order {
         true
     }
 
-    /// Returns how much longer the next entry has to wait, in microseconds.
+    /// Returns how much longer the sequencer must wait before it makes the next entry, in
+    /// microseconds. It slows down while earlier entries await votes, and as the entries since the
+    /// last cut approach their limit.
     fn entry_wait_us(&self, cx: &Cx<'_>) -> u64 {
         let (params, end, last) =
             (&cx.id.params, self.log.end().position, self.log.last_final().position);
@@ -172,8 +183,11 @@ impl Order {
         is_held
     }
 
-    /// Handles an entry from the sequencer, or from a peer that we requested it from. `first` is
-    /// the sequencer's own vote. `wanted` tells which entries the cut in progress needs.
+    /// Handles an entry from the sequencer, or from a peer that we requested it from. Stores the
+    /// entry if it is new and acceptable, and then votes if possible.
+    ///
+    /// `first` is the sequencer's own vote for the entry. `wanted` describes the entries that the
+    /// cut in progress needs, which are accepted even if the memory limit is reached.
     pub(crate) fn on_entry(
         &mut self,
         cx: &mut Cx<'_>,
@@ -197,13 +211,15 @@ impl Order {
             let is_open =
                 header.term == self.log.cut().term && point.position > self.log.cut().end.position;
             if header.sequencer == cx.me().replica && is_open {
+                // We have signed this entry but do not hold it, so our store has lost data.
                 cx.lost_record("an entry of the log");
                 // This replica no longer votes, but it still needs the entry if a cut includes it.
                 if point.position > wanted.last {
                     return;
                 }
             }
-            // Accept an entry that a quorum has voted for, however far ahead its stamp is.
+            // Refuse an entry whose stamp is too far ahead of our clock, unless a quorum has voted
+            // for the entry or the cut in progress needs it regardless of its stamp.
             let fixed = self.log.fixed().map_or(0, |fixed| fixed.point.position);
             let has_quorum = point.position <= self.log.last_final().position.max(fixed);
             let is_named_by_cut = point.position <= wanted.last;
@@ -256,10 +272,11 @@ impl Order {
     /// Returns whether the stamp and the items of the entry at `position` allow a vote in `phase`
     /// now. The log has already checked the entry's place in the chain.
     fn may_vote_on(&self, cx: &Cx<'_>, phase: Phase, position: u64) -> bool {
-        if !self.is_stamped(position) {
+        if !self.has_increasing_stamp(position) {
             return false;
         }
         let Some(entry) = self.entries.get(&position) else { return true };
+        // Wait if the entry delivers messages from a cut that we have not executed yet.
         if waits_for_cut(cx, entry) {
             return false;
         }
@@ -269,9 +286,11 @@ impl Order {
         }
     }
 
-    /// Returns whether the entries up to `position` overdraw the budget of bytes by too much (rule
-    /// overdraft). An entry's items are stored even if the budget keeps them from running. So the
-    /// only way to stop a Byzantine sequencer from filling the disks is to withhold our votes.
+    /// Returns whether the entries up to `position` exceed the shard's budget of bytes by more than
+    /// the permitted overdraft (the rule "overdraft" in protocol.md).
+    ///
+    /// An entry's items are stored even if the budget keeps them from running. So the only way to
+    /// stop a Byzantine sequencer from filling the disks is to withhold our votes.
     fn overdraws(&self, cx: &Cx<'_>, position: u64) -> bool {
         let entries = self
             .entries
@@ -288,9 +307,9 @@ impl Order {
         }
     }
 
-    /// Returns whether the entry at `position` is stamped above its predecessor. An entry that is
-    /// not gets no votes.
-    fn is_stamped(&self, position: u64) -> bool {
+    /// Returns whether the entry at `position` has a later stamp than the previous entry, which is
+    /// a condition for voting on it. Also returns `true` if either entry is not in memory.
+    fn has_increasing_stamp(&self, position: u64) -> bool {
         let before = position.checked_sub(1).and_then(|before| self.stamp_at(before));
         before.zip(self.stamp_at(position)).is_none_or(|(before, after)| after.is_above(before))
     }
@@ -323,23 +342,25 @@ impl Order {
         self.advance(cx);
     }
 
-    /// Checks a log vote of ours that a peer has sent back. If the store lacks it and no cut has
-    /// made it obsolete, the store has lost data, and this replica stops voting for good.
+    /// Checks a log vote of ours that a peer has sent back. The vote must be in our store, unless a
+    /// cut has made it obsolete. Otherwise the store has lost data, and this replica stops voting
+    /// permanently.
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &LogVote) {
         let cut = self.log.cut();
-        let is_passed = vote.term < cut.term || vote.point.position <= cut.end.position;
+        let is_obsolete = vote.term < cut.term || vote.point.position <= cut.end.position;
         let stored = stored::log_votes(cx.reader, vote.term, vote.point.position);
-        if !is_passed && !stored.iter().any(|own| own == vote) {
+        if !is_obsolete && !stored.iter().any(|own| own == vote) {
             cx.lost_record("a vote for the log");
         }
     }
 
-    /// Checks an entry header of ours that a peer has sent back. If the log lacks it and no cut has
-    /// made it obsolete, the store has lost data, and this replica stops voting for good.
+    /// Checks an entry header of ours that a peer has sent back. The entry must be in our log,
+    /// unless a cut has made it obsolete. Otherwise the store has lost data, and this replica stops
+    /// voting permanently.
     pub(crate) fn check_own_entry(&self, cx: &mut Cx<'_>, signed: &SignedEntryHeader) {
         let (cut, point) = (self.log.cut(), Link::of(&signed.header).point);
-        let is_passed = signed.header.term < cut.term || point.position <= cut.end.position;
-        if !is_passed && !self.log.holds(point) {
+        let is_obsolete = signed.header.term < cut.term || point.position <= cut.end.position;
+        if !is_obsolete && !self.log.holds(point) {
             cx.lost_record("an entry of the log");
         }
     }
@@ -385,9 +406,11 @@ impl Order {
         self.advance(cx);
     }
 
-    /// Handles the executor's results: updates the objects, answers the clients and charges the
-    /// shares. Stale results are ignored. They occur because a job can outlive the state that it
-    /// was made from.
+    /// Handles the results of entries that the executor has run: updates the objects, answers the
+    /// clients, and charges each payer's share of the budget.
+    ///
+    /// Only the results of the executor's current job are used. An older job can still finish after
+    /// the state that it started from has been replaced.
     pub(crate) fn on_results(&mut self, cx: &mut Cx<'_>, results: Results) {
         let Results { id, entries, mut writes, objects } = results;
         if self.backlog.job.take_if(|job| *job == id).is_none() {
@@ -403,7 +426,9 @@ impl Order {
         self.advance(cx);
     }
 
-    /// Answers the clients whose operations `entry` has run, and removes those from the mempool.
+    /// Answers the clients that wait for the operations in `entry`, and removes these operations
+    /// from the mempool. `ran` has the outcomes, in order. A client gets `SeqUsed` if a different
+    /// operation has used its seq.
     fn answer_clients(&mut self, cx: &mut Cx<'_>, entry: &Entry, ran: Vec<Ran>) {
         let mut ran = ran.into_iter().peekable();
         for (ordinal, item) in entry.numbered() {
@@ -411,9 +436,12 @@ impl Order {
             let Some(operation) = item.signed().map(|signed| &signed.operation) else { continue };
             let key = operation.lane_id();
             let Some(Ran { id, outcome, .. }) = ran else {
-                // This operation has no outcome. That is normal for a confirmation, the empty
-                // operation that a committee member signs for a confirmed read, so its clients are
-                // answered. Any other operation has not run, and waits for another entry.
+                // This operation has no outcome. If it is an ordinary operation, it has not run and
+                // waits for another entry.
+                //
+                // Otherwise it is an empty operation, which a committee member puts into the log to
+                // confirm that its state is up to date before a read. Such an operation only has to
+                // become final, so answer its clients.
                 if !is_member(cx, &operation.caller) && operation.object != Address::default() {
                     self.mempool.update(cx.now, &key, cx.ledger.lane(&key));
                     self.mempool.unlist(&key, operation.seq);
@@ -456,8 +484,9 @@ impl Order {
         is_here && cx.ledger.ran() >= value.log.end.position
     }
 
-    /// Moves the log past an executed cut. If the cut has appointed a new sequencer, the operations
-    /// in the old one's unfinished entries return to the mempool.
+    /// Updates the log after a cut has been executed: records which entries the cut includes, and
+    /// drops them from memory. If the cut appoints a new sequencer, the later entries are dropped
+    /// too, and their operations return to the mempool.
     pub(crate) fn execute(&mut self, cx: &mut Cx<'_>, value: &CutValue) {
         let (before, after) = (*self.log.cut(), value.log);
         // This cannot fail, because the cut could not have been executed without all its entries.
@@ -488,7 +517,7 @@ impl Order {
         self.flush_soon(cx);
     }
 
-    /// The stamp of the entry held at a position beyond the newest cut.
+    /// Returns the stamp of the entry held at a position beyond the newest cut.
     pub(crate) fn stamp_at(&self, position: u64) -> Option<Stamp> {
         let header = &self.entries.get(&position)?.signed.header;
         Some(Stamp::new(header.lamport, header.dense))
@@ -496,9 +525,9 @@ impl Order {
 }
 
 /// Returns whether an entry is stamped long before the newest cut. Such an entry gets no prepare
-/// vote (rule recent). Programs take the time from the entries' stamps, so a Byzantine sequencer
-/// could otherwise use old stamps to keep deadlines from passing.
+/// vote (the rule "recent" in protocol.md). Programs read the time from the entries' stamps, so a
+/// Byzantine sequencer could otherwise use old stamps to keep deadlines from passing.
 fn is_old(cx: &Cx<'_>, entry: &Entry) -> bool {
     cx.clocks.cut_us().saturating_sub(entry.signed.header.dense.time_us)
-        > OLD_US.saturating_add(cx.id.params.epoch_us)
+        > STAMP_AGE_MAX_US.saturating_add(cx.id.params.epoch_us)
 }

@@ -1,25 +1,46 @@
-//! The mempool of operations that wait to be run. Every member keeps them, so that the next
-//! sequencer already has them.
+//! The mempool of operations that wait to be run. The sequencer fills its log entries from here.
+//! The other committee members keep the same operations, so that they can detect a sequencer that
+//! ignores some, and can take over from it.
 //!
-//! A lane is a caller's sequence of operations on one object, numbered by seq. Each lane belongs to
-//! a *share*, the party that pays for it. This file also uses these terms:
+//! # Order
 //!
-//! - An operation is *in turn* if all earlier operations of its lane are here, and *early*
-//!   otherwise.
-//! - An operation is *listed* once a log entry contains it.
-//! - A share's *line* is the queue in which its lanes take turns.
-//! - An object is *open* while it accepts operations.
-//! - A *sweep* is a periodic pass over all operations, which drops or retransmits them.
-//! - A *slot* here is the unit of the mempool's capacity.
+//! The operations of a lane run in the order of their seqs. An operation is *in turn* if all
+//! earlier operations of its lane have run or are in the mempool, and *early* otherwise. It is
+//! *listed* once a log entry contains it.
 //!
-//! Members suspect a sequencer that lets operations wait. So an operation counts as waiting only if
-//! the sequencer can certainly run it. It must be the next of its lane, its object must be open,
-//! and its expiry must be valid by any honest clock ([`Lane::is_waiting`]). Operations that nobody
-//! can pay for are removed long before they would cause a suspicion ([`Mempool::remove_unpaid`]).
+//! Each lane belongs to a *share*: the party that pays for it, such as a caller or an object. A
+//! share's lanes take turns in a round-robin queue, which is called its *line*.
 //!
-//! The operations from each committee member may fill an equal *portion* of the mempool. When a
-//! portion is full, the share that holds most of it, relative to the share's weight, loses its
-//! newest operation. So a flood cannot crowd out the operations of a share that holds less.
+//! *A member's own operations* are an exception. They are empty operations that a committee member
+//! signs to confirm that its state is up to date before a read. They can run in any order.
+//!
+//! # Capacity
+//!
+//! Capacity is measured in *slots*, which are unrelated to the slots of payments. The operations
+//! received from each committee member may fill an equal *portion* of the mempool.
+//!
+//! A share's *load* is the number of slots that it uses in a portion, divided by its *weight*,
+//! which is its storage quota. When a portion is full, the share with the highest load loses its
+//! newest operation. So a flood from one share cannot crowd out a share with a lower load.
+//!
+//! A *sweep* is a periodic pass over all operations, which drops or retransmits them.
+//!
+//! # Detecting a faulty sequencer
+//!
+//! Members suspect a sequencer that lets operations wait too long. To avoid blaming an honest
+//! sequencer, they count only operations that can certainly run:
+//!
+//! - The operation is the next of its lane, and its object is *open*, which means that it accepts
+//!   operations. The lane is then called *ready*.
+//! - The operation's expiry time is valid by every honest clock ([`Lane::is_waiting`]).
+//!
+//! Operations that nobody can pay for are removed long before they would cause a suspicion
+//! ([`Mempool::remove_unpaid`]).
+//!
+//! # Times
+//!
+//! `now` is the wall clock. `time_us` is the *shard's time*, with which this replica would stamp a
+//! log entry now. Both are in microseconds.
 
 use super::delays::Ready;
 use super::shares::{Line, Work};
@@ -35,21 +56,23 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The capacity of the mempool, in slots. An operation takes one slot for each [`SLOT_BYTES`] of
 /// its arguments, so this bounds both operations and bytes.
 const MEMPOOL_MAX: usize = 16_384;
+/// The number of argument bytes that fit into one slot.
 const SLOT_BYTES: usize = 8 << 10;
 
 /// Early operations may fill 1 / `EARLY_PART` of a member's portion. They are limited because their
 /// predecessors may never arrive.
 const EARLY_PART: usize = 4;
 
-/// The number of slots that a share may always fill with early operations, even if other shares
-/// have reached the limit of `EARLY_PART`.
+/// A share that uses fewer slots than this may add early operations, even if the portion has
+/// reached the limit of `EARLY_PART`.
 const EARLY_MIN: usize = 16;
 
-/// The number of retransmissions that every operation gets. After that, only the first `AGAIN_MAX`
-/// operations of each share are retransmitted, and later ones move up as these run. The limit
-/// exists because each copy costs its receivers a signature check, and under load they have the
-/// operation already.
+/// The number of retransmissions that every operation gets. Further retransmissions are limited,
+/// because each copy costs its receivers a signature check, and under load they have the operation
+/// already.
 const TRIES_ALL: u32 = 2;
+/// The number of operations per share that are still retransmitted after `TRIES_ALL` tries. Once
+/// these have run, the share's next operations take their place.
 const AGAIN_MAX: usize = 16;
 
 /// How long an operation is kept, in microseconds.
@@ -69,6 +92,7 @@ pub(crate) struct Waiting {
     pub(crate) id: OperationId,
     /// The member that has sent the operation, or this replica if a client has submitted it here.
     from: ReplicaIndex,
+    /// When the operation arrived.
     since: u64,
     /// The operation's number in the order of arrival.
     number: u64,
@@ -83,6 +107,7 @@ pub(crate) struct Waiting {
     pub(crate) tokens: Vec<Token>,
 }
 
+/// Returns the number of slots that an operation occupies, which is at least 1.
 fn slots(signed: &SignedOperation) -> usize {
     signed.operation.arguments.len().div_ceil(SLOT_BYTES).max(1)
 }
@@ -98,19 +123,19 @@ struct Lane {
     /// The seq at which the search for an unlisted operation resumes, or `None` to start at the
     /// first.
     resume: Option<Seq>,
-    /// Since when the lane's next operation has been here with its object open. Only
+    /// The time at which the lane became ready, or `None` if it is not ready. Only
     /// [`Mempool::set_ready`] changes this.
     ready_since: Option<u64>,
     /// The lane's place in its share's line.
     place: Option<u64>,
-    /// Whether the sequencer has removed the lane from its share's line, because it was not paid
-    /// for.
+    /// Whether the sequencer has removed the lane from its share's line because the lane's payer
+    /// could not cover an operation.
     is_set_aside: bool,
 }
 
 impl Lane {
-    /// Moves `resume` to the first unlisted operation. Returns whether there is one that can run
-    /// right after the listed ones.
+    /// Looks for the lane's first unlisted operation. If that operation can run right after the
+    /// listed operations, in an entry stamped `time_us`, points `resume` at it and returns `true`.
     fn find_unlisted(&mut self, time_us: u64) -> bool {
         let Some(state) = self.state else {
             // This lane holds a committee member's own operations, which may run in any order. Pick
@@ -143,6 +168,8 @@ impl Lane {
         };
         let (early, late) = (time_us.saturating_sub(MARGIN_US), time_us.saturating_add(MARGIN_US));
         let operation = &first.signed.operation;
+        // Whatever an honest sequencer's clock reads, the expiry time must be valid, and the ledger
+        // must still remember the lane's next seq, which it forgets at `until_us`.
         operation.is_timely(early) && operation.is_timely(late) && state.until_us > late
     }
 }
@@ -159,8 +186,8 @@ pub(crate) struct Claim {
 }
 
 impl Claim {
-    /// Returns the number of slots in a member's portion. The last operation admitted may exceed
-    /// it.
+    /// Returns the number of slots in a member's portion. An operation is admitted if one slot is
+    /// free, so a large operation can push the portion over this limit.
     fn portion_max(&self) -> usize {
         MEMPOOL_MAX.checked_div(self.members).unwrap_or(MEMPOOL_MAX)
     }
@@ -194,6 +221,8 @@ struct Portion {
 }
 
 impl Portion {
+    /// Applies `change` to a share's holding, and keeps `loads` in sync. Removes the holding if it
+    /// becomes empty.
     fn change(&mut self, share: Share, change: impl FnOnce(&mut Holding)) {
         let holding = self.holdings.entry(share).or_default();
         self.loads.remove(&(load(holding.slots, holding.weight), share));
@@ -205,19 +234,21 @@ impl Portion {
         }
     }
 
+    /// Returns the number of slots that a share uses in this portion.
     fn count(&self, share: &Share) -> usize {
         self.holdings.get(share).map_or(0, |holding| holding.slots)
     }
 
-    /// Returns whether another share has a higher load than the claim's share would have with one
-    /// more slot.
+    /// Returns whether the claim may displace an operation when this portion is full. That requires
+    /// another share whose load is higher than the claim's share would have with one more slot.
     fn yields_to(&self, claim: &Claim) -> bool {
         let own = load(self.count(&claim.share).saturating_add(1), claim.weight);
         self.loads.last().is_some_and(|(load, share)| *load > own && *share != claim.share)
     }
 
-    /// The newest operation of the share with the highest load.
-    fn next_to_go(&self) -> Option<(LaneId, Seq)> {
+    /// Returns the operation to displace next: the newest operation of the share with the highest
+    /// load.
+    fn next_to_displace(&self) -> Option<(LaneId, Seq)> {
         let (_, heaviest) = self.loads.last()?;
         self.holdings.get(heaviest)?.operations.values().next_back().copied()
     }
@@ -235,6 +266,7 @@ pub(crate) struct Mempool {
     /// When the last sweep began, and when the next is due.
     swept_at: u64,
     sweep_at: u64,
+    /// The number of operations in the mempool.
     count: usize,
     /// The number of operations that have ever been added.
     arrived: u64,
@@ -262,6 +294,9 @@ impl Mempool {
             && (may_be_early || self.is_in_turn(key, seq, state))
     }
 
+    /// Returns whether a new operation at `seq` would be in turn. Its object must be open, and it
+    /// must be the lane's next operation or follow an operation that is in turn. A member's own
+    /// operation, for which `state` is `None`, is always in turn.
     fn is_in_turn(&self, key: &LaneId, seq: Seq, state: Option<LaneState>) -> bool {
         let before = seq.0.checked_sub(1).map(Seq);
         let before = before.and_then(|before| self.lanes.get(key)?.operations.get(&before));
@@ -270,7 +305,7 @@ impl Mempool {
         })
     }
 
-    /// The operation that waits at a seq.
+    /// Returns the operation that waits at a seq.
     pub(crate) fn get_mut(&mut self, key: &LaneId, seq: Seq) -> Option<&mut Waiting> {
         self.lanes.get_mut(key)?.operations.get_mut(&seq)
     }
@@ -287,7 +322,8 @@ impl Mempool {
     ) -> Vec<Waiting> {
         let Claim { from, share, weight, .. } = *claim;
         let (displaced, taken) = (self.make_room(claim), slots(&signed));
-        // A lane whose share has changed stays in the old share until the next sweep removes it.
+        // If the lane's payer has changed, keep using the old share. The next sweep removes the
+        // lane.
         let share = self.lanes.get(&signed.operation.lane_id()).map_or(share, |lane| lane.share);
         let operation = &signed.operation;
         let (key, seq, id, number) =
@@ -349,13 +385,15 @@ impl Mempool {
                 .portions
                 .get(&claim.from)
                 .filter(|portion| may_displace && portion.all >= claim.portion_max());
-            let (key, seq) = full?.next_to_go()?;
+            let (key, seq) = full?.next_to_displace()?;
             self.stall(&key, seq);
             self.remove(&key, seq)
         };
         std::iter::from_fn(displace).collect()
     }
 
+    /// Records since when a lane has been ready, or with `None` that it is not ready. Keeps the
+    /// index `self.ready` in sync.
     fn set_ready(&mut self, key: &LaneId, since: Option<u64>) {
         let Some(lane) = self.lanes.get_mut(key).filter(|lane| lane.ready_since != since) else {
             return;
@@ -394,9 +432,9 @@ impl Mempool {
         }
     }
 
-    /// Updates the lanes of objects that have closed or opened, and returns whether there were any.
-    /// It queries the ledger once per object, and once more per lane of the objects that have
-    /// changed.
+    /// Updates the lanes of objects that have closed or opened, and returns whether there were any
+    /// such lanes. `state` reads a lane's state from the ledger. It is called once per object, and
+    /// once more for each lane that is updated.
     pub(crate) fn refresh_objects(
         &mut self,
         now: u64,
@@ -433,7 +471,7 @@ impl Mempool {
         }
     }
 
-    /// Removes an operation that has run or is given up.
+    /// Removes and returns an operation that has run or is being dropped, and frees its slots.
     pub(crate) fn remove(&mut self, key: &LaneId, seq: Seq) -> Option<Waiting> {
         let lane = self.lanes.get_mut(key)?;
         let waiting = lane.operations.remove(&seq)?;
@@ -473,8 +511,9 @@ impl Mempool {
         let Some(lane) = self.lanes.get(key) else { return Vec::new() };
         let old: Vec<Seq> = lane.operations.range(..=seq).map(|(seq, _)| *seq).collect();
         self.update(now, key, state);
-        // A replica that is catching up may learn at the same time that the operation has run and
-        // that the ledger has forgotten its lane.
+        // The ledger forgets a lane after its operations have expired, which resets the lane's next
+        // seq to 0. On a replica that is catching up, that may have happened already. The lane's
+        // later operations are then no longer in turn.
         if state.is_some_and(|state| state.next <= seq) {
             self.stall(key, seq);
         }
@@ -500,14 +539,15 @@ impl Mempool {
         self.remove(&key, rival.seq)
     }
 
-    /// Puts a lane into its share's line and restarts its search, because a change may have given
-    /// it an operation to list.
+    /// Puts a lane into its share's line, and restarts the lane's search for an unlisted operation.
+    /// This is called after any change that could give the lane an operation for the next entry.
     fn line_up(&mut self, key: LaneId) {
         let Some(lane) = self.lanes.get_mut(&key) else { return };
         lane.resume = None;
         self.join_line(key);
     }
 
+    /// Appends a lane to its share's line, unless the lane is in the line already.
     fn join_line(&mut self, key: LaneId) {
         if let Some(lane) = self.lanes.get_mut(&key).filter(|lane| lane.place.is_none()) {
             let line = self.lines.entry(lane.share).or_default();
@@ -517,6 +557,7 @@ impl Mempool {
         }
     }
 
+    /// Removes a lane from its share's line, and drops the line if it becomes empty.
     fn leave_line(&mut self, key: &LaneId) {
         let Some(lane) = self.lanes.get_mut(key) else { return };
         let (Some(place), Some(line)) = (lane.place.take(), self.lines.get_mut(&lane.share)) else {
@@ -546,7 +587,7 @@ impl Mempool {
         keys.into_iter().for_each(|key| self.line_up(key));
     }
 
-    /// The shares that may have operations for the next entry.
+    /// Returns the shares that may have operations for the next entry.
     pub(crate) fn shares(&self) -> impl Iterator<Item = Share> {
         self.lines.keys().copied()
     }
@@ -560,8 +601,9 @@ impl Mempool {
         self.lines.get(share)?.values().next().copied()
     }
 
-    /// Returns whether a share has an operation for an entry stamped `time_us`. `state` reads a
-    /// lane's current state from the ledger.
+    /// Returns whether a share has an operation for an entry stamped `time_us`. Lanes without such
+    /// an operation are removed from the front of the line, so on success the first lane has the
+    /// operation. `state` reads a lane's current state from the ledger.
     pub(crate) fn has_ready(
         &mut self,
         share: &Share,
@@ -578,8 +620,9 @@ impl Mempool {
         false
     }
 
-    /// Returns whether a share has an operation that is both ready for an entry and paid for. Lanes
-    /// that are not paid for are set aside until the next sweep.
+    /// Works like `has_ready`, but also requires that the lane's payer can cover the operation,
+    /// which `is_paid` checks. Lanes that fail this check leave the line until the next sweep.
+    /// `times` is `(now, time_us)`.
     pub(crate) fn has_paid(
         &mut self,
         share: &Share,
@@ -600,8 +643,10 @@ impl Mempool {
         false
     }
 
-    /// Removes and returns the unlisted operations of the lanes that are not paid for. Also returns
-    /// whether a lane that was set aside is back in its line.
+    /// Removes the unlisted operations of the lanes whose payers cannot cover them. A lane that
+    /// `has_paid` has set aside returns to its line if its payer can pay again.
+    ///
+    /// Returns the removed operations, and whether any lane has returned to its line.
     pub(crate) fn remove_unpaid(
         &mut self,
         is_paid: impl Fn(&LaneId, Share) -> bool,
@@ -624,7 +669,7 @@ impl Mempool {
             }
         }
         resumed.iter().for_each(|key| self.line_up(*key));
-        (self.take_out(unpaid), !resumed.is_empty())
+        (self.drop_operations(unpaid), !resumed.is_empty())
     }
 
     /// Marks the operation that [`Mempool::has_ready`] has just found as listed, and returns it.
@@ -639,8 +684,8 @@ impl Mempool {
         Some(waiting.signed.clone())
     }
 
-    /// Returns the shares with operations that are ready to run, each with how long it has waited.
-    /// `time_us` is the shard's time at this replica.
+    /// Returns the shares that are waiting for the sequencer. Each comes with the time since which
+    /// it has waited, and with the number of its ready lanes.
     pub(super) fn ready(&self, time_us: u64) -> impl Iterator<Item = (Line, Ready)> {
         self.ready.iter().filter_map(move |(share, lanes)| {
             let (since, _) = self.oldest(lanes, time_us)?;
@@ -649,7 +694,8 @@ impl Mempool {
         })
     }
 
-    /// Returns the longest-waiting of a share's ready lanes that counts against the sequencer.
+    /// Returns the lane in `lanes` that has been ready the longest, and since when. Skips lanes for
+    /// whose wait the sequencer is not to blame.
     fn oldest(&self, lanes: &BTreeSet<(u64, LaneId)>, time_us: u64) -> Option<(u64, LaneId)> {
         lanes
             .iter()
@@ -663,10 +709,11 @@ impl Mempool {
         self.ready(time_us).map(|(_, ready)| ready.since).min()
     }
 
-    /// Returns whether a sweep is due, and if so schedules the next one. A sweep consists of
-    /// [`Mempool::remove_expired`], [`Mempool::remove_unpaid`] and [`Mempool::due_for_resend`],
-    /// which read every operation. The first call at or after `urgent_at` starts one even during
-    /// the pause.
+    /// Returns whether a sweep is due, and if so schedules the next sweep. The caller then runs
+    /// [`Mempool::remove_expired`], [`Mempool::remove_unpaid`] and [`Mempool::due_for_resend`].
+    ///
+    /// These functions read every operation, so sweeps are separated by a pause. The first call at
+    /// or after the time `urgent_at` ends the pause early.
     pub(crate) fn start_sweep(&mut self, now: u64, urgent_at: Option<u64>) -> bool {
         let is_due =
             now >= self.sweep_at || urgent_at.is_some_and(|at| self.swept_at < at && at <= now);
@@ -678,9 +725,10 @@ impl Mempool {
         is_due
     }
 
-    /// Returns the operations that are due for retransmission: first those of our own clients, then
-    /// those of other members that are in turn. Other members' early operations are left out,
-    /// because a Byzantine member may send many that can never run.
+    /// Returns the operations that are due for retransmission, and schedules their next tries. The
+    /// first list has the operations of our own clients, and the second those received from other
+    /// members. The second list omits early operations, because a Byzantine member could send many
+    /// that can never run.
     pub(crate) fn due_for_resend(
         &mut self,
         now: u64,
@@ -744,11 +792,12 @@ impl Mempool {
                     .map(|(seq, _)| (*key, *seq)),
             );
         }
-        self.take_out(old)
+        self.drop_operations(old)
     }
 
-    /// Removes operations that have not run.
-    fn take_out(&mut self, operations: Vec<(LaneId, Seq)>) -> Vec<Waiting> {
+    /// Removes and returns operations that have not run. The later operations of their lanes become
+    /// early.
+    fn drop_operations(&mut self, operations: Vec<(LaneId, Seq)>) -> Vec<Waiting> {
         let remove = |(key, seq)| {
             self.stall(&key, seq);
             self.remove(&key, seq)
@@ -756,8 +805,8 @@ impl Mempool {
         operations.into_iter().filter_map(remove).collect()
     }
 
-    /// Marks the operation at `seq` and those behind it as not in turn. They cannot run now, so
-    /// their wait does not count against the sequencer.
+    /// Marks the lane's operations from `seq` on as early. They cannot run now, so the sequencer is
+    /// not to blame for their wait.
     fn stall(&mut self, key: &LaneId, seq: Seq) {
         let lane = self
             .lanes

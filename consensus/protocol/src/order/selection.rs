@@ -1,9 +1,11 @@
 //! How the sequencer chooses the items of its next entry (protocol.md 9.8).
 //!
-//! Items are operations and *tasks* (deliveries, scheduled calls and upgrade steps). Each belongs
-//! to a *share*, the party that pays for it, and a *line* is one share's items of one kind. An item
-//! is *listed* once it is in an entry. Costs are measured as the time that the budget needs to
-//! regain them.
+//! Items are operations and *tasks* (deliveries of messages, scheduled calls and upgrade steps).
+//! Each item belongs to a *share*, the party that pays for it. A *line* is the queue of one share's
+//! items of one kind. An item is *listed* once it is in an entry.
+//!
+//! The shard's budget is a token bucket that refills at a fixed rate. So costs are measured as
+//! refill time: an item that uses 1 % of a second's budget costs 10 ms.
 //!
 //! Each share has a *rank*, which grows with the budget that it has used recently (`shares.rs`).
 //! The sequencer takes one item at a time from the share with the lowest rank, until the budget
@@ -29,20 +31,20 @@ const ITEMS_BYTES: u64 = 1 << 20;
 /// It is limited because any later item has to wait for them.
 const LISTED_NS: u64 = 250_000_000;
 
-/// An expensive item is listed only if the items ahead of it cost less than this plus a round trip,
-/// in nanoseconds.
+/// An *expensive* item is estimated at `QUANTUM_NS` or more. It is listed only if the items that
+/// must run before it cost less than this many nanoseconds plus one network round trip.
 ///
 /// On a machine that runs items more slowly than the budget allows, expensive items would otherwise
-/// queue up. With this limit, a cheap item that arrives later waits for only one of them.
+/// queue up. With this limit, a cheap item that arrives later waits for only one expensive item.
 const BEFORE_EXPENSIVE_NS: u64 = 50_000_000;
 
-/// The least estimate for a share that has not run anything yet.
-const UNKNOWN: Cost = Cost { fuel: 1_000_000, bytes: 4 << 10 };
+/// The minimum estimate for an item of a share that has not run anything yet.
+const DEFAULT_COST: Cost = Cost { fuel: 1_000_000, bytes: 4 << 10 };
 
-/// The most tasks of one object in an entry.
+/// The maximum number of tasks of one object in an entry.
 const OBJECT_TASKS: usize = 64;
 
-/// The least time between two entries that no new operation has triggered, in microseconds. Each
+/// The minimum time between two entries that no new operation has triggered, in microseconds. Each
 /// entry costs a sync, however small it is.
 const PAUSE_US: u64 = 20_000;
 
@@ -50,13 +52,14 @@ const PAUSE_US: u64 = 20_000;
 /// because a scheduled call can be cancelled, but its timer cannot.
 const SLEEP_US: u64 = 1_000_000;
 
-/// What is left of a pause that began at `at`.
-fn pause(now: u64, at: u64) -> u64 {
+/// Returns how many microseconds remain of a pause of `PAUSE_US` that began at `at`.
+fn pause_left_us(now: u64, at: u64) -> u64 {
     PAUSE_US.saturating_sub(now.abs_diff(at))
 }
 
 /// A line of tasks, from which the sequencer takes items.
 struct Tasks {
+    /// The line's first task, from which the ledger finds the following tasks.
     first: Item,
     /// The remaining items, in reverse order. They are read from the ledger when the line gets its
     /// first turn.
@@ -67,8 +70,9 @@ struct Tasks {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Turn {
     rank: u64,
-    /// How many items the share has waiting, relative to its weight. This breaks ties between
-    /// shares without a history, which after a restart is all of them.
+    /// The number of items that the share has waiting, divided by its storage quota. This breaks
+    /// ties between shares that have not run anything yet, as is the case for all shares after a
+    /// restart.
     demand: u64,
     share: Share,
     /// The kind of the share's last item.
@@ -77,9 +81,12 @@ struct Turn {
 
 impl Order {
     /// Chooses the items of the next entry, and marks its operations as listed.
+    ///
+    /// Returns no items for `PAUSE_US` after the budget was found too low. An entry that would
+    /// contain only tasks also has to wait for `PAUSE_US` after the last entry with tasks.
     pub(super) fn select(&mut self, cx: &Cx<'_>) -> Vec<Item> {
-        let is_paused = pause(cx.now, self.pace.tasks_at) > 0;
-        let is_held = self.pace.held_at.is_some_and(|at| pause(cx.now, at) > 0);
+        let is_paused = pause_left_us(cx.now, self.pace.tasks_at) > 0;
+        let is_held = self.pace.held_at.is_some_and(|at| pause_left_us(cx.now, at) > 0);
         if is_held || (is_paused && self.mempool.shares().next().is_none()) {
             return Vec::new();
         }
@@ -162,8 +169,11 @@ impl Order {
         items
     }
 
-    /// Returns the first turn of each share. A share's demand is one item for each waiting lane,
-    /// and a whole entry's worth for each line of tasks.
+    /// Builds the priority queue of the shares that have items waiting.
+    ///
+    /// `listed` is the expected cost of each share's items that are listed but have not run, which
+    /// is added to the share's rank. For the share's `demand`, each waiting lane counts as one
+    /// item, and each line of tasks as `OBJECT_TASKS` items.
     fn turns(
         &self,
         cx: &Cx<'_>,
@@ -185,8 +195,8 @@ impl Order {
         asked.into_iter().map(turn).map(Reverse).collect()
     }
 
-    /// Returns the expected cost per share of the entries that have not run, and the lines that
-    /// their items come from.
+    /// Sums up the items that are listed but have not run. Returns their expected cost per share,
+    /// and the lines that they come from.
     fn listed(&self, cx: &Cx<'_>) -> (BTreeMap<Share, u64>, BTreeSet<Line>) {
         let (mut costs, mut lines) = (BTreeMap::<Share, u64>::new(), BTreeSet::new());
         for item in self
@@ -202,24 +212,30 @@ impl Order {
         (costs, lines)
     }
 
+    /// Estimates the cost of a share's next item from the share's earlier items.
     fn estimate_ns(&self, cx: &Cx<'_>, share: &Share) -> u64 {
-        self.shares.estimate_ns(share, UNKNOWN.time_ns(&cx.ledger.budgets()))
+        self.shares.estimate_ns(share, DEFAULT_COST.time_ns(&cx.ledger.budgets()))
     }
 
+    /// Returns the expected cost of `item`: its share's estimate, but at least the cost of storing
+    /// the item.
     fn expected_ns(&self, cx: &Cx<'_>, share: &Share, item: &Item) -> u64 {
         self.estimate_ns(cx, share).max(Cost::of_listing(item).time_ns(&cx.ledger.budgets()))
     }
 
-    /// Arms the sequencer's timer for when the budget may have refilled or the next task is due.
-    /// Items that are ready now need no timer: they are waiting for votes, for the executor or for
-    /// a cut, and each of those wakes the sequencer.
+    /// Arms the sequencer's timer, to retry after the budget was too low or to wake up when the
+    /// next task is due.
+    ///
+    /// Items that are ready now need no timer. They are waiting for votes, for earlier entries to
+    /// run, or for a cut, and each of these events wakes the sequencer.
     pub(super) fn arm_next_entry_timer(&mut self, cx: &mut Cx<'_>) {
         let for_task = || {
             let time_us = cx.ledger.tasks(u64::MAX, 1).iter().map(|task| task.time_us).min()?;
             let early = if time_us <= entry_time(cx) { 0 } else { time_us.saturating_sub(cx.now) };
-            Some(early.max(pause(cx.now, self.pace.tasks_at)).min(SLEEP_US))
+            Some(early.max(pause_left_us(cx.now, self.pace.tasks_at)).min(SLEEP_US))
         };
-        let Some(wait) = self.pace.held_at.map(|at| pause(cx.now, at)).or_else(for_task) else {
+        let Some(wait) = self.pace.held_at.map(|at| pause_left_us(cx.now, at)).or_else(for_task)
+        else {
             return;
         };
         let at = cx.now.saturating_add(wait);

@@ -1,45 +1,53 @@
 //! Divides a shard's budget fairly among *shares*, the parties that pay for work (protocol.md 9.8).
 //!
-//! This is a policy and not part of the replicated state. Every member keeps the same accounts: the
-//! sequencer to choose items, and the others to check on the sequencer. Budget is measured as the
-//! time that it takes to refill.
+//! This is a local policy and not part of the replicated state. Still, every committee member does
+//! the same bookkeeping: the sequencer to choose the items of its entries, and the others to check
+//! that it chooses fairly.
+//!
+//! The budget refills at a fixed rate, so costs are measured as refill time. An item that uses 1 %
+//! of a second's budget costs 10 ms.
 //!
 //! # Debts and ranks
 //!
-//! The method is deficit round robin (Shreedhar and Varghese, SIGCOMM 1995), based on what the
-//! log's items have really used. What a share's items use is added to its *debt*. The same total is
+//! The method is deficit round robin (Shreedhar and Varghese, SIGCOMM 1995). After an entry has
+//! run, the actual cost of each item is added to the *debt* of its share. The entry's total cost is
 //! then *forgiven*: it is subtracted from the debts of all shares that contend for the budget, in
-//! proportion to their weights. A share's *rank* is mostly its debt, and the share with the lowest
-//! rank goes next.
+//! proportion to their *weights*. A share's weight is normally its storage quota. So a share that
+//! uses more than its fair part builds up debt.
 //!
-//! Two things differ from the original. Both keep light users from waiting for a whole round of
-//! heavy ones:
+//! The share with the lowest *rank* is served next. The rank is mostly the share's debt.
 //!
-//! - A quarter of the total is forgiven only to shares that are deep in debt, and only when one of
-//!   them had to be served. So debts keep growing until every share that takes all it can get is
-//!   deep in debt. Then they stop growing.
+//! In the original method, a light user can wait for a whole round of heavy users. Two changes
+//! prevent that:
+//!
+//! - Normally only three quarters of the total are forgiven. So the debts of heavy users grow, and
+//!   light users rank ahead of them. Once an entry serves a share that is *deep* in debt
+//!   (`DEEP_NS`), the rest of its total is forgiven too, but only to such shares. That stops the
+//!   debts from growing forever.
 //! - A share's rank includes the expected cost of its next item. So among shares without debt, the
 //!   cheapest goes first.
 //!
 //! # Surprises and promotions
 //!
-//! Expected costs come from a share's past. An attacker with money can abuse that by bringing ever
-//! new payers, whose items are cheap at first and then expensive. The amount by which an item
-//! exceeds its estimate is a *surprise*.
+//! Expected costs are estimated from a share's earlier items. An attacker with money can abuse that
+//! by creating one payer after another, each with items that are cheap at first and then expensive.
+//! These payers would always rank first, and honest shares would starve.
 //!
-//! A share that has waited through many surprises becomes *overdue*. Each further surprise then
-//! *promotes* one overdue share: it is ranked just ahead of the rank that the surprising share had.
-//! Shares with a better rank are not held up, unless they cause surprises too.
+//! The amount by which an item exceeds its estimate is a *surprise*. A share becomes *overdue* when
+//! the surprises during its wait add up to `OVERDUE_NS`. Further surprises then *promote* overdue
+//! shares, one at a time. If a share with rank r causes the surprise, the promoted share gets rank
+//! r − 1, and so goes before the attacker's next payer. Shares with a still lower rank are not
+//! delayed, unless they cause surprises too.
 
 use crate::budget::{Share, scale};
 use smt_types::Address;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The *quantum*: the most that the cost of a share's next item adds to its rank, in nanoseconds of
-/// the budget. The cap ensures that a share with expensive items still gets its turn.
+/// The *quantum*, in nanoseconds. The expected cost of a share's next item adds at most this much
+/// to its rank, so that a share with expensive items still gets its turn.
 pub(super) const QUANTUM_NS: u64 = 10_000_000;
 
-/// The assumed cost of the next item in the rank of a share that has not run anything yet.
+/// The expected cost that is used to rank a share that has not run anything yet.
 const NEWCOMER_NS: u64 = QUANTUM_NS / 2;
 
 /// A share whose debt exceeds this is deep in debt.
@@ -48,7 +56,7 @@ const DEEP_NS: u64 = 2 * QUANTUM_NS;
 /// A share is overdue once other shares have exceeded their estimates by this much while it waited.
 const OVERDUE_NS: u64 = 500_000_000;
 
-/// The least number of shares whose estimates are remembered.
+/// The capacity of each of the two maps in `Shares::known`.
 const KNOWN_MAX: usize = 16_384;
 
 /// The kinds of items. Within a share they take turns.
@@ -56,8 +64,9 @@ const KNOWN_MAX: usize = 16_384;
 pub(super) enum Work {
     #[default]
     Operations,
-    /// Deliveries, or the calls in an object's queue.
+    /// Deliveries of messages, or an object's queued calls.
     Queue,
+    /// The steps of an object's upgrade.
     Upgrade,
 }
 
@@ -75,11 +84,12 @@ impl Work {
 /// A share's items of one kind.
 pub(super) type Line = (Share, Work);
 
-/// What an item has used.
+/// The actual cost of one item of an entry, and the share that pays it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Charge {
     pub(super) line: Line,
     pub(super) time_ns: u64,
+    /// Whether the item has run. If not, its cost adds to the debt but does not affect estimates.
     pub(super) has_run: bool,
 }
 
@@ -88,37 +98,39 @@ pub(super) struct Charge {
 pub(super) struct Known {
     /// The expected cost of the share's next item. It rises at once and falls slowly.
     estimate_ns: u64,
-    /// A penalty on the rank of a new share, which each of its items halves. Without it, many
-    /// objects could each make one cheap call, and then all go first with an expensive one.
+    /// A penalty that is added to the rank of a new share, and is halved with each item that the
+    /// share runs. Without it, many objects could each make one cheap call, and then all go first
+    /// with an expensive call.
     newcomer_penalty_ns: u64,
+    /// The kind of the share's last item.
     pub(super) last: Work,
 }
 
 impl Known {
-    /// Returns whether the share has run at most one item. That item says little, because it is
-    /// often just the call that starts the real work.
+    /// Returns whether the share is *new*: it has run at most one item. A first item is a poor
+    /// predictor, because it is often just the call that starts the real work.
     fn is_new(&self) -> bool {
         self.newcomer_penalty_ns >= NEWCOMER_NS / 2
     }
 }
 
-/// The accounts of all shares.
+/// The debts and cost estimates of all shares.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shares {
     /// The debt and the weight of each share that is in debt.
     debts: BTreeMap<Share, (u64, u64)>,
-    /// The estimates of the shares, in two generations. When the first is full, it replaces the
-    /// second.
+    /// The estimates of the shares, in a newer and an older map. When the newer map is full, it
+    /// replaces the older map. This bounds memory by forgetting shares that have long been idle.
     known: [BTreeMap<Share, Known>; 2],
     /// What the items of new shares have cost lately.
     new_ns: u64,
-    /// For each waiting share that owes at most a quantum: by how much other shares have exceeded
-    /// their estimates during its wait, and its weight.
+    /// The waiting shares whose debt is at most a quantum. Each value is the sum of the surprises
+    /// during the share's wait, and the share's weight.
     overtaken: BTreeMap<Share, (u64, u64)>,
     /// An overdue share, and the rank that it has until it is served.
     promoted: Option<(Share, u64)>,
-    /// The sum of the surprises since the last promotion. When it reaches a quantum, it triggers
-    /// the next one.
+    /// The sum of the surprises since the last promotion. The next promotion happens when this
+    /// reaches a quantum.
     small_surprises_ns: u64,
 }
 
@@ -163,8 +175,9 @@ impl Shares {
             .map_or(own, |(_, rank)| rank.min(own))
     }
 
-    /// Updates the debts and estimates after an entry has run. `contenders` are the shares that the
-    /// entry has charged, and those that still have work waiting.
+    /// Updates the debts, estimates and promotions after an entry has run. `contenders` are the
+    /// shares that the entry has charged, and those that still have work waiting. `units` returns
+    /// the storage quota of a key or object.
     pub(super) fn settle(
         &mut self,
         charges: &[Charge],
@@ -181,16 +194,18 @@ impl Shares {
             let debt_ns = self.debt_ns(&share).saturating_add(charge.time_ns);
             self.debts.insert(share, (debt_ns, weights.get(&share).copied().unwrap_or(1)));
             spent_ns = spent_ns.saturating_add(charge.time_ns);
-            let excess_ns = self.learn(charge);
+            let excess_ns = self.update_estimates(charge);
             surprise_ns = surprise_ns.saturating_add(excess_ns);
             if self.earns_promotion(share, excess_ns) {
                 abused_rank.get_or_insert(rank);
             }
         }
-        self.overtake(charges, surprise_ns, &weights);
+        self.update_overtaken(charges, surprise_ns, &weights);
         if let Some(rank) = abused_rank {
             self.promote(rank);
         }
+        // Forgive three quarters of the entry's cost. If the entry has served a share that was deep
+        // in debt, forgive the rest to the shares that are deep in debt.
         let all = weights.values().copied().fold(0, u64::saturating_add);
         let forgiven_ns = self.forgive(scale(spent_ns, 3, 4), all, 0, contenders);
         let deep = weights
@@ -202,19 +217,19 @@ impl Shares {
         }
     }
 
-    /// Forgives each share its weight's part of `amount_ns`, but lowers no debt below `floor_ns`.
-    /// `all` is the weight that would get the whole amount. Returns the total forgiven to
-    /// `contenders`.
+    /// Reduces each share's debt by `amount_ns` · weight / `total_weight`, but not below
+    /// `floor_ns`. Returns the sum by which the debts of `contenders` were reduced.
     fn forgive(
         &mut self,
         amount_ns: u64,
-        all: u64,
+        total_weight: u64,
         floor_ns: u64,
         contenders: &BTreeSet<Share>,
     ) -> u64 {
         let mut sum_ns = 0u64;
         self.debts.retain(|share, (debt_ns, weight)| {
-            let part_ns = scale(amount_ns, *weight, all).min(debt_ns.saturating_sub(floor_ns));
+            let part_ns =
+                scale(amount_ns, *weight, total_weight).min(debt_ns.saturating_sub(floor_ns));
             if contenders.contains(share) {
                 sum_ns = sum_ns.saturating_add(part_ns);
             }
@@ -224,8 +239,15 @@ impl Shares {
         sum_ns
     }
 
-    /// Adds `surprise_ns` to the wait of each contending share that the entry has not served.
-    fn overtake(&mut self, charges: &[Charge], surprise_ns: u64, weights: &BTreeMap<Share, u64>) {
+    /// Updates `overtaken` after an entry whose surprises add up to `surprise_ns`. That amount is
+    /// added for each share that is still waiting. A share that the entry has served is removed,
+    /// and loses its promotion if it had one.
+    fn update_overtaken(
+        &mut self,
+        charges: &[Charge],
+        surprise_ns: u64,
+        weights: &BTreeMap<Share, u64>,
+    ) {
         let waited = |(share, weight): (&Share, &u64)| {
             let before_ns = self.overtaken.get(share).map_or(0, |(time_ns, _)| *time_ns);
             (self.debt_ns(share) <= QUANTUM_NS)
@@ -251,9 +273,11 @@ impl Shares {
     }
 
     /// Promotes the most overdue share to just ahead of `abused_rank`, the rank of the share that
-    /// has caused a surprise. If the share that was promoted before has not been served yet, the
-    /// new rank is at most half of that share's rank. So attackers cannot keep getting ahead with
-    /// ever lower ranks.
+    /// has caused a surprise.
+    ///
+    /// If the previous promotion has not got its share served yet, the new rank is at most half of
+    /// that promotion's rank. So attackers cannot stay ahead by using slightly lower ranks each
+    /// time.
     fn promote(&mut self, abused_rank: u64) {
         let halved = self.promoted.map_or(u64::MAX, |(_, rank)| rank / 2);
         self.promoted =
@@ -262,7 +286,10 @@ impl Shares {
 
     /// Updates the estimates with an item's actual cost. Returns the surprise: by how much that
     /// cost exceeds its share's estimate.
-    fn learn(&mut self, &Charge { line: (share, last), time_ns, has_run }: &Charge) -> u64 {
+    fn update_estimates(
+        &mut self,
+        &Charge { line: (share, last), time_ns, has_run }: &Charge,
+    ) -> u64 {
         if !has_run {
             return 0;
         }
@@ -291,7 +318,12 @@ impl Shares {
     }
 }
 
-/// Returns the weight of each contending share. `units` reads a holder's storage quota.
+/// Returns the weight of each contending share.
+///
+/// The share of a key or object is weighted by its storage quota, which `units` returns. Two shares
+/// have no quota. The deliveries of messages weigh as much as all these quotas together.
+/// Confirmations, the empty operations with which replicas confirm that a read is up to date, weigh
+/// a quarter of that.
 fn weights(shares: &BTreeSet<Share>, units: impl Fn(&Address) -> u32) -> BTreeMap<Share, u64> {
     let units = |share: &Share| share.holder().map_or(0, |holder| u64::from(units(holder)));
     let mut weights: BTreeMap<Share, u64> =

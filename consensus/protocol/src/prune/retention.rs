@@ -1,18 +1,18 @@
 //! Decides how many epochs a replica keeps, given a limit on their number or on the bytes written
 //! during them.
 //!
-//! The bytes are counted as they are written, in *spans* of epochs, rather than measured on disk. A
-//! store frees space long after a deletion, so deleting until the files are small enough would
-//! always delete too much.
+//! The size of the files on disk is a poor guide. A store frees space long after a deletion, so
+//! deleting until the files are small enough would always delete too much. Instead, the bytes are
+//! counted as they are written, with one count for each *span* of consecutive epochs.
 
 use super::RETAINED_MIN;
 use crate::ports::{Column, Reader, Write};
 use crate::stored;
 use smt_types::{Canonical, Epoch};
 
-/// The most spans that are counted separately. Only whole spans are deleted, so some bytes are
-/// deleted too early. With this many spans they are less than a hundredth of all bytes, unless a
-/// single epoch has more than that.
+/// The maximum number of spans. Only whole spans are deleted, so up to one span more is deleted
+/// than the limit requires. With this many spans, that is less than 1 % of all bytes, unless a
+/// single epoch is larger.
 const SPANS_MAX: usize = 256;
 
 /// The key of the spans in [`Column::Kept`].
@@ -21,15 +21,17 @@ const WRITTEN: &[u8] = b"written";
 /// The limits that an operator sets on what is kept. Whichever is reached first applies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Retention {
-    /// The most epochs to keep, or 0 for no limit.
+    /// The maximum number of epochs to keep, or 0 for no limit.
     pub epochs: u64,
-    /// The most bytes that the store may have written during the kept epochs, or 0 for no limit.
+    /// The maximum number of bytes that the store may have written during the kept epochs, or 0 for
+    /// no limit.
     pub bytes: u64,
 }
 
 impl Retention {
-    /// The number of epochs to keep now, as [`Horizon::new`](super::Horizon::new) takes it: at
-    /// least [`RETAINED_MIN`], or 0 without a limit.
+    /// Returns the number of epochs to keep when the newest cut is `decided`, for
+    /// [`Horizon::new`](super::Horizon::new). The result is 0 if no limit is set, and otherwise at
+    /// least [`RETAINED_MIN`].
     #[must_use]
     pub fn epochs(&self, written: &Written, decided: Epoch) -> u64 {
         let by_bytes =
@@ -47,8 +49,8 @@ pub struct Written {
 }
 
 impl Written {
-    /// Reads the counts from a store. If it has none, its size of `bytes` is assumed to be spread
-    /// evenly over its epochs up to `decided`.
+    /// Reads the saved counts from a store. If there are none, assumes that `bytes`, the store's
+    /// size, is spread evenly over the kept epochs up to `decided`.
     #[must_use]
     pub fn restore(reader: &dyn Reader, decided: Epoch, bytes: u64) -> Written {
         let stored =
@@ -81,7 +83,8 @@ impl Written {
         stored::delete(Column::Kept, WRITTEN.to_vec())
     }
 
-    /// Records that another `bytes` bytes have been written up to the cut of epoch `decided`.
+    /// Appends a span that ends with epoch `decided` and in which `bytes` bytes were written. If
+    /// there are then too many spans, merges the two adjacent spans with the smallest sum.
     pub fn add(&mut self, decided: Epoch, bytes: u64) {
         self.spans.push((decided, bytes));
         if self.spans.len() <= SPANS_MAX {
@@ -101,8 +104,8 @@ impl Written {
         self.spans.drain(..old).map(|(_, bytes)| bytes).fold(0, u64::saturating_add)
     }
 
-    /// Returns the first epoch from which on at most `limit` bytes were written, or 0 if all
-    /// counted bytes fit.
+    /// Returns the first epoch to keep so that the kept spans have at most `limit` bytes, or 0 if
+    /// all spans fit.
     fn first_within(&self, limit: u64) -> Epoch {
         let mut sum = 0u64;
         let too_much = self.spans.iter().rev().find(|(_, bytes)| {

@@ -1,4 +1,6 @@
-//! The types of values that have been verified, and the reasons for refusing a message.
+//! The results of the `Gate`, which verifies all input before a replica's state machine sees it.
+//! Only the gate can create `Verified` and `VerifiedMessage`, so these types prove that a value was
+//! checked. `Refused` is the reason why a check has failed.
 
 use smt_types::batch::Batch;
 use smt_types::evidence::Evidence;
@@ -11,7 +13,7 @@ use std::ops::Deref;
 pub struct Verified<T>(pub(super) T);
 
 impl<T> Verified<T> {
-    /// The value.
+    /// Returns the value.
     pub fn into_inner(self) -> T {
         self.0
     }
@@ -33,7 +35,7 @@ pub struct VerifiedMessage {
 }
 
 impl VerifiedMessage {
-    /// The message.
+    /// Returns the message.
     #[must_use]
     pub fn into_inner(self) -> Message {
         self.message
@@ -63,7 +65,7 @@ pub(crate) struct BatchPayments {
 }
 
 impl BatchPayments {
-    /// Hashes the payments of a batch, and verifies nothing.
+    /// Computes the ids and slots of a batch's payments, without verifying their signatures.
     pub(crate) fn of(batch: &Batch) -> BatchPayments {
         let (ids, slots) = batch
             .payments
@@ -90,7 +92,7 @@ impl From<SignedPayment> for Submission {
 }
 
 impl Submission {
-    /// The payment.
+    /// Returns the payment.
     #[must_use]
     pub fn payment(&self) -> &SignedPayment {
         &self.payment
@@ -115,7 +117,7 @@ impl Submission {
     }
 }
 
-/// Why a message is dropped.
+/// Why a message is dropped. A string field names the kind of record at fault, such as "vote".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refused {

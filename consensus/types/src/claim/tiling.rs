@@ -1,7 +1,12 @@
-//! Which circuit proves which triangle of shards.
+//! Decides which circuit proves which triangle of shards. Provers and verifiers must agree on this.
 //!
-//! The circuit `Step` proves a triangle of 3^span shards from their headers. Each larger triangle
-//! is proven by a `Join` of the proofs of its three parts.
+//! The circuit `Step` proves a small triangle directly from its shards' headers. The height of that
+//! triangle is the *span*, so it has 3^span shards. Each larger triangle is proven by a `Join` of
+//! the proofs of its three parts.
+//!
+//! A triangle's *level* is its depth in the hierarchy, where the whole network has level 0. For
+//! example, with 81 shards and a span of 3, three `Step`s prove the triangles of level 1, and one
+//! `Join` combines them.
 
 use crate::ShardAddress;
 use crate::crypto::Field;
@@ -10,9 +15,10 @@ use crate::hierarchy::node_above;
 use std::ops::Range;
 use std::sync::LazyLock;
 
-/// The greatest number of levels of `Join`s above the `Step`s.
+/// The maximum number of levels of `Join`s above the `Step`s.
 pub const JOIN_LEVELS_MAX: usize = 6;
 
+/// The hash of the dummy leaf that stands in for a missing shard in a `Step`.
 static PADDING: LazyLock<Field> = LazyLock::new(|| Leaf::padding().hash());
 
 /// How proofs cover a network: a `Step` for each triangle of 3^span shards, and a `Join` for each
@@ -51,25 +57,25 @@ impl Tiling {
         self.span
     }
 
-    /// The number of replicas in each committee.
+    /// Returns the number of replicas in each committee.
     #[must_use]
     pub const fn replicas(self) -> usize {
         self.replicas
     }
 
-    /// The level of the triangles that `Step`s prove; 0 if one `Step` covers the network.
+    /// Returns the level of the triangles that `Step`s prove; 0 if one `Step` covers the network.
     #[must_use]
     pub const fn step_level(self) -> u8 {
         self.level.saturating_sub(self.span)
     }
 
-    /// Whether a `Step` proves this triangle.
+    /// Returns whether a `Step` proves this triangle.
     #[must_use]
     pub const fn is_step(self, triangle: ShardAddress) -> bool {
         triangle.level() == self.step_level()
     }
 
-    /// Whether the network needs more than one `Step`.
+    /// Returns whether the network needs more than one `Step`.
     #[must_use]
     pub const fn has_joins(self) -> bool {
         self.step_level() > 0
@@ -82,13 +88,14 @@ impl Tiling {
         triangle.indices(self.level)
     }
 
-    /// The shards of a triangle, in order.
+    /// Returns the shards of a triangle, in order.
     pub fn shards(self, triangle: ShardAddress) -> impl Iterator<Item = ShardAddress> {
         triangle.shards(self.level)
     }
 
-    /// Converts `root` to the root that the circuits compute. If the network has fewer shards than
-    /// a `Step` has room for, they take the first places, and [`Leaf::padding`] fills the rest.
+    /// Converts a Merkle root over shards' headers to the root that the circuits compute. The two
+    /// differ only if the network has fewer shards than a `Step` has room for. The shards are then
+    /// the first leaves of the circuit's tree, and [`Leaf::padding`] fills the rest.
     #[must_use]
     pub fn padded(self, mut root: Field) -> Field {
         let mut padding = *PADDING;

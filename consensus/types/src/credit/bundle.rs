@@ -1,8 +1,9 @@
 //! The messages in which credits travel between replicas of different shards.
 //!
-//! The *source* shard keeps an *outbox* for each destination, and its snapshot headers commit to
-//! it. Credits are sent in *parcels*, which form a hash chain, so they are verified backwards from
-//! a trusted end.
+//! The sending shard is the *source*. It has an outbox for each destination, and its snapshot
+//! headers commit to the newest parcel of each outbox. Every parcel contains the hash of the parcel
+//! before it. So the receiver verifies the newest parcels against a header (`CreditBundle`), and
+//! then works backwards through any earlier parcels that it lacks (`ChainPart`).
 
 use super::Stretch;
 use crate::ShardAddress;
@@ -28,6 +29,6 @@ pub struct CreditBundle {
 pub struct ChainPart {
     /// The shard that issued the credits to the receiver's shard.
     pub source: ShardAddress,
-    /// The parcels.
+    /// Consecutive parcels of the channel, oldest first.
     pub parcels: Stretch,
 }

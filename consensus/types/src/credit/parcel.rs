@@ -14,11 +14,11 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 use std::sync::Arc;
 
-/// The greatest number of credits in a parcel. A full parcel is large enough to be hashed at the
-/// processor's full speed, and the store writes it as one row.
+/// The maximum number of credits in a parcel. A full parcel is large enough to be hashed at the
+/// processor's full speed, and the store writes it as one value.
 pub const MAX_PARCEL_CREDITS: usize = 128;
 
-/// The greatest number of parcels in a [`Stretch`].
+/// The maximum number of parcels in a [`Stretch`].
 const MAX_STRETCH_PARCELS: usize = 2048;
 
 /// The size in bytes at which a sender stops adding parcels to a [`Stretch`].
@@ -79,7 +79,7 @@ impl Parcel {
     }
 
     /// Packs any number of credits into parcels that continue a channel, all full except the last.
-    /// `None` if a counter overflows.
+    /// Returns `None` if a counter overflows.
     #[must_use]
     pub fn pack(
         mut channel: Channel,
@@ -94,19 +94,19 @@ impl Parcel {
         Some(parcels)
     }
 
-    /// The channel before this parcel.
+    /// Returns the channel's state before this parcel.
     #[must_use]
     pub fn before(&self) -> Channel {
         self.before
     }
 
-    /// The channel after this parcel.
+    /// Returns the channel's state after this parcel.
     #[must_use]
     pub fn after(&self) -> Channel {
         self.after
     }
 
-    /// The parcel's credits, in the order of their numbers.
+    /// Returns the parcel's credits, in the order of their numbers.
     #[must_use]
     pub fn credits(&self) -> &[Credit] {
         &self.credits
@@ -125,6 +125,7 @@ impl BorshSerialize for Parcel {
 }
 
 impl BorshDeserialize for Parcel {
+    /// Decodes a parcel's body, validates it, and computes the channel's state after the parcel.
     fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Parcel> {
         let body = Vec::<u8>::deserialize_reader(reader)?;
         let (before, credits) =
@@ -163,6 +164,7 @@ impl Stretch {
     }
 }
 
+/// Returns whether a stretch with this number of parcels and bytes fills a message.
 fn is_full(parcels: usize, bytes: usize) -> bool {
     parcels >= MAX_STRETCH_PARCELS || bytes >= STRETCH_BYTES
 }

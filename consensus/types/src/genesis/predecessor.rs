@@ -1,12 +1,17 @@
 //! The part of a genesis that continues an old network (`docs/internals/restart.md`).
+//!
+//! Operators can *restart* a stopped network: they derive a new genesis from its stores, and the
+//! new network takes over the accounts and objects. These types record where that state came from,
+//! and commit to it.
 
 use crate::codec::Bounded;
 use crate::limits::MAX_SHARDS;
 use crate::{Amount, Digest, Epoch, NetworkId};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// The greatest number of times that a network can be restarted. Within this bound, the ordinals of
-/// operations stay below 2^53, which JavaScript clients need.
+/// The maximum number of times that a network can be restarted. Each restart skips 2^32 log
+/// positions, which raises the ordinals of all later operations. This bound keeps them below 2^53,
+/// so that JavaScript clients can represent them exactly.
 pub const MAX_ANCESTORS: usize = 1024;
 
 /// Describes the old network that a genesis continues, and the state that the new network takes
@@ -19,7 +24,8 @@ pub struct Predecessor {
     pub starts: Bounded<StartState, MAX_SHARDS>,
     /// The header from which each old shard is continued, in shard order.
     pub last_headers: Bounded<LastHeader, MAX_SHARDS>,
-    /// The plain BLAKE3 hash of the restart's report.
+    /// The BLAKE3 hash, without domain separation, of the file `restart.json`. That file lists what
+    /// the old network's last cut did, and what the restart has lost.
     pub report: Digest,
     /// The network on which the shielded pool was founded, if the new network takes a pool over. A
     /// copy of a network that is made for development never takes the pool over, because private
@@ -36,8 +42,8 @@ pub struct Ancestor {
     pub genesis_hash: Digest,
 }
 
-/// The commitments to a shard's state at epoch 0. The accounts and rows themselves are in a
-/// separate file.
+/// The commitments to a shard's state at epoch 0. The accounts and the objects' data themselves are
+/// in a separate file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct StartState {
     /// The root hash of the account trie.
@@ -61,7 +67,8 @@ pub struct LastHeader {
     pub is_forked: bool,
 }
 
-/// The facts about a network from which the address and the terms of its shielded pool are derived.
+/// The facts about a network from which the address and the parameters of its shielded pool are
+/// derived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct PoolOrigin {
     /// The network on which the pool was founded.

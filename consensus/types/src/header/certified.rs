@@ -20,13 +20,14 @@ pub struct HeaderSignature {
     pub replica: ReplicaIndex,
     /// The ed25519 signature over the header's BLAKE3 digest.
     pub ed25519: Signature,
-    /// The BabyJubJub signature over [`Checker::header_message`].
+    /// The BabyJubJub signature over [`Checker::header_message`], which is normally the header's
+    /// Poseidon digest.
     pub jub: JubSignature,
 }
 
 impl HeaderSignature {
-    /// Whether both signatures verify under the signer's keys in `committee`. `digest` is the
-    /// header's digest, and `message` is its [`Checker::header_message`].
+    /// Returns whether both signatures verify under the signer's keys in `committee`. `digest` is
+    /// the header's digest, and `message` is its [`Checker::header_message`].
     #[must_use]
     pub fn is_valid(
         &self,
@@ -63,9 +64,9 @@ pub enum HeaderError {
     /// The header does not have exactly q distinct signers in ascending order.
     #[error("header carries {got} signatures, {want} distinct ones in ascending order are needed")]
     Signers {
-        /// Signatures given.
+        /// The number of signatures that the header has.
         got: usize,
-        /// Signatures needed.
+        /// The number of signatures in a quorum.
         want: usize,
     },
     /// A signature does not verify.
@@ -94,7 +95,7 @@ impl CertifiedHeader {
 }
 
 impl SnapshotHeader {
-    /// Signs as `replica` with both keys.
+    /// Signs this header with both keys of `signer`, which holds the seat `replica`.
     #[must_use]
     pub fn sign(&self, replica: ReplicaIndex, signer: &dyn Signer) -> HeaderSignature {
         HeaderSignature {

@@ -1,14 +1,19 @@
-//! A snapshot header in the form that circuits read: a leaf of the ternary tree above the shards.
+//! A snapshot header in the form that circuits read.
+//!
+//! The global cut is a Merkle tree with one leaf for each shard's header, and three children under
+//! each inner node. This file defines the leaf and its Poseidon hash.
 //!
 //! A leaf must never be mistaken for an inner node, or an attacker could pass off a header as a
 //! node and hide other headers below it. An inner node is the Poseidon hash of three elements. A
 //! leaf is always the hash of a tag and nine elements, however many levels the network has.
 //!
-//! That fixed size matters. A list that grew with the number of levels would be hashed in blocks,
-//! and for some networks the last block would have exactly three elements, like an inner node.
-//!
 //! A header's *flows* are the totals of money that its shard has sent to and received from other
-//! shards.
+//! shards. At each level of the hierarchy, the shard or the triangle that contains it has two
+//! siblings, and there is one pair of totals for each sibling.
+//!
+//! To keep the leaf's size fixed, the flows enter it as a single hash. If the leaf listed them
+//! instead, it would grow with the number of levels and be hashed in blocks. For some networks the
+//! last block would then have exactly three elements, like an inner node.
 
 use crate::Digest;
 use crate::clock::{Flows, SierpinskiClock};
@@ -16,7 +21,7 @@ use crate::codec::to_bytes;
 use crate::crypto::{Cache, Field, poseidon, poseidon_many};
 use std::sync::LazyLock;
 
-/// "smt header" as a number.
+/// The first element of every leaf's hash: the ASCII text "smt header", read as a number.
 const TAG: u128 = u128::from_be_bytes(*b"\0\0\0\0\0\0smt header");
 
 /// Caches the hashes of flows, which are four fifths of a leaf's cost, and which change only when
@@ -37,7 +42,7 @@ pub struct Leaf {
     pub supply: u64,
     /// The committee that signs the header.
     pub committee: Field,
-    /// The committee that signs the next one.
+    /// The committee that signs the shard's next header.
     pub next: Field,
     /// The header's BLAKE3 digest.
     pub digest: Digest,
@@ -47,8 +52,8 @@ pub struct Leaf {
 
 impl Leaf {
     /// Returns the leaf that fills a circuit's unused places when the network has too few shards.
-    /// Its committee is 0, which is no committee's hash, so nobody can sign a successor. Its time
-    /// is the maximum, so it is never the oldest.
+    /// Its committee is 0, which is no committee's hash, so nobody can sign a header that follows
+    /// it. Its time is the maximum, so it has no effect when a circuit looks for the oldest header.
     #[must_use]
     pub fn padding() -> Leaf {
         Leaf {
@@ -81,9 +86,10 @@ impl Leaf {
         poseidon(&[tag, address, epoch, time, supply, committee, next, high, low, flows])
     }
 
+    /// Returns the Poseidon hash of the flows, which is cached under their cheaper BLAKE3 hash.
     fn hash_of_flows(&self) -> Field {
-        let name = blake3::hash(&to_bytes(&self.flows));
-        FLOWS.get(name.as_bytes(), || poseidon_many(&flow_fields(&self.flows)))
+        let cache_key = blake3::hash(&to_bytes(&self.flows));
+        FLOWS.get(cache_key.as_bytes(), || poseidon_many(&flow_fields(&self.flows)))
     }
 }
 

@@ -1,7 +1,12 @@
 //! Proofs of an account, or of a value in an object's state, against a snapshot header.
 //!
 //! A header's state root S is the hash of several *parts*, among them the roots of the account trie
-//! and the object trie. So each proof consists of these parts and a path in one of the tries.
+//! and the object trie. So each proof consists of these parts and a path in one of the tries. The
+//! ledger builds these proofs, and clients verify them.
+//!
+//! The account trie is a Merkle sum trie. Each leaf's *sum* is the account's balance, so the root's
+//! sum is all the money in the shard, its *supply*. The object trie holds no money, so its sums are
+//! 0.
 
 use super::state::{ACCOUNT_BYTES, Account, PARTS_BYTES, StateParts};
 use crate::{
@@ -10,10 +15,10 @@ use crate::{
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie_proof::{Key, PROOF_BYTES_MAX, Proof, Root};
 
-/// The greatest size of a value in an object's state, in bytes.
+/// The maximum size of a value in an object's state, in bytes.
 pub const MAX_VALUE_BYTES: usize = 64 << 10;
 
-/// The greatest size of an encoded account proof, in bytes.
+/// The maximum size of an encoded account proof, in bytes.
 pub const MAX_ACCOUNT_PROOF_BYTES: usize = PARTS_BYTES + 4 + PROOF_BYTES_MAX;
 
 /// A proof of one account, or of its absence.
@@ -28,11 +33,11 @@ pub struct AccountProof {
     pub trie: Bounded<u8, PROOF_BYTES_MAX>,
 }
 
-/// Why an account proof is refused.
+/// Why an account proof or an object proof is refused.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum AccountProofError {
-    /// The account belongs to another shard, so its absence from this one proves nothing.
+    /// The account belongs to another shard, so its absence from the header's shard proves nothing.
     #[error("account belongs to another shard than the header's, {0}")]
     Shard(ShardAddress),
     /// The proof's parts do not hash to the header's state root.
@@ -73,19 +78,20 @@ pub struct VerifiedAccount {
 }
 
 impl VerifiedAccount {
-    /// The account's address.
+    /// Returns the account's address.
     pub fn address(&self) -> Address {
         self.address
     }
 
-    /// The account, or `None` if the address had never been paid.
+    /// Returns the account, or `None` if the state has no account at this address.
     pub fn account(&self) -> Option<Account> {
         self.account
     }
 }
 
 impl AccountProof {
-    /// Wraps a proof in the account trie of the state with these parts.
+    /// Creates an account proof from the `parts` of a state and a `proof` from that state's account
+    /// trie.
     #[must_use]
     pub fn new(parts: StateParts, proof: &Proof) -> AccountProof {
         // An encoding is at most PROOF_BYTES_MAX long, so nothing is cut off.
@@ -96,7 +102,7 @@ impl AccountProof {
     /// hash per level of the trie.
     ///
     /// # Errors
-    /// [`AccountProofError`] naming the first fault.
+    /// [`AccountProofError`] for the first check that fails.
     pub fn verify(
         &self,
         header: &SnapshotHeader,
@@ -114,8 +120,8 @@ impl AccountProof {
             return Err(AccountProofError::Supply { got, want });
         }
         let root = Root { hash: self.parts.accounts.0, sum: self.parts.supply.0 };
-        let shown = Proof::decode(&self.trie)?.verify(&root, &address.0)?;
-        let account = match (shown.value(), shown.sum()) {
+        let proven = Proof::decode(&self.trie)?.verify(&root, &address.0)?;
+        let account = match (proven.value(), proven.sum()) {
             (Some(value), Some(sum)) => {
                 let account = Account::from_bytes(value, ACCOUNT_BYTES)
                     .map_err(|_| AccountProofError::Leaf)?;
@@ -130,7 +136,7 @@ impl AccountProof {
     }
 }
 
-/// The greatest size of an encoded object proof, in bytes.
+/// The maximum size of an encoded object proof, in bytes.
 pub const MAX_OBJECT_PROOF_BYTES: usize =
     PARTS_BYTES + 1 + 4 + MAX_VALUE_BYTES + 4 + PROOF_BYTES_MAX;
 
@@ -149,7 +155,8 @@ pub struct ObjectProof {
 }
 
 impl ObjectProof {
-    /// Wraps a proof in the object trie of the state with these parts.
+    /// Creates an object proof from the `parts` of a state and a `proof` from that state's object
+    /// trie. `value` is the proven value, or `None` for a proof of absence.
     #[must_use]
     pub fn new(parts: StateParts, value: Option<Vec<u8>>, proof: &Proof) -> ObjectProof {
         // The value and the proof are both within their bounds, so nothing is cut off.
@@ -165,7 +172,7 @@ impl ObjectProof {
     /// trie.
     ///
     /// # Errors
-    /// [`AccountProofError`] naming the first fault.
+    /// [`AccountProofError`] for the first check that fails.
     pub fn verify(
         &self,
         header: &SnapshotHeader,
@@ -180,9 +187,9 @@ impl ObjectProof {
             return Err(AccountProofError::State { got, want });
         }
         let root = Root { hash: self.parts.objects.0, sum: 0 };
-        let shown = Proof::decode(&self.trie)?.verify(&root, &trie_key(object, key))?;
+        let proven = Proof::decode(&self.trie)?.verify(&root, &trie_key(object, key))?;
         let value = self.value.as_deref();
-        if shown.value().map(<[u8]>::to_vec) == value.map(|value| value_digest(value).0.to_vec()) {
+        if proven.value().map(<[u8]>::to_vec) == value.map(|value| value_digest(value).0.to_vec()) {
             Ok(value)
         } else {
             Err(AccountProofError::Leaf)

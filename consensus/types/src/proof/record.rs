@@ -27,7 +27,7 @@ use std::sync::Arc;
 /// whose values begin with 0 or 1.
 pub const RECORD_LEAF: [u8; 1] = [2];
 
-/// The greatest size of a [`HistoryReceipt`], in bytes. An operation's record holds an answer and
+/// The maximum size of a [`HistoryReceipt`], in bytes. An operation's record holds an answer and
 /// events. The events take less room than the longest answer, so the size of two answers is enough
 /// for both.
 pub const MAX_HISTORY_RECEIPT_BYTES: usize =
@@ -42,8 +42,9 @@ pub enum Record {
     /// An operation that has run. Tag 1.
     Operation(RanOperation),
     /// A payment from an account of this shard. It is proven by the leaf of its slot, which holds
-    /// the payment's id. An archive proves payments in this way, because an ordinary receipt needs
-    /// the payment's batch, and an archive keeps no batches. Tag 2.
+    /// the payment's id. An archive, which is the files that keep a shard's old epochs, proves
+    /// payments in this way, because an ordinary receipt needs the payment's batch, and an archive
+    /// keeps no batches. Tag 2.
     Payment(SignedPayment),
 }
 
@@ -70,7 +71,7 @@ impl RanOperation {
 }
 
 impl Record {
-    /// The record of an operation.
+    /// Creates the record of an operation that has run.
     #[must_use]
     pub fn of_operation(
         id: OperationId,
@@ -90,11 +91,12 @@ impl Record {
         }
     }
 
-    /// Verifies that `path` leads from the history in `parts` to this record. `parts` must be the
-    /// state after the cut of epoch `newest`.
+    /// Verifies that `path` leads from the history's root to this record. `parts` has that root
+    /// among the components of the shard's state root, and must describe the state after the cut of
+    /// epoch `newest`.
     ///
     /// # Errors
-    /// [`SlotProofError`] naming the first fault.
+    /// [`SlotProofError`] for the first check that fails.
     pub fn check_path(
         &self,
         path: &SlotProof,
@@ -157,7 +159,7 @@ impl HistoryReceipt {
     /// The first bytes of a history receipt, which distinguish it from an ordinary payment receipt.
     pub const MARK: [u8; 4] = *b"hist";
 
-    /// Whether `bytes` begin with the mark of a history receipt. Nothing else is checked.
+    /// Returns whether `bytes` begin with the mark of a history receipt. Nothing else is checked.
     #[must_use]
     pub fn is_one(bytes: &[u8]) -> bool {
         bytes.starts_with(&Self::MARK)
@@ -170,7 +172,7 @@ impl HistoryReceipt {
     /// hand-over.
     ///
     /// # Errors
-    /// [`HistoryReceiptError`] naming the first fault.
+    /// [`HistoryReceiptError`] for the first check that fails.
     pub fn verify(
         &self,
         genesis: &Committee,
@@ -221,7 +223,7 @@ impl HistoryReceipt {
     /// certified.
     ///
     /// # Errors
-    /// [`SlotProofError`] naming the first fault.
+    /// [`SlotProofError`] for the first check that fails.
     pub fn check_path(&self) -> Result<(), SlotProofError> {
         let SeqProof { parts, slot } = &self.proof;
         if parts.digest() != self.header.state {

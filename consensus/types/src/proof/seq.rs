@@ -1,4 +1,6 @@
-//! Proofs of how a *slot* (one seq of one payer) was settled, against a snapshot header.
+//! Proofs of how a *slot* (one seq of one payer) was settled, against a snapshot header. A cut
+//! *settles* a slot either by applying a payment or by making the slot void. With such a proof, a
+//! payer learns for certain which payment, if any, has used its seq.
 //!
 //! A header's state commits to the shard's *history*, which has one entry per epoch. Each entry
 //! commits to that epoch's *transaction trie*, which has a leaf for every slot that the epoch
@@ -89,15 +91,15 @@ impl SlotProof {
         }
         let root = Root { hash: self.transactions.0, sum: 0 };
         let proof = Proof::decode(&self.trie).map_err(|_| SlotProofError::Slot)?;
-        let shown = proof.verify(&root, key).map_err(|_| SlotProofError::Slot)?;
-        // Refuse a proof of absence: it shows only that this epoch did not settle the slot, while
-        // another one may have.
-        shown.value().map(<[u8]>::to_vec).ok_or(SlotProofError::Slot)
+        let proven = proof.verify(&root, key).map_err(|_| SlotProofError::Slot)?;
+        // Refuse a proof of absence: it shows only that this epoch did not settle the slot, and
+        // another epoch might have settled it.
+        proven.value().map(<[u8]>::to_vec).ok_or(SlotProofError::Slot)
     }
 }
 
-/// A [`SlotProof`], with the state parts that link it to a snapshot header. Its content means
-/// nothing until [`SeqProof::verify`] has accepted it.
+/// A [`SlotProof`], with the components of the state root, which link the history to a snapshot
+/// header. Its content means nothing until [`SeqProof::verify`] has accepted it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SeqProof {
     /// The parts that hash to the header's state root.
@@ -106,7 +108,7 @@ pub struct SeqProof {
     pub slot: SlotProof,
 }
 
-/// The greatest size of an encoded [`SeqProof`], in bytes.
+/// The maximum size of an encoded [`SeqProof`], in bytes.
 pub const MAX_SEQ_PROOF_BYTES: usize =
     PARTS_BYTES + 8 + 4 + 32 + 4 + HISTORY_PROOF_BYTES_MAX + 4 + PROOF_BYTES_MAX;
 
@@ -115,7 +117,7 @@ impl SeqProof {
     /// settled. The result is final. This costs a few dozen hashes.
     ///
     /// # Errors
-    /// [`SlotProofError`] naming the first fault.
+    /// [`SlotProofError`] for the first check that fails.
     pub fn verify(&self, header: &SnapshotHeader, slot: &Slot) -> Result<Fate, SlotProofError> {
         if !header.shard.contains(&slot.payer) {
             return Err(SlotProofError::Shard(header.shard));
@@ -127,7 +129,7 @@ impl SeqProof {
     }
 }
 
-/// Key of a slot in its epoch's trie.
+/// Returns the key of `slot` in an epoch's transaction trie.
 #[must_use]
 pub fn slot_key(slot: &Slot) -> Key {
     hash::hash_of(Domain::TransactionKey, slot).0

@@ -1,4 +1,5 @@
-//! The canonical encodings of an account, and of the parts that hash to a shard's state root.
+//! The canonical encodings of an account, and of the parts that hash to a shard's state root. The
+//! ledger hashes these bytes, and clients need them to verify proofs.
 
 use crate::{Address, Amount, Digest, Domain, LogPoint, Seq, hash};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -20,9 +21,10 @@ pub struct Account {
 impl Account {
     /// Returns the account that a cut stores at `address`, or `None` if the cut deletes it.
     ///
-    /// An object's account is deleted when it is empty. Unlike a key's account, it has no seq that
-    /// must be remembered. Deleting it also ensures that no account is left behind when a payment
-    /// to an object's address is returned to its sender.
+    /// An object's account is deleted when it is empty. A user's account must stay, because its
+    /// next seq keeps old payments from being replayed, but an object signs no payments. Deleting
+    /// an empty account also ensures that no account is left behind when a payment to an object's
+    /// address is returned to its sender.
     #[must_use]
     pub fn kept_at(self, address: &Address) -> Option<Account> {
         (self.balance != Amount::ZERO || !address.is_object()).then_some(self)
@@ -43,9 +45,10 @@ pub struct StateParts {
     pub accounts: Digest,
     /// The sum of all balances in the account trie.
     pub supply: Amount,
-    /// Root hash of the outbox trie.
+    /// The root hash of the trie of outboxes, which record the credits sent to each other shard.
     pub outbox: Digest,
-    /// Root hash of the cursor trie.
+    /// The root hash of the trie of cursors, which record the credits consumed from each other
+    /// shard.
     pub cursors: Digest,
     /// The history's commitment.
     pub history: Digest,

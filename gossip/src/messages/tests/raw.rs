@@ -6,7 +6,7 @@ use std::{io, sync::Arc};
 use futures::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, StreamExt};
 use libp2p::{
     PeerId, StreamProtocol, Swarm, request_response as exchange,
-    swarm::{self, SwarmEvent as Happened, dial_opts::DialOpts},
+    swarm::{self, SwarmEvent as Libp2pEvent, dial_opts::DialOpts},
 };
 use tokio::sync::{mpsc, oneshot};
 
@@ -109,8 +109,8 @@ impl Raw {
             .unwrap();
         loop {
             match swarm.select_next_some().await {
-                Happened::ConnectionEstablished { .. } => break,
-                Happened::OutgoingConnectionError { error, .. } => {
+                Libp2pEvent::ConnectionEstablished { .. } => break,
+                Libp2pEvent::OutgoingConnectionError { error, .. } => {
                     panic!("cannot connect: {error:?}")
                 }
                 _ => {}
@@ -152,7 +152,7 @@ async fn serve(
             }
             event = swarm.select_next_some() => event,
         };
-        if let Happened::Behaviour(
+        if let Libp2pEvent::Behaviour(
             exchange::Event::Message {
                 message: exchange::Message::Response { request_id, .. },
                 ..

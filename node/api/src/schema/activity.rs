@@ -1,17 +1,20 @@
 //! The RPC types that describe the network's activity in the last few minutes, as a *series* of
 //! fixed time *steps*. Nodes report these figures from memory, without proofs.
+//!
+//! A *closed* network shows an object's state and operations only to its owner, so it leaves out
+//! the figures about objects.
 
 use super::Readiness;
 use crate::wire::{AddressText, Decimal, Hex32, ShardWord};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The greatest length of each list of payments, operations and objects in a reply of
+/// The maximum length of each list of payments, operations and objects in a reply of
 /// `smt_getActivity`.
 pub const LISTED_MAX: usize = 20;
 /// The length of one step of the activity series, in milliseconds.
 pub const STEP_MS: u32 = 5_000;
-/// The greatest number of steps in the activity series.
+/// The maximum number of steps in the activity series.
 pub const STEPS_MAX: u16 = 60;
 
 /// Request of `smt_getActivity`.
@@ -31,7 +34,7 @@ pub struct Activity {
     pub time_us: Decimal<u64>,
     /// Length of a step, milliseconds.
     pub step_ms: u32,
-    /// Up to 60 steps since the replicas have started, oldest first. The last one is not over yet.
+    /// Up to 60 steps since the replicas have started, oldest first. The last step is not over yet.
     pub series: Vec<ActivityStep>,
     /// Up to 20 final payments, newest first.
     pub payments: Vec<RecentPayment>,
@@ -96,7 +99,7 @@ pub struct RecentOperation {
     pub ordinal: Decimal<u64>,
     /// Id of the method.
     pub method: u32,
-    /// The method's name in the object's present program.
+    /// The method's name in the object's current program.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub method_name: Option<String>,
     /// Address of the signer, the payer or the sender of the message. Absent for a scheduled call.

@@ -1,4 +1,6 @@
-//! Methods for many payments: records by id, the stream of stages, and the node's counters.
+//! The RPC types for clients that track many payments at once, such as load generators: looking up
+//! payments by their ids, subscribing to the stages that payments reach, and reading the node's
+//! counters.
 
 use super::{Stage, Transaction};
 use crate::wire::{Decimal, Hex32};
@@ -91,12 +93,12 @@ impl StagesText {
     /// Decodes the event.
     ///
     /// # Errors
-    /// The text is no event.
+    /// The text is not a valid `StagesEvent`.
     pub fn read(&self) -> Result<StagesEvent, serde_json::Error> {
         serde_json::from_str(self.0.get())
     }
 
-    /// The length of the JSON text, in bytes.
+    /// Returns the length of the JSON text, in bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         self.0.get().len()

@@ -11,7 +11,7 @@ pub struct DevelopmentAccount {
     pub name: String,
     /// The account's address.
     pub address: AddressText,
-    /// Home shard.
+    /// The shard that holds the account.
     pub shard: ShardWord,
     /// The account's secret key, which anybody can derive from the network's seed.
     pub secret: Hex32,
@@ -20,6 +20,6 @@ pub struct DevelopmentAccount {
 /// Reply of `smt_getDevelopmentAccounts`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DevelopmentAccounts {
-    /// The accounts that `smt-node dev` prints. Empty at all other nodes.
+    /// The accounts that `smt-node dev` prints. Empty if the node was not started by that command.
     pub accounts: Vec<DevelopmentAccount>,
 }

@@ -1,4 +1,8 @@
-//! Everything that a shard has decided, as rows. `smt-node archive export` writes the same rows.
+//! The request and reply of `smt_getEpochs`, with which an indexer copies everything that a shard
+//! has decided into its own database.
+//!
+//! The reply consists of *rows*, which are flat records for database tables: one for each payment,
+//! credit, void seq, operation and event. `smt-node archive export` writes the same rows.
 
 use crate::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord};
 use schemars::JsonSchema;
@@ -10,7 +14,7 @@ use serde::{Deserialize, Serialize};
 pub struct EpochsQuery {
     /// The shard.
     pub shard: ShardWord,
-    /// The epoch to begin with. The first one is 1.
+    /// The epoch to begin with. A shard's first epoch is 1.
     pub epoch: Decimal<u64>,
     /// How many rows of that epoch to leave out, because an earlier reply had them; by default 0.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -78,8 +82,8 @@ pub struct PaymentRow {
     pub amount: Decimal<u64>,
     /// The fee that the payer has paid on top of the amount.
     pub fee: Decimal<u64>,
-    /// The memo. An answer has the method's result here, in CBOR, and a refusal has its kind, in
-    /// UTF-8.
+    /// The memo. For the kind `answer`, this is the method's result in CBOR. For the kind
+    /// `refusal`, it is the name of the reason in UTF-8.
     pub memo: HexBytes,
 }
 

@@ -1,29 +1,31 @@
-//! Gas balances, and what a call would cost.
+//! The RPC types of `smt_getGas`, which returns the gas balance of an object or key, and of
+//! `smt_simulate`, which runs a call without changing anything, to find its result and cost.
 
 use crate::error::RpcError;
 use crate::wire::{AddressText, Decimal, HexBytes};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Reply of `smt_getGas`. On a network without prices, the balance is always 0 and nothing needs
-/// it.
+/// Reply of `smt_getGas`. On a network without prices, the balance is always 0 and calls need no
+/// gas.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct GasInfo {
     /// Address of the object or key.
     pub address: AddressText,
     /// The address that the balance and the rates belong to. This is `address` itself, unless that
-    /// is an object which uses the gas of its first ancestor.
+    /// is an object which uses the gas of its first ancestor, the object at the start of its chain
+    /// of creators.
     pub sponsor: AddressText,
     /// The gas that is left.
     pub balance: Decimal<u64>,
     /// The part of the balance that guests' calls cannot use.
     pub kept: Decimal<u64>,
-    /// The most gas per second that the object spends on each member. It is 0 for a key.
+    /// The maximum gas per second that the object spends on each member. It is 0 for a key.
     pub member_rate: Decimal<u64>,
-    /// The most gas per second that the object spends on all its guests together.
+    /// The maximum gas per second that the object spends on all its guests together.
     pub guests_rate: Decimal<u64>,
-    /// The most that a guest's call may cost now. Guests' calls are accepted only while this is at
-    /// least 64,000,000.
+    /// The maximum gas that a guest's call may cost now. Guests' calls are accepted only while this
+    /// is at least 64,000,000.
     pub guests_allowance: Decimal<u64>,
     /// Whether some of the object's scheduled calls are waiting for more gas.
     pub waits_for_gas: bool,
@@ -39,7 +41,7 @@ pub struct SimulateQuery {
     pub method: u32,
     /// The arguments: a CBOR array of at most 65,536 bytes.
     pub arguments: HexBytes,
-    /// The most fuel that the call may use. Default: the most that any call can have.
+    /// The call's fuel limit. By default, the highest limit that any call can have.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fuel: Option<Decimal<u64>>,
 }
@@ -50,7 +52,7 @@ pub struct Simulation {
     /// The method's return value in CBOR, if the call would succeed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answer: Option<HexBytes>,
-    /// The error, if it would fail.
+    /// The error, if the call would fail.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<RpcError>,
     /// The fuel that the simulated call has used.

@@ -1,4 +1,9 @@
-//! Proofs of the global state, and of changes of committees.
+//! The RPC types for the recursive proofs of the network's state, and for the hand-overs that prove
+//! changes of a committee. Provers use these methods to fetch their inputs and submit proofs, and
+//! light clients use them to fetch proofs.
+//!
+//! A *proof file* is the input of the light client, `smt-node light verify`. A *link* proves that a
+//! shard's state in a later proof file continues its state in an earlier proof file.
 
 use crate::wire::{Decimal, HexBytes, ShardWord};
 use schemars::JsonSchema;
@@ -16,7 +21,7 @@ pub struct GlobalProof {
 /// Reply of `smt_getProofStatus`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ProofStatus {
-    /// Why this node has no proof, for people; absent if it has one.
+    /// Why this node has no proof, in human-readable form. Absent if the node has a proof.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     /// The sum of the epochs of all shards in this node's newest proof.
@@ -131,7 +136,7 @@ pub struct HandOversQuery {
 /// Reply of `smt_getHandOvers`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HandOvers {
-    /// The canonical hand-overs from genesis on, oldest first; none if the committee of genesis
-    /// still serves.
+    /// The canonical hand-overs from genesis on, oldest first; none if the committee of genesis is
+    /// still in office.
     pub hand_overs: Vec<HexBytes>,
 }

@@ -1,9 +1,10 @@
-//! The kind of a network in JSON.
+//! The kind of a network (development, test or real money), as `smt_nodeInfo` reports it. The enum
+//! mirrors `smt_types::NetworkKind`, and defines its JSON form.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What a network's keys and money are worth.
+/// Whether a network is for development, for tests, or for real money.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum NetworkKind {

@@ -1,11 +1,12 @@
-//! The limits and prices of a network.
+//! The limits and prices of a network, as `smt_nodeInfo` reports them to clients. Prices are in
+//! *base units*, the smallest unit of money.
 
 use crate::wire::{AddressText, Decimal};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The present budgets of the node's shard, which its operators can change, and the prices of the
-/// genesis.
+/// The current budgets of the node's shard, which its operators can change, and the prices, which
+/// the genesis fixes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LimitsInfo {
     /// The fuel that all objects of a shard may use together per second.
@@ -22,7 +23,7 @@ pub struct LimitsInfo {
 pub struct PricesInfo {
     /// The fee that each payment costs its payer on top of the amount.
     pub fee: Decimal<u64>,
-    /// The gas that costs as much as one fee.
+    /// The price of gas, given as the amount of gas that `fee` base units buy.
     pub gas_per_fee: Decimal<u64>,
     /// The account that collects the fees of this node's shard.
     pub fee_account: AddressText,

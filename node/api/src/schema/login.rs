@@ -37,6 +37,7 @@ pub struct Will {
 }
 
 impl Check for Will {
+    /// Checks the length of the will's name. The server calls this after decoding the request.
     fn check(&self) -> Result<(), String> {
         match self.name.len() {
             1..=NAME_BYTES_MAX => Ok(()),

@@ -1,4 +1,9 @@
-//! Requests and replies of the methods for shared objects.
+//! The requests and replies of the RPC methods for shared objects: submitting operations, calling
+//! getters, and inspecting an object's state and past operations. The field comments appear in the
+//! book's reference.
+//!
+//! A *message* is an asynchronous call of an object's method, which can carry money. The receiver
+//! sends back a *reply*. In this file, an *entry* of an object's state is one key with its value.
 
 use super::gas::Payer;
 use crate::error::RpcError;
@@ -138,8 +143,9 @@ pub struct OperationRecord {
     /// shard with the cut that includes the operation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sent: Option<Vec<Sent>>,
-    /// The gas that the operation has cost, including the postage of its messages and any prepaid
-    /// gas. Absent on a network without prices, and for the origin `call`.
+    /// The gas that the operation has cost, including the gas for the messages that it has sent
+    /// (postage) and any prepaid gas. Absent on a network without prices, and for the origin
+    /// `call`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub gas: Option<Decimal<u64>>,
     /// `caller` if a signed operation names its caller as the payer; otherwise absent.
@@ -148,7 +154,9 @@ pub struct OperationRecord {
 }
 
 impl OperationRecord {
-    /// Estimates the size in bytes of the parts of this record that a program can make long.
+    /// Estimates the size in bytes of the parts of this record that a program can make long. An
+    /// event counts 128 bytes in addition to its name and value, and each element of `sent` counts
+    /// 256 bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         let events = self
@@ -188,8 +196,8 @@ pub enum Origin {
 /// A payment, message or reply of an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Sent {
-    /// The id under which account histories list it. `smt_getTransaction` does not find this id,
-    /// because it knows only signed payments.
+    /// The id under which account histories list this payment, message or reply.
+    /// `smt_getTransaction` does not find this id, because it knows only signed payments.
     pub id: Hex32,
     /// The sender: the operation's object, or an object that it has called.
     pub from: AddressText,
@@ -200,7 +208,7 @@ pub struct Sent {
     /// The method that a message calls.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub method: Option<u32>,
-    /// True if it is the reply to a message.
+    /// True if this is the reply to a message.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reply: Option<bool>,
 }
@@ -228,7 +236,8 @@ pub struct MessageOutcome {
     /// Why the object has refused the payment. The money is then on its way back.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<Refusal>,
-    /// The [history receipt](formats.md#history-receipt) of the reply, which proves all of this.
+    /// The [history receipt](formats.md#history-receipt) of the reply, which proves the answer or
+    /// the refusal.
     pub receipt: HexBytes,
 }
 
@@ -238,7 +247,7 @@ pub struct Refusal {
     /// The program's own name for the reason, or [one of the
     /// network's](../build/money-and-messages.md#when-a-message-fails).
     pub kind: String,
-    /// An explanation for people.
+    /// A human-readable explanation.
     pub text: String,
 }
 
@@ -254,8 +263,8 @@ pub struct RecordQuery {
 }
 
 /// The reply to one of the object's messages, which the object's program has failed to handle.
-/// Anybody can make the program try again, with an operation that has the method 4294967072 and the
-/// arguments `[number]`.
+/// Anybody can make the program try again, with an operation that has the reserved method id
+/// 4294967072 and the arguments `[number]`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FailedReply {
     /// The number of the message among those of its sender.
@@ -475,8 +484,7 @@ pub struct ObjectStateQuery {
     /// Only the entries whose keys begin with these bytes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prefix: Option<HexBytes>,
-    /// The greatest number of entries to return, 1 to 10000. By default, as many as fit into a
-    /// page.
+    /// The maximum number of entries to return, 1 to 10000. By default, as many as fit into a page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
     /// Whether the greatest key comes first. Default `false`.
@@ -485,8 +493,8 @@ pub struct ObjectStateQuery {
 }
 
 impl ObjectStateQuery {
-    /// Requests a full page of the object's entries after the key `after`, in ascending order of
-    /// key.
+    /// Builds a request for a full page of the object's entries after the key `after`, in ascending
+    /// order of key.
     #[must_use]
     pub fn page(object: AddressText, after: Option<HexBytes>) -> Self {
         ObjectStateQuery { object, after, prefix: None, limit: None, descending: None }
@@ -553,7 +561,7 @@ pub struct Replayed {
 pub struct ObjectProofQuery {
     /// Address of the object.
     pub object: AddressText,
-    /// The key in the object's state. The built-in table stores each text under the bytes of its
-    /// key.
+    /// The key in the object's state. For the shard's built-in key-value object, this is simply the
+    /// bytes of the key string.
     pub key: HexBytes,
 }

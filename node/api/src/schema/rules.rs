@@ -1,4 +1,9 @@
-//! Ranges and defaults of requests that their types do not express.
+//! Validates RPC requests beyond what their types express, and supplies the defaults of optional
+//! parameters.
+//!
+//! The server calls `Check::check` on each request after decoding it, and returns a failure's
+//! message to the client as the error `invalid_params`. These checks have nothing to do with a
+//! shard's numbered *rules*.
 
 use super::{
     self as schema, ENTRIES_LIMIT_MAX, HISTORY_LIMIT_MAX, IDS_PER_CALL_MAX, OPERATIONS_LIMIT_MAX,
@@ -8,6 +13,7 @@ use crate::check::Check;
 use smt_types::operation::MAX_ARGUMENT_BYTES;
 use std::time::Duration;
 
+// These requests need no checks here beyond their types.
 impl Check for schema::ActivityQuery {}
 impl Check for schema::ByAddress {}
 impl Check for schema::ById {}
@@ -31,6 +37,7 @@ impl Check for schema::TriangleProof {}
 impl Check for schema::TriangleProofQuery {}
 impl Check for schema::Unsubscribe {}
 
+/// Checks that a request's timeout, if it has one, is at most `TIMEOUT_MS_MAX`.
 fn check_timeout(timeout_ms: Option<u32>) -> Result<(), String> {
     match timeout_ms {
         Some(ms) if ms > TIMEOUT_MS_MAX => {
@@ -40,6 +47,7 @@ fn check_timeout(timeout_ms: Option<u32>) -> Result<(), String> {
     }
 }
 
+/// Implements `wait_for` for requests that wait until a payment has reached a given stage.
 macro_rules! waits {
     ($($ty:ty),*) => {$(
         impl $ty {
@@ -53,6 +61,7 @@ macro_rules! waits {
 }
 waits!(schema::SubmitTransaction, schema::SubmitTransactions, schema::Faucet);
 
+/// Implements `timeout` for requests that have the parameter `timeout_ms`.
 macro_rules! timeouts {
     ($($ty:ty),*) => {$(
         impl $ty {
@@ -129,6 +138,8 @@ impl schema::AccountHistory {
 }
 
 impl Check for schema::AccountHistory {
+    /// Checks the page size, and that the request pages in only one direction: towards older
+    /// payments with `before`, or towards newer payments with `after`.
     fn check(&self) -> Result<(), String> {
         if self.before.is_some() && self.after.is_some() {
             return Err("give either `before` or `after`".to_owned());
@@ -180,6 +191,7 @@ impl Check for schema::ObjectStateQuery {
     }
 }
 
+/// Checks that the requested page size `limit` is between 1 and `max`.
 fn check_limit(limit: u32, max: u32) -> Result<(), String> {
     if (1..=max).contains(&limit) {
         Ok(())
@@ -189,6 +201,8 @@ fn check_limit(limit: u32, max: u32) -> Result<(), String> {
 }
 
 impl Check for schema::LinkQuery {
+    /// Checks that the epochs are in order. The request asks for a proof that a shard's state at
+    /// epoch `to` continues its state at epoch `from`.
     fn check(&self) -> Result<(), String> {
         let (from, to) = (self.from.0, self.to.0);
         if from <= to {
@@ -200,6 +214,8 @@ impl Check for schema::LinkQuery {
 }
 
 impl Check for schema::Subscribe {
+    /// Checks that the request has all parameters that its topic needs, and none that belong only
+    /// to other topics.
     fn check(&self) -> Result<(), String> {
         let given = (self.id.is_some(), self.address.is_some(), self.stages.as_deref());
         if self.from.is_some() && ![Topic::Epochs, Topic::Object].contains(&self.topic) {
@@ -238,15 +254,17 @@ impl Check for schema::Subscribe {
     }
 }
 
+/// Checks the payment stages to which a client subscribes. The list must be non-empty, have no
+/// duplicates, and contain only stages for which the node sends events.
 fn check_stages(stages: &[schema::Stage]) -> Result<(), String> {
-    let twice = stages
+    let has_duplicates = stages
         .iter()
         .enumerate()
-        .any(|(place, stage)| stages.iter().take(place).any(|other| other == stage));
+        .any(|(index, stage)| stages.iter().take(index).any(|other| other == stage));
     if let Some(other) = stages.iter().find(|stage| !STAGES_FOLLOWED.contains(stage)) {
         return Err(format!("stages has {other}, which has no events"));
     }
-    if stages.is_empty() || twice {
+    if stages.is_empty() || has_duplicates {
         return Err("stages must have at least one stage and no duplicates".into());
     }
     Ok(())

@@ -27,7 +27,7 @@ pub struct Change {
 /// What all objects of a shard may use together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct BudgetsInfo {
-    /// How often the budgets have been changed; 0 for those of the genesis.
+    /// How many times the budgets have been changed; 0 for those of the genesis.
     pub number: u32,
     /// The fuel that all objects may use per second.
     pub fuel_per_second: Decimal<u64>,
@@ -88,7 +88,7 @@ pub struct OwnApproval {
     pub change: Change,
     /// The epoch in which the approval expires.
     pub lapses: Decimal<u64>,
-    /// Why this node's reports do not include the approval yet, for people.
+    /// Why this node's reports do not include the approval yet, in human-readable form.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waits: Option<String>,
 }

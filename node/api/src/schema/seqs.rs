@@ -6,7 +6,7 @@ use crate::wire::{AddressText, Decimal, HexBytes};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The greatest number of receipts in a reply of `smt_getPayerReceipts`.
+/// The maximum number of receipts in a reply of `smt_getPayerReceipts`.
 pub const RECEIPTS_LIMIT_MAX: u32 = 64;
 
 /// Request of `smt_getPayerReceipts`.
@@ -17,7 +17,7 @@ pub struct PayerReceiptsQuery {
     pub address: AddressText,
     /// The reply begins with the seq `before` − 1.
     pub before: Decimal<u64>,
-    /// The greatest number of receipts to return, from 1 to 64. The default is 64.
+    /// The maximum number of receipts to return, from 1 to 64. The default is 64.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
 }

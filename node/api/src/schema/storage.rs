@@ -1,10 +1,11 @@
-//! Storage quotas.
+//! The reply of `smt_getQuota`, which tells a client how much storage an object or key has, how
+//! much of it is used, and what more storage would cost.
 
 use crate::wire::{AddressText, Decimal, Hex32};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The greatest number of programs that a reply of `smt_getQuota` lists.
+/// The maximum number of programs that a reply of `smt_getQuota` lists.
 pub const QUOTA_PROGRAMS_MAX: usize = 100;
 
 /// Reply of `smt_getQuota`.

@@ -1,12 +1,16 @@
-//! Fetches the epochs that neither the store nor the archive has. They come as *segments*, the
-//! archive's files, from peers or from web mirrors.
+//! The background task that fills *gaps* in a node's history: ranges of epochs that neither its
+//! store nor its archive has, for example because the node skipped them in a state sync.
 //!
-//! The task works backwards from the newest gap. So the history grows without holes, and each
-//! fetched segment ends at a header that this node already knows.
+//! The archive is a folder of immutable files called *segments*, each with a range of epochs. The
+//! task downloads the missing segments from peers, or from *mirrors*, which are web servers with a
+//! copy of the archive.
+//!
+//! The task works backwards from the end of the newest gap. That way, each downloaded segment ends
+//! at a header that this node already knows, and can be verified against that header.
 
 use crate::disk_space::free_bytes;
 use crate::handle::ReplicaHandle;
-use crate::past::{PART_BYTES, Rest};
+use crate::past::{Continuation, PART_BYTES};
 use crate::peers::PeerBook;
 use crate::sync::{Answer, Ask};
 use smt_archive::web::Mirror;
@@ -21,9 +25,10 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 use tracing::{debug, info, warn};
 
-/// The interval between checks for gaps. The wait before retrying doubles while no source can fill
-/// them.
+/// The interval between checks for gaps. It is also the initial wait before a retry, which doubles
+/// while no source can fill any gap.
 const PAUSE: Duration = Duration::from_secs(1);
+/// The maximum wait before a retry.
 const PAUSE_MAX: Duration = Duration::from_secs(64);
 
 /// A gap is reported in the log when the doubling wait between retries reaches this value.
@@ -48,6 +53,7 @@ enum Source {
 }
 
 impl Source {
+    /// Returns the name by which log messages and `Attempts` identify the source.
     fn name(&self) -> String {
         match self {
             Source::Peer(node, _) => format!("replica {node}"),
@@ -69,11 +75,13 @@ pub(super) struct Filler {
     pub(super) peer_book: Arc<PeerBook>,
     pub(super) folder: Arc<Folder>,
     pub(super) mirrors: Vec<Mirror>,
+    /// The free disk space below which the replica pauses, in MiB.
     pub(super) disk_reserve_mib: u32,
 }
 
 impl Filler {
-    /// Runs until the task is aborted.
+    /// Checks for gaps and fills them one segment at a time, until the task is aborted. Backs off
+    /// exponentially while attempts on the same gaps keep failing.
     pub(super) async fn run(self) {
         let (node, mut pause, mut failed) = (self.handle.node(), PAUSE, None);
         let (mut reported, mut retry, mut attempts) =
@@ -110,8 +118,8 @@ impl Filler {
         }
     }
 
-    /// Adds one segment from the newest gap that any source can fill. Sources are tried in the
-    /// order of how fast they were last time.
+    /// Adds one segment from the newest gap that any source can fill. Untried sources go first, and
+    /// then those that were fastest last time. The error is an explanation for the log.
     async fn fill_one(&self, gaps: &[Span], attempts: &mut Attempts) -> Result<(), String> {
         tokio::task::block_in_place(|| self.check_room())?;
         let replicas = self.peer_book.among(self.handle.swarm().connected());
@@ -159,6 +167,7 @@ impl Filler {
     fn check_room(&self) -> Result<(), String> {
         let dir = self.folder.path("");
         if !dir.exists() {
+            // This creates the folder, which must exist before its free space can be measured.
             self.folder.publish().map_err(|error| chain(&error))?;
         }
         let wanted = u64::from(self.disk_reserve_mib).saturating_mul(2 << 20);
@@ -214,9 +223,10 @@ impl Filler {
     }
 }
 
-/// Verifies that a segment ends on this node's own chain of headers. If the node knows no header
-/// for that epoch, the segment must be signed by the current committee, because a former
-/// committee's keys may have leaked.
+/// Verifies that a downloaded segment ends on this node's own chain of headers. `head` is the
+/// beginning of the segment, which lists its headers. If the node knows no header for the segment's
+/// last epoch, the segment must be signed by the current committee, because a former committee's
+/// keys may have leaked.
 fn check_anchor(handle: &ReplicaHandle, folder: &Folder, head: &Head) -> Result<(), Flaw> {
     let (last, opening) = (head.span.last, head.before.epoch());
     match handle.past.digest_of(last) {
@@ -224,8 +234,9 @@ fn check_anchor(handle: &ReplicaHandle, folder: &Folder, head: &Head) -> Result<
             Err(Flaw::OtherChain(last))
         }
         Some(_) => {
-            // This segment is on our chain, so an older segment that does not lead to it must be
-            // wrong.
+            // This segment is on our chain. If the preceding segment in our archive does not end
+            // with the header that this segment builds on, the preceding segment is wrong. Discard
+            // it.
             if folder
                 .segment_of(opening)
                 .is_ok_and(|older| older.head().cut(opening) != Some(&head.before))
@@ -251,13 +262,21 @@ fn check_anchor(handle: &ReplicaHandle, folder: &Folder, head: &Head) -> Result<
 struct Download {
     swarm: SwarmHandle,
     peer: PeerId,
+    /// The most recently received part, with the position up to which it has been read.
     part: Cursor<Vec<u8>>,
     /// The span and offset to request next, or `None` after the last part.
     next: Option<(Span, Option<u64>)>,
 }
 
 impl Download {
-    fn request(&self, span: Span, offset: Option<u64>) -> io::Result<(Vec<u8>, Option<Rest>)> {
+    /// Requests one part from the peer, and blocks until it arrives. Without an `offset`, the peer
+    /// starts a segment with the newest epochs of `span` that it has. Returns the part's bytes and,
+    /// if more parts follow, the span and offset to request next.
+    fn request(
+        &self,
+        span: Span,
+        offset: Option<u64>,
+    ) -> io::Result<(Vec<u8>, Option<Continuation>)> {
         let request = self.swarm.request_when_free(
             self.peer,
             Ask::Segment(span, offset).encode(),
@@ -279,6 +298,7 @@ impl Download {
 }
 
 impl Read for Download {
+    /// Reads from the current part, and requests the next part once that one is used up.
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         loop {
             let count = self.part.read(buffer)?;

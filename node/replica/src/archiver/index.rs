@@ -1,5 +1,11 @@
-//! Writes the store rows by which queries search the archive's files (*segments*), and deletes the
-//! rows of pruned segments.
+//! Maintains the index by which queries find an account, payment or operation in the archive. The
+//! archive is a folder of immutable files called *segments*, each with a range of past epochs. The
+//! task that writes segments calls `advance` regularly.
+//!
+//! The index consists of *rows*, which are keys in the node's RocksDB store. Each row records that
+//! a *tag*, a short hash of an address or id, occurs in an epoch. One more record, `Indexed`, lists
+//! the *runs* (contiguous ranges) of epochs that are fully indexed, and the oldest epoch that can
+//! have rows.
 //!
 //! A segment is indexed only once it is known to end on this node's own chain of headers. Valid
 //! signatures do not prove that, because a test network may have started over from the same
@@ -19,8 +25,9 @@ use smt_store::disk::Disk;
 /// The number of rows that are sorted and written together.
 const ROWS_AT_ONCE: usize = 1 << 18;
 
-/// Indexes the newest segment that has no rows yet. If there is none, it deletes the rows of pruned
-/// segments. Returns `true` if it worked on a segment, in which case more may be waiting.
+/// Indexes the newest segment that has no rows yet. If there is none, deletes the rows of segments
+/// that have been pruned from the archive. Returns `true` if it worked on a segment, in which case
+/// the caller should call it again at once.
 pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, ArchiveError> {
     let (past, listing) = (&handle.past, folder.listing());
     let Indexed { runs, oldest } = past.indexed();
@@ -28,8 +35,9 @@ pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, A
     let (files, stored) = (listing.epochs(), past.in_store());
     let unindexed = files.iter().flat_map(|run| Span::from(run).without(&runs));
     // A run of archived epochs can be indexed only if this node knows the header of its last epoch.
-    // That is not so if the run ends after the store's newest epoch or in one of the store's gaps.
-    // So also try the parts of the run that the store has too.
+    // The node lacks that header if the run ends after the store's newest epoch, or at an epoch
+    // that the store has skipped. So also try the parts of the run that overlap with the store's
+    // epochs.
     let candidates =
         Vec::from_iter(unindexed.flat_map(|run| run.among(&stored).into_iter().chain([run])));
     if let Some(unindexed) = candidates.into_iter().rfind(|run| past.digest_of(run.last).is_some())
@@ -42,8 +50,8 @@ pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, A
                 let runs = (&runs | &union([span])).iter().map(Span::from).collect();
                 commit(handle, [Indexed { runs, oldest: oldest.min(span.first) }.write()])?;
             }
-            // The listing has changed, so the file was set aside as damaged or an operator deleted
-            // it.
+            // The folder's list of files has changed, so the segment was set aside as damaged or an
+            // operator deleted it. That is not an error: the next call works with the new list.
             Err(ArchiveError::Invalid { .. } | ArchiveError::Missing(_))
                 if *folder.listing() != *listing => {}
             Err(error) => return Err(error),
@@ -72,8 +80,8 @@ pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, A
     Ok(false)
 }
 
-/// Verifies the epochs of `span` in a segment and writes their index rows. The segment is not
-/// trusted, because anybody may have copied it into the folder.
+/// Verifies the epochs of `span` in a segment, writes their index rows, and returns `span`. The
+/// segment is not trusted, because it could have been copied into the folder from anywhere.
 fn index(
     handle: &ReplicaHandle,
     folder: &Folder,
@@ -105,6 +113,8 @@ fn index(
     Ok(span)
 }
 
+/// Applies `writes` to the store in several parts, so not atomically. Fails with `Interrupted` if
+/// the node stops before all parts are written.
 fn commit(
     handle: &ReplicaHandle,
     writes: impl IntoIterator<Item = Write>,

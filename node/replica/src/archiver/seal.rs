@@ -1,9 +1,14 @@
-//! Seals epochs, which means copying them from the store into the archive's files (*segments*).
+//! The background task that *seals* epochs: it copies them from the node's RocksDB store into the
+//! archive, so that the store can prune them. The archive is a folder of immutable files called
+//! *segments*.
 //!
-//! The archive is divided into *windows* of 256 epochs. The epochs of an unfinished window go into
-//! small segments called *pieces*, so the archive is only seconds behind the shard. When a window
-//! is complete, its pieces are merged into one segment. A *checkpoint* is a file with all accounts
-//! at one epoch, from which later balances are replayed.
+//! The archive is divided into *windows* of 256 epochs, with one segment per complete window. The
+//! epochs of an unfinished window can go into small segments called *pieces*, so that the archive
+//! is only seconds behind the shard. When the window is complete, its pieces are merged.
+//!
+//! The task also writes *checkpoints*: files with all accounts at one epoch. Readers of the archive
+//! compute later balances by applying the following epochs to a checkpoint. That is impossible
+//! across a *gap*, a range of epochs that this node has missed.
 
 use super::index;
 use crate::handle::ReplicaHandle;
@@ -22,11 +27,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tracing::{error, warn};
 
-/// The time between two rounds.
-const ROUND: Duration = Duration::from_secs(1);
+/// The time between two passes of the task.
+const PASS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The time between two pieces.
-const PIECE: Duration = Duration::from_secs(5);
+const PIECE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The pause after an error, because an immediate retry would most likely fail too.
 const AFTER_ERROR: Duration = Duration::from_secs(15);
@@ -34,15 +39,16 @@ const AFTER_ERROR: Duration = Duration::from_secs(15);
 /// The time between two checkpoints.
 const MONTH: Duration = Duration::from_secs(30 * 86_400);
 
-/// How long a gap may stay unfilled before a checkpoint is written after it. Balances cannot be
-/// replayed across a gap.
+/// How long the task waits for a gap to be fetched from peers. After that it writes a new
+/// checkpoint, so that balances after the gap can be computed.
 const GAP_PATIENCE: Duration = Duration::from_secs(30);
 
-/// The longest that a stopping node spends on sealing its last epochs.
-const LAST_PIECE: Duration = Duration::from_secs(2);
+/// The maximum time that a stopping node spends on sealing its last epochs.
+const SHUTDOWN_SEAL_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The first epoch whose rows the store has to keep, because the archive still needs them. Returns
-/// `None` if there is no archive.
+/// Returns the first epoch that the store must not prune, because the epochs after it are not all
+/// sealed and indexed yet. Returns `None` if there is no archive. `past` gives access to the epochs
+/// in both the store and the archive.
 #[must_use]
 pub fn first_needed(past: &Past) -> Option<Epoch> {
     let start = past.folder.as_ref()?.listing().extent().first;
@@ -58,12 +64,13 @@ pub fn first_needed(past: &Past) -> Option<Epoch> {
     Some(Epoch(next.unwrap_or(0)))
 }
 
-/// Seals the last epochs of a node that has stopped, so that its archive is as complete as its
-/// store.
+/// Seals the last epochs during a node's shutdown, so that its archive is as complete as its store.
+/// Does nothing unless the node is configured to seal promptly.
 pub fn seal_the_rest(handle: &ReplicaHandle) {
     let began = Instant::now();
     if let Some(folder) = handle.past.folder.as_ref().filter(|_| handle.seals_promptly)
-        && let Err(error) = seal(&handle.past, folder, u64::MAX, &|_| began.elapsed() < LAST_PIECE)
+        && let Err(error) =
+            seal(&handle.past, folder, u64::MAX, &|_| began.elapsed() < SHUTDOWN_SEAL_TIMEOUT)
     {
         warn!("the last epochs get into the archive at the next start: {}", chain(&error));
     }
@@ -86,6 +93,8 @@ fn seal(
         touched.chain(listing.pieces.iter().map(|piece| Span::window_of(piece.first))).collect();
     let available = &files | &unsealed;
     for window in windows {
+        // If every epoch of the window is available, write the window as one segment. Otherwise
+        // write only its unsealed epochs, as pieces.
         let spans = if window.without(&available).is_empty() {
             vec![window]
         } else {
@@ -96,8 +105,8 @@ fn seal(
     Ok(())
 }
 
-/// Writes the segment for `span`. If this node's copy of an epoch is damaged or missing, it is
-/// discarded so that it gets fetched again, and no error is returned.
+/// Writes the segment for `span`. If this node's copy of an epoch is damaged or incomplete, that
+/// copy is discarded so that the epoch gets fetched from peers, and no error is returned.
 fn write(
     past: &Past,
     folder: &Folder,
@@ -129,12 +138,14 @@ fn write(
     Ok(())
 }
 
-/// The task that seals and indexes.
+/// The task that seals epochs, and indexes the segments for queries.
 pub(super) struct Sealer {
     handle: Arc<ReplicaHandle>,
     folder: Arc<Folder>,
+    /// Whether to seal new epochs every few seconds, instead of waiting until they are old.
     is_prompt: bool,
     next_piece: Instant,
+    /// When to list the folder again, to notice changes by other processes.
     next_scan: Instant,
     /// When a gap after the newest checkpoint was first noticed.
     gap_since: Option<Instant>,
@@ -152,20 +163,21 @@ impl Sealer {
         }
     }
 
-    /// Runs until the task is aborted.
+    /// Runs one pass after another, until the task is aborted or the replica stops. Errors are
+    /// logged and retried after a pause.
     pub(super) async fn run(mut self) {
         loop {
-            // Run the round on a blocking thread, so that this task can be aborted without waiting
-            // for it.
-            let round = tokio::task::spawn_blocking(move || (self.round(), self));
-            let Ok((outcome, sealer)) = round.await else { return };
+            // Run the pass on a blocking thread, so that this task can be aborted without waiting
+            // for the pass to end.
+            let pass = tokio::task::spawn_blocking(move || (self.pass(), self));
+            let Ok((outcome, sealer)) = pass.await else { return };
             self = sealer;
             let pause = match outcome {
                 Ok(has_more) => {
                     if has_more {
                         Duration::ZERO
                     } else {
-                        ROUND
+                        PASS_INTERVAL
                     }
                 }
                 Err(ArchiveError::Interrupted) => return,
@@ -179,8 +191,10 @@ impl Sealer {
         }
     }
 
-    /// Runs one round of indexing and sealing. Returns whether the next round should start at once.
-    fn round(&mut self) -> Result<bool, ArchiveError> {
+    /// Rescans the folder if that is due, indexes one segment, and seals the epochs that are due.
+    /// Does nothing while the replica is paused for lack of disk space. Returns whether the next
+    /// pass should start at once, because more segments may need indexing.
+    fn pass(&mut self) -> Result<bool, ArchiveError> {
         let (handle, began) = (self.handle.clone(), Instant::now());
         let should_continue = |_| handle.is_running();
         if handle.status().paused.is_some() {
@@ -193,8 +207,9 @@ impl Sealer {
             }
             // Listing many years of files takes a second, so spend at most a hundredth of the time
             // on scans.
-            self.next_scan = after(began.elapsed().saturating_mul(100).max(PIECE));
+            self.next_scan = after(began.elapsed().saturating_mul(100).max(PIECE_INTERVAL));
         }
+        // The folder needs the shard's newest committees to verify the signatures in segments.
         if let Some(known) = handle.gate.roster().of(handle.node().shard) {
             self.folder.trust().learn(&known);
         }
@@ -208,16 +223,17 @@ impl Sealer {
         Ok(has_more)
     }
 
-    /// Returns the last epoch to seal in this round, or `u64::MAX` if everything in the store is
-    /// due.
+    /// Returns the last epoch to seal in this pass, or `u64::MAX` if it is time for the next piece,
+    /// which covers everything in the store.
     fn due(&mut self) -> u64 {
         if self.is_prompt && Instant::now() >= self.next_piece {
-            self.next_piece = after(PIECE);
+            self.next_piece = after(PIECE_INTERVAL);
             return u64::MAX;
         }
         // Always seal the epochs before the store's newest gap, because queries read them only from
         // the archive.
         let before_gap = stored::first_kept(&Committed(self.handle.store())).0.saturating_sub(1);
+        // The store keeps `WHOLE_EPOCHS` epochs in full. Seal each window when it is half that old.
         let aged = Span::window_of(self.handle.status().epoch.saturating_sub(WHOLE_EPOCHS / 2));
         before_gap.max(aged.first.saturating_sub(1))
     }
@@ -235,8 +251,8 @@ impl Sealer {
         );
         self.gap_since =
             self.folder.require(since).err().map(|_| self.gap_since.unwrap_or_else(Instant::now));
-        // Balances are replayed from a checkpoint or from the genesis. The genesis of a restarted
-        // network lists no accounts, so such a network needs a first checkpoint at once.
+        // Balances are computed from a checkpoint or from the genesis. If the network continues an
+        // earlier one, its genesis lists no accounts, so it needs a first checkpoint at once.
         let has_base = self.folder.genesis().predecessor.is_none()
             || !listing.checkpoints.is_empty()
             || since.count() == 0;
@@ -249,7 +265,7 @@ impl Sealer {
         let asked =
             self.handle.ask(move |replica, _| replica.ledger().accounts_at(Epoch(since.last)));
         // The ledger can reconstruct the accounts of the last few minutes only. If this epoch is
-        // older, a later round tries a newer one.
+        // older, a later pass tries again with a newer epoch.
         let Ok(Some(kept)) = tokio::runtime::Handle::current().block_on(asked) else {
             return Ok(());
         };

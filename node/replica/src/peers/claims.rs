@@ -1,5 +1,6 @@
-//! Chooses the addresses to dial for each peer, from the configured ones and from those in
-//! replicas' signed address records.
+//! Chooses the addresses that peer discovery dials for each peer. They come from the node's
+//! configuration and from *address records*, in which each replica states and signs its own peer id
+//! and addresses.
 
 use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use std::collections::BTreeMap;

@@ -1,14 +1,15 @@
-//! Finds the other replicas by requesting signed address records from connected ones, and lets the
-//! swarm dial those addresses.
+//! Finds the other replicas. Each replica signs an *address record* with its peer id and addresses.
+//! This task requests such records from connected replicas, and tells the swarm to dial the
+//! addresses of this node's partners.
 //!
-//! A node's *partners* are the replicas that it stays connected to, and its *district* is the
-//! triangle of 27 shards that it belongs to. A node requests only the records of its district, of
-//! its other partners, and of the shard of the replica that it asks. [`super::visits`] finds all
-//! others when they are needed.
+//! A node does not need the records of the whole network. It requests those of its district and of
+//! its partners' shards, and it asks each connected replica about that replica's own shard.
+//! [`super::visits`] finds all other records when they are needed.
 //!
-//! Records are sent only on request. A new or moved node connects to its bootnodes and to all
-//! partners that it learns of, and each of them requests its records in turn. So a record spreads
-//! through its owner's own connections. A bootnode is a replica like any other.
+//! Records are sent only on request. A node that is new or has moved first connects to its
+//! *bootnodes*, which are ordinary replicas whose addresses the operator has configured. It then
+//! connects to each partner that it learns of. All these replicas request records from the node in
+//! turn, and that is how the node's own record spreads.
 //!
 //! | when | who is asked |
 //! | --- | --- |
@@ -16,9 +17,11 @@
 //! | a partner is missing, or has new keys | a random replica, after half a second, and then at growing intervals of up to 15 s |
 //! | no partner is missing | a random replica, every minute |
 //!
-//! A partner counts as missing unless it is connected or its record has arrived since the node
-//! started, because older records may be out of date. [`super::schedule`] decides when to send a
-//! request, and [`super::claims`] decides where to dial. This module carries out their decisions.
+//! A partner is *missing* if it is not connected and no new record of it has arrived since this
+//! node started. A record from before the start does not count, because it could be out of date.
+//!
+//! [`super::schedule`] decides when to send a request, and [`super::claims`] decides where to dial.
+//! This module carries out their decisions.
 
 use super::claims::{self, Claim};
 use super::names::Names;
@@ -43,11 +46,11 @@ use tracing::{debug, info, warn};
 /// Time limit for an answer.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The most pages fetched for one triangle. It is enough for a district of 27 committees with 27
-/// replicas each.
+/// Maximum number of pages of records fetched for one triangle. It is enough for a district of 27
+/// committees with 27 replicas each.
 const PAGES_MAX: usize = 27 * 27 / PAGE_MAX + 1;
 
-/// A request for records.
+/// A request for one page of address records.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Ask {
@@ -90,12 +93,12 @@ pub struct Discovery {
     pub swarm: SwarmHandle,
     /// This node's view of the network.
     pub view: Arc<NetworkView>,
-    /// The directory for the records.
+    /// The directory in which the records are saved.
     pub dir: PathBuf,
     /// The replicas to stay connected to.
     pub partners: BTreeSet<NodeId>,
-    /// The peers to dial regardless of records, which are those in the address book and the
-    /// bootnodes.
+    /// The configured peers, which are dialled regardless of records: the bootnodes, and peers from
+    /// the address book, the file that lists the replicas at genesis.
     pub fixed: Vec<PeerAddr>,
     /// The resolved host names of the fixed peers and of this node.
     pub names: Arc<Names>,
@@ -105,7 +108,8 @@ pub struct Discovery {
     pub announce: Box<dyn Fn() + Send + Sync>,
     /// Connection events.
     pub contacts: Receiver<Contact>,
-    /// Called when a peer has proven to hold this replica's key.
+    /// Called when a peer has proven that it holds this replica's consensus key, which means that
+    /// two nodes are running with one key.
     pub doubled: Box<dyn Fn() + Send + Sync>,
 }
 
@@ -116,37 +120,43 @@ struct Progress {
     dialled: BTreeMap<PeerId, Vec<Multiaddr>>,
     /// Replicas whose records have arrived since the start.
     found: BTreeSet<NodeId>,
+    /// The bootnodes that were refused for having another network or an incompatible version.
     refused: BTreeMap<PeerId, HandshakeError>,
-    met: bool,
+    /// Whether any replica has connected since the start.
+    has_connected: bool,
+    /// A randomly keyed hasher. Hashing the counter `draws` with it yields pseudorandom numbers.
     random: RandomState,
     draws: u64,
 }
 
 impl Discovery {
-    /// Starts a task that runs until the swarm ends. It returns the reason if all bootnodes belong
-    /// to other networks.
+    /// Starts the task, which normally runs until the replica shuts down and then returns `None`.
+    /// If all bootnodes belong to other networks, it exits early with an error message.
     pub fn spawn(self) -> JoinHandle<Option<String>> {
         tokio::spawn(self.run())
     }
 
+    /// Runs the task's loop. Each pass starts the requests, DNS lookups and saves that are due, and
+    /// then waits for a connection event, a result or the next deadline. Returns an error message
+    /// if all bootnodes belong to other networks.
     async fn run(mut self) -> Option<String> {
         let mut progress = Progress::default();
         let mut schedule = Schedule::new(Instant::now(), progress.random());
         let mut pulls: JoinSet<(NodeId, Vec<NodeId>)> = JoinSet::new();
-        let mut looks: JoinSet<bool> = JoinSet::new();
+        let mut lookups: JoinSet<bool> = JoinSet::new();
         self.update_dialled_addresses(&mut progress);
         loop {
             let now = Instant::now();
             let random = progress.random();
-            if schedule.draw(now, random, || self.is_settled(&progress)) {
+            if schedule.poll_random_request(now, random, || self.is_settled(&progress)) {
                 if let Some(node) = self.random_replica(&mut progress) {
-                    schedule.want(node);
+                    schedule.enqueue(node);
                 }
-                if looks.is_empty() {
-                    looks.spawn(self.names.clone().look_up());
+                if lookups.is_empty() {
+                    lookups.spawn(self.names.clone().look_up());
                 }
             }
-            if schedule.save(now) {
+            if schedule.poll_save(now) {
                 self.save().await;
             }
             while let Some(node) = schedule.next(now) {
@@ -163,49 +173,52 @@ impl Discovery {
             }
             tokio::select! {
                 contact = self.contacts.recv() => match contact {
-                    Ok(Contact::Met(peer)) => self.met(&[peer], &mut schedule, &mut progress),
+                    Ok(Contact::Met(peer)) => self.on_connected(&[peer], &mut schedule, &mut progress),
                     Ok(Contact::Refused(peer, refusal)) => {
-                        if let Some(why) = self.refused(peer, refusal, &mut progress) {
+                        if let Some(why) = self.on_refused(peer, refusal, &mut progress) {
                             return Some(why);
                         }
                     }
                     Ok(Contact::Replaced(node)) => {
                         progress.found.remove(&node);
-                        schedule.hurry(Instant::now(), progress.random());
+                        schedule.reset_backoff(Instant::now(), progress.random());
                     }
                     // Some events were missed, so treat all connected peers as new. Missed refusals
                     // do not matter, because those peers will be refused again.
-                    Err(RecvError::Lagged(_)) => self.met(&self.swarm.connected(), &mut schedule, &mut progress),
+                    Err(RecvError::Lagged(_)) => {
+                        self.on_connected(&self.swarm.connected(), &mut schedule, &mut progress)
+                    }
                     Err(RecvError::Closed) => return None,
                 },
                 Some(end) = pulls.join_next() => match end {
-                    Ok((node, news)) => {
+                    Ok((node, updated)) => {
                         schedule.done(node);
-                        self.on_records_fetched(news, &mut schedule, &mut progress);
+                        self.on_records_fetched(updated, &mut schedule, &mut progress);
                     }
                     // These tasks are never aborted, so the error is a panic.
                     Err(error) => std::panic::resume_unwind(error.into_panic()),
                 },
-                Some(end) = looks.join_next() => {
+                Some(end) = lookups.join_next() => {
                     if end.unwrap_or(false) {
                         (self.announce)();
                         self.update_dialled_addresses(&mut progress);
                     }
                 }
-                () = tokio::time::sleep_until(schedule.wake().into()) => {}
+                () = tokio::time::sleep_until(schedule.next_deadline().into()) => {}
             }
         }
     }
 
     /// Schedules a request to each of these newly connected peers that is a replica. Other peers
     /// would not answer.
-    fn met(&self, peers: &[PeerId], schedule: &mut Schedule, progress: &mut Progress) {
+    fn on_connected(&self, peers: &[PeerId], schedule: &mut Schedule, progress: &mut Progress) {
         for node in peers.iter().filter_map(|peer| self.view.peer_book.node(peer)) {
-            progress.met = true;
-            schedule.met(node, Instant::now(), progress.random());
+            progress.has_connected = true;
+            schedule.on_connected(node, Instant::now(), progress.random());
         }
     }
 
+    /// Returns whether no partner is missing: each is connected, or a new record of it has arrived.
     fn is_settled(&self, progress: &Progress) -> bool {
         let connected = self.swarm.connected();
         self.partners.iter().all(|node| {
@@ -214,7 +227,7 @@ impl Discovery {
         })
     }
 
-    /// A random connected replica.
+    /// Returns a random connected replica.
     fn random_replica(&self, progress: &mut Progress) -> Option<NodeId> {
         let connected = self.swarm.connected();
         let replicas: Vec<NodeId> =
@@ -249,35 +262,37 @@ impl Discovery {
         let (me, swarm, records) = (self.node, self.swarm.clone(), self.view.records.clone());
         let triangles = self.wanted_from(node, peer);
         async move {
-            let mut news = Vec::new();
+            let mut updated = Vec::new();
             for triangle in triangles {
-                news.extend(fetch(me, &swarm, &records, peer, triangle).await);
+                updated.extend(fetch(me, &swarm, &records, peer, triangle).await);
             }
-            (node, news)
+            (node, updated)
         }
     }
 
-    /// Handles a finished request. The addresses to dial are updated even if it brought nothing
-    /// new, because another request that is still running may have added a record.
+    /// Handles a finished request, which has brought new records for the replicas in `updated`. The
+    /// addresses to dial are refreshed even if that list is empty, because another request that is
+    /// still running could have added a record.
     fn on_records_fetched(
         &self,
-        news: Vec<NodeId>,
+        updated: Vec<NodeId>,
         schedule: &mut Schedule,
         progress: &mut Progress,
     ) {
         self.update_dialled_addresses(progress);
-        if news.is_empty() {
+        if updated.is_empty() {
             return;
         }
-        if news.contains(&self.node) {
+        if updated.contains(&self.node) {
             // A peer had an earlier record of ours with a higher sequence number, signed while our
             // clock was fast. Sign a new record to replace it.
             (self.announce)();
         }
-        progress.found.extend(news);
-        schedule.news(Instant::now());
+        progress.found.extend(updated);
+        schedule.schedule_save(Instant::now());
     }
 
+    /// Saves the records for the next start. A failure is only logged, because the file is a cache.
     async fn save(&self) {
         let (records, dir) = (self.view.records.clone(), self.dir.clone());
         if let Ok(Err(error)) = tokio::task::spawn_blocking(move || records.save(&dir)).await {
@@ -285,7 +300,8 @@ impl Discovery {
         }
     }
 
-    /// Tells the swarm which addresses to dial.
+    /// Tells the swarm which addresses to dial: those of the configured peers, and those in the
+    /// partners' records. Only changes since the last call are passed on.
     fn update_dialled_addresses(&self, progress: &mut Progress) {
         let peer_book = &self.view.peer_book;
         let claim = |node: &NodeId| {
@@ -322,15 +338,18 @@ impl Discovery {
         progress.dialled = wanted;
     }
 
-    /// Handles a refused peer. If every bootnode belongs to another network and no other peer is
-    /// known, returns the reason to stop.
-    fn refused(
+    /// Handles a failed handshake, and calls `doubled` if the peer holds our consensus key.
+    ///
+    /// Returns an error message if discovery should give up. It should if every bootnode has
+    /// another network or an incompatible version, and no other peer is known or has ever
+    /// connected.
+    fn on_refused(
         &self,
         peer: PeerId,
         refusal: HandshakeError,
         progress: &mut Progress,
     ) -> Option<String> {
-        if handshake::is_double(&refusal) {
+        if handshake::is_duplicate_key(&refusal) {
             (self.doubled)();
         }
         let foreign = matches!(
@@ -345,7 +364,7 @@ impl Discovery {
             self.fixed.iter().any(|entry| !self.bootnodes.contains(&entry.peer))
                 || self.partners.iter().any(|node| self.view.records.of(*node).is_some());
         let are_all_foreign = progress.refused.len() >= self.bootnodes.len();
-        (are_all_foreign && !knows_other_peers && !progress.met)
+        (are_all_foreign && !knows_other_peers && !progress.has_connected)
             .then(|| format!("no bootnode belongs to this network: {peer}: {refusal}"))
     }
 }
@@ -357,13 +376,14 @@ impl Progress {
         self.random.hash_one(self.draws)
     }
 
+    /// Returns a pseudorandom byte for the schedule's jitter.
     fn random(&mut self) -> u8 {
         u8::try_from(self.draw() & 0xff).unwrap_or_default()
     }
 }
 
-/// Fetches the records of a shard or district from a peer, for the node `me`. Returns the replicas
-/// with new records.
+/// Fetches the records of a shard or district from `peer` page by page, and adds them to `records`.
+/// `me` is this node. Returns the replicas whose records were new.
 pub(super) async fn fetch(
     me: NodeId,
     swarm: &SwarmHandle,
@@ -371,21 +391,22 @@ pub(super) async fn fetch(
     peer: PeerId,
     triangle: ShardAddress,
 ) -> Vec<NodeId> {
-    let (mut after, mut news) = (None, Vec::new());
+    let (mut after, mut updated) = (None, Vec::new());
     for _ in 0..PAGES_MAX {
-        let page = match ask(swarm, peer, &Ask::new(triangle, after)).await {
+        let page = match request_page(swarm, peer, &Ask::new(triangle, after)).await {
             Ok(page) => page,
             Err(why) => {
                 debug!(%peer, why, "no address records");
                 break;
             }
         };
-        let last = take(records, peer, &page, &mut news);
-        // A record for our seat under another peer id comes from an earlier identity of this
-        // replica, or from a running node that has our key. Dial it to find out which.
-        let double =
-            |text: &String| records.double(me, swarm.local_peer(), &hex::decode(text).ok()?);
-        for record in page.iter().filter_map(double) {
+        let last = add_page(records, peer, &page, &mut updated);
+        // A record for our seat with another peer id has two possible causes. Either this replica
+        // used that peer id earlier, or a second node is running with our consensus key. Dial the
+        // peer, so that the handshake detects a second node.
+        let rival =
+            |text: &String| records.rival_record(me, swarm.local_peer(), &hex::decode(text).ok()?);
+        for record in page.iter().filter_map(rival) {
             if let Some(other) = record.peer() {
                 swarm.set_peer(other, record.multiaddrs());
             }
@@ -395,10 +416,11 @@ pub(super) async fn fetch(
         }
         after = last;
     }
-    news
+    updated
 }
 
-async fn ask(swarm: &SwarmHandle, peer: PeerId, ask: &Ask) -> Result<Vec<String>, String> {
+/// Requests one page from `peer`, and returns its records, unverified and in hex.
+async fn request_page(swarm: &SwarmHandle, peer: PeerId, ask: &Ask) -> Result<Vec<String>, String> {
     let body = serde_json::to_vec(ask).map_err(|error| error.to_string())?.into();
     let answer =
         swarm.request(peer, body, REQUEST_TIMEOUT).await.map_err(|error| error.to_string())?;
@@ -411,16 +433,18 @@ async fn ask(swarm: &SwarmHandle, peer: PeerId, ask: &Ask) -> Result<Vec<String>
     }
 }
 
-/// Adds a page of records, and returns the last replica on it. An invalid record aborts the page,
-/// because its sender has failed to verify it.
+/// Verifies a page of records from `peer` and adds them to `records`. Appends the replicas whose
+/// records were new to `updated`. Returns the last replica on the page, after which the next page
+/// begins, or `None` if the page is empty or has an invalid record.
 ///
-/// A record whose addresses this node cannot use may be useful elsewhere, so it is only skipped.
-/// Aborting would hide all later records.
-fn take(
+/// An invalid record aborts the page, because the sender should have verified it. But an honest
+/// peer can send a record whose addresses we cannot dial, or whose key has been replaced. Such a
+/// record is only skipped, because aborting would hide all later records.
+fn add_page(
     records: &Records,
     peer: PeerId,
     page: &[String],
-    news: &mut Vec<NodeId>,
+    updated: &mut Vec<NodeId>,
 ) -> Option<NodeId> {
     let mut last = None;
     for text in page {
@@ -430,7 +454,7 @@ fn take(
         match signed.and_then(|signed| records.take(signed)) {
             Ok(Some(record)) => {
                 info!(replica = %record.node, sequence = record.sequence, "found through an address record");
-                news.push(record.node);
+                updated.push(record.node);
             }
             Ok(None) => {}
             Err(error @ (RecordError::Address(_) | RecordError::Replaced(_))) => {

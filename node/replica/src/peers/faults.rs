@@ -4,8 +4,9 @@
 //! about 50 µs. So every invalid message counts as a *fault*, and each replica's faults fill a
 //! leaky bucket. The bucket's level is expressed as the time that it needs to drain.
 //!
-//! A replica whose bucket overflows is disconnected and banned for a while, so to us it is as if
-//! offline. Honest replicas verify what they send and forward, and stay far below the limit.
+//! A replica whose bucket overflows is disconnected and banned for a while. The protocol treats it
+//! like a replica that is offline. Honest replicas verify what they send and forward, so they stay
+//! far below the limit.
 //!
 //! A message counts only if it is invalid regardless of any state, because an honest replica never
 //! sends such a message, however far behind it is. It follows that two releases that differ in
@@ -28,52 +29,56 @@ const BAN_DURATION: Duration = Duration::from_secs(60);
 
 /// The faults of each replica that has had any.
 #[derive(Debug, Default)]
-pub struct Faults(Mutex<BTreeMap<NodeId, Record>>);
+pub struct Faults(Mutex<BTreeMap<NodeId, Bucket>>);
 
+/// One replica's leaky bucket. A ban is represented by a level above the capacity, and lasts until
+/// the bucket has drained down to its capacity.
 #[derive(Clone, Copy, Debug)]
-struct Record {
+struct Bucket {
+    /// The total number of faults since this node started.
     faults: u64,
     /// When the bucket will be empty.
-    clean: Instant,
+    empty_at: Instant,
 }
 
-impl Record {
-    fn owed(&self, now: Instant) -> Duration {
-        self.clean.saturating_duration_since(now)
+impl Bucket {
+    /// Returns the bucket's level, as the time that it still needs to drain.
+    fn level(&self, now: Instant) -> Duration {
+        self.empty_at.saturating_duration_since(now)
     }
 }
 
 impl Faults {
-    /// Locks the table. It is valid even after a panic.
-    fn records(&self) -> MutexGuard<'_, BTreeMap<NodeId, Record>> {
+    /// Locks the table. Poisoning is ignored, because the table is valid even after a panic.
+    fn buckets(&self) -> MutexGuard<'_, BTreeMap<NodeId, Bucket>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Records a fault. Returns `true` if it starts a ban, in which case the replica must be
-    /// disconnected.
+    /// Records a fault of `node`. Returns `true` if the fault starts a ban, in which case the
+    /// caller must disconnect the replica. A fault during a ban does not prolong the ban.
     pub(super) fn fault(&self, node: NodeId, now: Instant) -> bool {
-        let mut records = self.records();
-        let record = records.entry(node).or_insert(Record { faults: 0, clean: now });
-        record.faults = record.faults.saturating_add(1);
-        if record.owed(now) > BUCKET_CAPACITY {
+        let mut buckets = self.buckets();
+        let bucket = buckets.entry(node).or_insert(Bucket { faults: 0, empty_at: now });
+        bucket.faults = bucket.faults.saturating_add(1);
+        if bucket.level(now) > BUCKET_CAPACITY {
             return false;
         }
-        let owed = record.owed(now).saturating_add(FAULT_COST);
-        let is_over = owed > BUCKET_CAPACITY;
-        let owed = if is_over { BUCKET_CAPACITY.saturating_add(BAN_DURATION) } else { owed };
-        record.clean = now.checked_add(owed).unwrap_or(now);
+        let level = bucket.level(now).saturating_add(FAULT_COST);
+        let is_over = level > BUCKET_CAPACITY;
+        let level = if is_over { BUCKET_CAPACITY.saturating_add(BAN_DURATION) } else { level };
+        bucket.empty_at = now.checked_add(level).unwrap_or(now);
         is_over
     }
 
     /// Returns the remaining time of the replica's ban, or `None` if it is not banned.
     pub(super) fn remaining_ban(&self, node: NodeId, now: Instant) -> Option<Duration> {
-        let left = self.records().get(&node)?.owed(now).saturating_sub(BUCKET_CAPACITY);
+        let left = self.buckets().get(&node)?.level(now).saturating_sub(BUCKET_CAPACITY);
         (!left.is_zero()).then_some(left)
     }
 
-    /// Number of faults since the start.
+    /// Returns the number of faults of `node` since this node started.
     pub fn faults(&self, node: NodeId) -> u64 {
-        self.records().get(&node).map_or(0, |record| record.faults)
+        self.buckets().get(&node).map_or(0, |bucket| bucket.faults)
     }
 }
 

@@ -1,11 +1,14 @@
-//! The format of the calls that nodes forward to replicas. A call is either a JSON-RPC method or
-//! one of the internal calls below.
+//! The wire format of the calls that a node forwards to a replica, usually for a client whose
+//! request concerns another shard. A call names either a JSON-RPC method or one of the internal
+//! methods below.
 //!
-//! A request carries any number of new [`Call`]s. Its response carries the [`Answer`]s that are
-//! ready, which may belong to calls of earlier requests. So a call that waits does not occupy a
-//! request. A replica holds one request of each node open until it has an answer to send, and
-//! releases it as soon as the next request arrives. BOSH (XEP-0124) runs a two-way stream over HTTP
-//! in the same way.
+//! A call can take long, for example while it waits for a payment, and libp2p requests are limited
+//! in number. So calls are not tied to requests. A request carries several new [`Call`]s. Its
+//! response carries the [`Answer`]s that are ready, including answers to calls of earlier requests.
+//!
+//! To be able to answer at any time, the replica keeps each node's newest request open. It responds
+//! when an answer is ready or when that node's next request arrives. BOSH (XEP-0124) runs a two-way
+//! stream over HTTP in the same way.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::de::DeserializeOwned;
@@ -53,11 +56,11 @@ pub const TIME_TO_FINAL: &str = "time_to_final";
 pub const FOR_FOLLOWERS: [&str; 9] =
     [ACTIVITY, CHANGES, CREDITED, EVALUATE, EVALUATE_ALL, OPERATE, PROVEN, SUBMIT, WAIT_CREDITED];
 
-/// Most calls in a request.
+/// Maximum number of calls in a request.
 pub const CALLS_MAX: usize = 512;
 
-/// The longest time for which a replica holds a request open. It then sends an empty response,
-/// which shows that it is alive.
+/// The longest time for which a replica keeps a request open. After that, the replica sends an
+/// empty response as a sign of life.
 pub const HOLD: Duration = Duration::from_secs(2);
 
 /// The first byte of a request. Other requests between nodes begin with a different byte, or are
@@ -71,7 +74,7 @@ pub struct Call {
     pub id: u64,
     /// Name of the method.
     pub method: String,
-    /// Its parameters, in JSON unless the method says otherwise.
+    /// The method's parameters, in JSON unless the method's description above specifies otherwise.
     pub params: Vec<u8>,
     /// The time that is left until the client's deadline.
     pub timeout_ms: u32,
@@ -83,9 +86,9 @@ pub struct Call {
     /// for guests fairly among clients. A node may invent any number of pseudonyms, so the replica
     /// also limits the node as a whole.
     pub client: u64,
-    /// The key with which the client has logged in at the calling node. The replica believes this
-    /// without proof. Lying would gain the node nothing, because any node that may make calls could
-    /// also fetch the whole state.
+    /// The key with which the client has logged in at the calling node. It determines what the
+    /// client is allowed to see. The replica accepts it without proof, because a node that is
+    /// allowed to make calls could fetch the whole state anyway.
     pub viewer: Option<Address>,
 }
 
@@ -112,7 +115,7 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// The reply or the error.
+    /// Decodes the outcome into the method's reply or its error.
     pub fn decode<R: DeserializeOwned>(&self) -> Result<R, RpcError> {
         let malformed = |error| {
             RpcError::new(ErrorKind::Internal, format!("malformed answer of a replica: {error}"))
@@ -134,7 +137,7 @@ pub fn encode_request(calls: Vec<Call>) -> Bytes {
     (MARK, calls).to_bytes().into()
 }
 
-/// Decodes a request; `None` if it is malformed or of another kind.
+/// Decodes the calls in a request. Returns `None` if the request is malformed or of another kind.
 #[must_use]
 pub fn decode_request(request: &[u8]) -> Option<Bounded<Call, CALLS_MAX>> {
     Bounded::from_bytes(request.strip_prefix(&[MARK])?, REQUEST_BYTES_MAX).ok()
@@ -149,14 +152,14 @@ pub fn decode_response(response: &[u8]) -> Option<Vec<Answer>> {
 /// Parameters of [`SUBMIT`].
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
 pub struct Submit {
-    /// The stage to wait for.
+    /// The stage that the payments should reach before the call is answered, such as `final`.
     pub wait: WaitFor,
     /// The signed payments.
     pub payments: Bounded<SignedPayment, PAYMENTS_MAX>,
 }
 
-/// The most payments in a [`Submit`]. That many fit into a follower's request, and their receipts
-/// fit into a response.
+/// Maximum number of payments in a [`Submit`]. That many fit into a follower's request, and their
+/// receipts fit into a response.
 pub const PAYMENTS_MAX: usize = 256;
 
 /// Answer to [`CHANGES`].
@@ -179,7 +182,7 @@ pub struct Getters {
     pub after: u64,
 }
 
-/// One of [`Getters`].
+/// One getter call in [`Getters`].
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Getter {
     /// Id of the method.

@@ -1,4 +1,6 @@
-//! The handshake in which a peer proves with its consensus key which replica it is.
+//! The handshake in which a peer proves which replica it is. On each new connection, both sides
+//! send a proof. A replica signs its proof with its *consensus key*, the key of its seat, which is
+//! separate from the libp2p key behind its peer id.
 //!
 //! ```text
 //! proof    = 0                                       a follower, which has no seat
@@ -11,7 +13,8 @@
 //! proof is useless on any other connection.
 //!
 //! A node whose key has been replaced is admitted like a follower, so that it can request the
-//! hand-over. On a closed network, followers and such nodes must be among the [`Guests`].
+//! hand-over and learn of its replacement. A *closed* network admits a node without a seat only if
+//! the operator has listed it among the [`Guests`].
 
 use super::PeerBook;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -25,17 +28,21 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tracing::warn;
 
 /// The suffix of the error for a peer that holds our own consensus key.
-const DOUBLED: &str = "two nodes run with one key";
+const DUPLICATE_KEY: &str = "two nodes run with one key";
 
-/// Whether a peer was refused because it holds our own key.
-pub(super) fn is_double(refusal: &HandshakeError) -> bool {
-    matches!(refusal, HandshakeError::Proof(why) if why.ends_with(DOUBLED))
+/// Returns whether a peer was refused because it holds our own consensus key.
+pub(super) fn is_duplicate_key(refusal: &HandshakeError) -> bool {
+    matches!(refusal, HandshakeError::Proof(why) if why.ends_with(DUPLICATE_KEY))
 }
 
+/// The role that a peer claims in the handshake, with the signature that proves it.
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
 enum Proof {
+    /// A node without a seat.
     Follower,
+    /// A replica whose key is in the genesis.
     Replica(NodeId, Signature),
+    /// A replica whose key has held the seat since the given epoch.
     Successor(NodeId, Epoch, Signature),
 }
 
@@ -49,6 +56,7 @@ pub enum Guests {
 }
 
 impl Guests {
+    /// Returns whether this node serves `peer`.
     pub(crate) fn has(&self, peer: &PeerId) -> bool {
         match self {
             Guests::Anyone => true,
@@ -57,13 +65,15 @@ impl Guests {
     }
 }
 
-/// Performs a node's part of handshakes.
+/// Creates this node's proofs and verifies those of its peers, on behalf of the swarm.
 pub struct Authenticator {
     node: NodeId,
     genesis_hash: Digest,
     roster: Roster,
+    /// The peers that the operator has configured as entry points (bootnodes). See `trusting`.
     trusted: Vec<PeerId>,
     guests: Guests,
+    /// The map between peer ids and replicas, which also tracks bans.
     peer_book: Arc<PeerBook>,
     // The mutex is needed because a `Signer` need not be `Sync`.
     signer: Mutex<Box<dyn Signer>>,
@@ -117,6 +127,8 @@ impl Authenticator {
         Authenticator { guests, ..self }
     }
 
+    /// Admits a peer without a seat as a non-member if it is among the guests. Otherwise returns
+    /// the reason for refusing it.
     fn admit_guest(&self, peer: &PeerId) -> Result<PeerRole, String> {
         let refusal = || {
             format!("it has no seat in this closed network; if it is your node, add --admit {peer}")
@@ -124,6 +136,8 @@ impl Authenticator {
         self.guests.has(peer).then_some(PeerRole::Other).ok_or_else(refusal)
     }
 
+    /// Returns the digest that the replica `node` signs in its proof. In the challenge, `speaker`
+    /// is the prover's peer id and `listener` is the verifier's.
     fn digest(&self, node: NodeId, challenge: &Challenge) -> Digest {
         let (speaker, listener) = (challenge.speaker.to_bytes(), challenge.listener.to_bytes());
         hash::hash_of(
@@ -132,8 +146,12 @@ impl Authenticator {
         )
     }
 
-    /// Verifies a peer's claim to have held the seat `node` since epoch `since`, and returns the
-    /// peer's role.
+    /// Verifies a peer's claim to have held the seat `node` since epoch `since`. Returns the peer's
+    /// role, or the reason for refusing it.
+    ///
+    /// `PeerRole::Member` carries bytes by which the swarm tells members apart. They are the
+    /// encoded `node` if the claim is proven, and something else if the peer is admitted only so
+    /// that we can request hand-overs from it.
     fn admit(
         &self,
         node: NodeId,
@@ -150,9 +168,10 @@ impl Authenticator {
         let is_signed_by =
             |key: &PublicKey| key.verify(self.digest(node, challenge).as_bytes(), signature);
         if since > known.newest().since() {
-            // The peer claims a key from a hand-over that we do not know yet. Admit it anyway if a
-            // cut has announced that key. We may have missed the last signature on the old
-            // committee's closing header, and this peer may be our only source for it.
+            // The peer claims a key from a hand-over that we do not know yet. Admit the peer anyway
+            // if a cut has announced that this key will get a seat. We could have missed the last
+            // signature on the old committee's final header, and this peer could be the only one
+            // that can supply the signature.
             let is_announced = self.peer_book.announced().is_some_and(|key| is_signed_by(&key));
             // Also admit a peer that the operator trusts, unless its peer id belongs to a known
             // replica. Otherwise an attacker who had stolen that replica's libp2p key could take
@@ -176,6 +195,7 @@ impl Authenticator {
         if !is_signed_by(&keys.ed25519) {
             return Err(format!("the proof is not signed by the consensus key of replica {node}"));
         }
+        // The key held the seat once, but has been replaced since.
         if !known.newest().seats(node.replica, &keys.ed25519) {
             return self.admit_guest(&challenge.speaker);
         }
@@ -185,7 +205,7 @@ impl Authenticator {
         if node == self.node {
             // Two replicas with the same key would sign conflicting votes.
             return Err(format!(
-                "it holds the consensus key of replica {node}, which is ours: {DOUBLED}"
+                "it holds the consensus key of replica {node}, which is ours: {DUPLICATE_KEY}"
             ));
         }
         if let Some(left) = self.peer_book.remaining_ban(node) {
@@ -199,6 +219,8 @@ impl Authenticator {
 }
 
 impl Admission for Authenticator {
+    /// Returns this node's encoded proof for a peer's challenge. It names the epoch in which our
+    /// key got its seat, so that the peer knows in which committee to look the key up.
     fn introduce(&self, challenge: &Challenge) -> Vec<u8> {
         if self.node.is_follower() {
             return Proof::Follower.to_bytes();
@@ -218,7 +240,8 @@ impl Admission for Authenticator {
         }
     }
 
-    /// Verifies a peer's proof. For a replica this takes one signature check, about 50 µs.
+    /// Verifies a peer's proof, and returns its role or the reason for refusing it. For a replica
+    /// this takes one signature check, about 50 µs.
     fn judge(&self, challenge: &Challenge, proof: &[u8]) -> Result<PeerRole, String> {
         match Proof::from_bytes(proof, PROOF_BYTES_MAX) {
             Ok(Proof::Replica(node, signature)) => {
@@ -240,9 +263,11 @@ impl Admission for Authenticator {
         }
     }
 
+    /// Records in the peer book which replica `peer` is. The swarm calls this when a connection to
+    /// an admitted member opens.
     fn enter(&self, member: &[u8], peer: PeerId) {
-        // `judge` produced `member`. It encodes a replica's id, unless the peer was admitted only
-        // so that we can request hand-overs from it.
+        // `member` holds the bytes that `judge` returned in `PeerRole::Member`. They encode a
+        // replica's id, unless the peer was admitted only so that we can request hand-overs.
         let Ok(node) = NodeId::from_bytes(member, PROOF_BYTES_MAX) else {
             return self.peer_book.unbind(&peer);
         };

@@ -1,8 +1,10 @@
-//! A node's identity on the network: `STATE/identity.key`, created by `smt-node init`.
+//! A node's *identity*, the libp2p key that authenticates its connections and determines its peer
+//! id. `smt-node init` creates it as `identity.key` in the node's state directory. Only the file's
+//! owner is allowed to read it (mode 0600).
 //!
-//! The identity authenticates connections. Votes are signed with the consensus key in the key file.
-//! With this file, the key file's identity is not used, so the two secrets can be stored, lost and
-//! replaced separately. Only the owner may read the file (mode 0600).
+//! A replica also has a key file, which holds the consensus key that signs its votes, and a default
+//! identity. If `identity.key` exists, it overrides that default. So the identity and the consensus
+//! key can be stored, lost and replaced separately.
 
 use serde::Deserialize;
 use smt_base::durable;
@@ -13,7 +15,9 @@ use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 /// Name of the file in the state directory.
 pub const FILE: &str = "identity.key";
+/// The version of the file's format.
 const VERSION: u32 = 1;
+/// Maximum size of the file, in bytes.
 const BYTES_MAX: usize = 1024;
 
 /// Why an identity cannot be read or created.
@@ -59,10 +63,12 @@ pub enum IdentityError {
     Random(getrandom::Error),
 }
 
+/// The fields of the TOML file.
 #[derive(Deserialize, Zeroize, ZeroizeOnDrop)]
 #[serde(deny_unknown_fields)]
 struct Fields {
     version: u32,
+    /// The seed of the key, in hex.
     identity: String,
 }
 
@@ -76,6 +82,7 @@ pub struct Identity {
 }
 
 impl Identity {
+    /// Derives the peer id from the secret `seed`.
     fn new(seed: Zeroizing<[u8; 32]>) -> Result<Identity, IdentityError> {
         let mut copy = Zeroizing::new(*seed);
         let peer = keypair_from_seed(&mut copy).map_err(IdentityError::Key)?.public().to_peer_id();
@@ -112,7 +119,8 @@ impl Identity {
         }
     }
 
-    /// Reads the identity in `dir`; `None` if there is none.
+    /// Reads the identity in `dir`, or returns `None` if there is none. A file that other users can
+    /// access is refused.
     ///
     /// # Errors
     /// [`IdentityError`].

@@ -1,5 +1,5 @@
-//! Resolves host names in multiaddrs, because the swarm dials only IP addresses. Names are resolved
-//! again whenever a replica is missing, since its address may have changed.
+//! Resolves host names in libp2p multiaddrs, because the swarm dials only IP addresses. Callers
+//! resolve the names again while they cannot reach a replica, since its IP address can change.
 
 use smt_base::host::{Named, multiaddr, socket_addr};
 use smt_gossip::Multiaddr;
@@ -12,7 +12,7 @@ use std::time::Duration;
 /// fail.
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Host names with their last known addresses.
+/// Maps each multiaddr that contains a host name, as text, to its last resolved addresses.
 #[derive(Debug, Default)]
 pub struct Names(Mutex<BTreeMap<String, Vec<SocketAddr>>>);
 
@@ -52,7 +52,8 @@ impl Names {
     pub async fn look_up(self: Arc<Self>) -> bool {
         let texts: Vec<String> =
             self.0.lock().unwrap_or_else(PoisonError::into_inner).keys().cloned().collect();
-        let looks = texts.into_iter().map(|text| async move {
+        let lookups = texts.into_iter().map(|text| async move {
+            // `fits` accepts the addresses of the IP version that the multiaddr asks for.
             let Named { host, port, fits } = Named::read(&text)?;
             let found =
                 tokio::time::timeout(RESOLVE_TIMEOUT, tokio::net::lookup_host((host, port))).await;
@@ -72,11 +73,11 @@ impl Names {
             tracing::warn!(name = host, why, "cannot resolve a host name");
             None
         });
-        let found = futures::future::join_all(looks).await;
+        let found = futures::future::join_all(lookups).await;
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        found.into_iter().flatten().fold(false, |news, (text, found)| {
+        found.into_iter().flatten().fold(false, |has_changed, (text, found)| {
             let before = known.insert(text, found.clone());
-            news || before != Some(found)
+            has_changed || before != Some(found)
         })
     }
 }

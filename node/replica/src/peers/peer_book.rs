@@ -1,4 +1,5 @@
-//! Maps libp2p peer ids to replicas, and records which replicas are banned.
+//! Maps libp2p peer ids to replicas, and records which replicas are banned for sending invalid
+//! messages. Handshakes update the map, and the tasks that send and receive messages read it.
 
 use super::faults::Faults;
 use smt_gossip::PeerId;
@@ -13,11 +14,14 @@ use std::time::{Duration, Instant};
 #[derive(Debug, Default)]
 pub struct PeerBook {
     tables: RwLock<Tables>,
+    /// Each replica's invalid messages, and the resulting bans.
     faults: Faults,
-    /// The new key that a cut of this node's shard has announced for a seat.
+    /// The key that a cut of this node's shard has announced as the next holder of a seat. The
+    /// handshake admits a peer with this key before the hand-over is known here.
     announced: RwLock<Option<PublicKey>>,
 }
 
+/// The two directions of the map.
 #[derive(Debug, Default)]
 struct Tables {
     peers: BTreeMap<NodeId, PeerId>,
@@ -25,7 +29,8 @@ struct Tables {
 }
 
 impl PeerBook {
-    /// Creates the map from the address book's entries. Later handshakes override them.
+    /// Creates the map from the peer ids that the node's configuration lists. Later handshakes
+    /// override them.
     pub fn new(known: impl IntoIterator<Item = (NodeId, PeerId)>) -> PeerBook {
         let peer_book = PeerBook::default();
         for (node, peer) in known {
@@ -54,11 +59,12 @@ impl PeerBook {
 
     /// Returns the replica that has this peer id, unless it is banned.
     #[must_use]
-    pub fn speaker(&self, peer: &PeerId) -> Option<NodeId> {
+    pub fn unbanned_node(&self, peer: &PeerId) -> Option<NodeId> {
         self.node(peer).filter(|node| self.remaining_ban(*node).is_none())
     }
 
-    /// Counts an invalid message of `node`. Returns whether it must be disconnected now.
+    /// Counts an invalid message from `node`. Returns `true` if this starts a ban, in which case
+    /// the caller must disconnect the replica.
     pub(crate) fn blame(&self, node: NodeId) -> bool {
         self.faults.fault(node, Instant::now())
     }
@@ -68,18 +74,18 @@ impl PeerBook {
         self.faults.remaining_ban(node, Instant::now())
     }
 
-    /// Number of invalid messages from `node`.
+    /// Returns the number of invalid messages from `node`.
     pub fn faults(&self, node: NodeId) -> u64 {
         self.faults.faults(node)
     }
 
-    /// All known pairs, in shard and replica order.
+    /// Returns all known replicas with their peer ids, in shard and replica order.
     #[must_use]
     pub fn all(&self) -> Vec<(NodeId, PeerId)> {
         self.read().peers.iter().map(|(node, peer)| (*node, *peer)).collect()
     }
 
-    /// The known pairs of one shard.
+    /// Returns the known replicas of one shard with their peer ids.
     #[must_use]
     pub fn of_shard(&self, shard: ShardAddress) -> Vec<(NodeId, PeerId)> {
         let seat = |replica| NodeId { shard, replica: ReplicaIndex(replica) };
@@ -90,7 +96,7 @@ impl PeerBook {
             .collect()
     }
 
-    /// The replicas among `peers`, in shard and replica order.
+    /// Returns those of `peers` that are replicas, keyed by replica.
     #[must_use]
     pub fn among(&self, peers: Vec<PeerId>) -> BTreeMap<NodeId, PeerId> {
         peers.into_iter().filter_map(|peer| Some((self.node(&peer)?, peer))).collect()
@@ -115,8 +121,8 @@ impl PeerBook {
         }
     }
 
-    /// Records that `peer` has proven to be `node`. Returns the replica's previous peer id, if it
-    /// had a different one.
+    /// Records that `peer` has proven to be `node`, and removes any earlier mapping of either.
+    /// Returns the replica's previous peer id, if it had a different one.
     pub fn bind(&self, node: NodeId, peer: PeerId) -> Option<PeerId> {
         if self.node(&peer) == Some(node) {
             return None;

@@ -1,17 +1,19 @@
-//! Address records. A replica signs its addresses with its consensus key, so that anybody can pass
-//! them on.
+//! Address records, by which nodes discover where a replica can be reached. A replica signs its
+//! peer id and addresses with its *consensus key*, the key of its seat. So anybody can pass the
+//! record on, but nobody can alter it.
 //!
 //! ```text
 //! record = node · peer id · sequence number: u64 · 1 to ADDRESSES_MAX addresses, each an IP address and a port
 //! signed = BLAKE3 in the domain `AddressRecord` of (genesis hash, record)
 //! ```
 //!
-//! The record with the highest sequence number wins. An honest replica never signs two with the
-//! same number. If that happens, the higher digest wins, so that all nodes agree.
+//! Among a replica's records, the one with the highest sequence number wins. If a faulty replica
+//! signs two records with the same number, the higher digest wins, so that all nodes agree.
 //!
-//! A record only tells where to connect, and the handshake proves who answers there. So false
-//! records do little harm: each address must be that of a single machine, there are at most
-//! [`ADDRESSES_MAX`], and failed dials are retried with backoff.
+//! A record with false addresses does little harm. It cannot be used for impersonation, because the
+//! handshake verifies who answers at an address. Nor can it cause much traffic: each address must
+//! be that of a single machine, there are at most [`ADDRESSES_MAX`], and failed dials are retried
+//! with backoff.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::Roster;
@@ -33,6 +35,7 @@ pub const RECORD_BYTES_MAX: usize = 512;
 pub struct AddressRecord {
     /// The replica.
     pub node: NodeId,
+    /// The replica's encoded libp2p peer id.
     peer: Bounded<u8, PEER_BYTES_MAX>,
     /// The sequence number, which increases with each record of the replica.
     pub sequence: u64,
@@ -72,8 +75,8 @@ pub enum RecordError {
 }
 
 impl AddressRecord {
-    /// The record of replica `node` with identity `peer` and the first [`ADDRESSES_MAX`] of
-    /// `addresses`.
+    /// Creates a record for the replica `node` with the peer id `peer` and the first
+    /// [`ADDRESSES_MAX`] of `addresses`.
     #[must_use]
     pub fn new(
         node: NodeId,
@@ -90,13 +93,13 @@ impl AddressRecord {
         }
     }
 
-    /// The peer id; `None` if it is invalid.
+    /// Returns the peer id, or `None` if its bytes are invalid.
     #[must_use]
     pub fn peer(&self) -> Option<PeerId> {
         PeerId::from_bytes(&self.peer).ok()
     }
 
-    /// The addresses.
+    /// Returns the addresses in the form in which libp2p dials them.
     #[must_use]
     pub fn multiaddrs(&self) -> Vec<Multiaddr> {
         self.addresses
@@ -105,13 +108,13 @@ impl AddressRecord {
             .collect()
     }
 
-    /// Whether `other` has the same content, apart from the sequence number.
+    /// Returns whether `other` has the same content, apart from the sequence number.
     #[must_use]
-    pub fn says(&self, other: &AddressRecord) -> bool {
+    pub fn has_same_content(&self, other: &AddressRecord) -> bool {
         (self.node, &self.peer, &self.addresses) == (other.node, &other.peer, &other.addresses)
     }
 
-    /// The signed digest.
+    /// Returns the digest that the replica signs.
     #[must_use]
     pub fn digest(&self, genesis_hash: Digest) -> Digest {
         hash::hash_of(Domain::AddressRecord, &(genesis_hash, self))
@@ -149,7 +152,8 @@ impl SignedRecord {
     /// Verifies a record, and returns the seat's current key, which must have signed it. `loopback`
     /// tells whether this node itself uses a loopback address, and so may accept one.
     ///
-    /// Takes one signature check, some 50 µs.
+    /// A valid record costs one signature check, about 50 µs. If that check fails, the seat's
+    /// earlier keys are tried, to tell an outdated record from a forged one.
     ///
     /// # Errors
     /// [`RecordError`].

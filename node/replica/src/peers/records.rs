@@ -1,7 +1,10 @@
-//! The newest address record of each replica, also kept in the file `STATE/addresses`.
+//! The table with the newest address record of each replica. An *address record* holds a replica's
+//! peer id and addresses, signed with the key of its seat. Peer discovery fills the table, dials
+//! the addresses in it, and serves it to other nodes in pages.
 //!
-//! There is at most one record per replica, of at most [`RECORD_BYTES_MAX`] bytes. The file is only
-//! a cache: invalid records in it are ignored, and it may be lost.
+//! There is at most one record per replica, of at most [`RECORD_BYTES_MAX`] bytes. The table is
+//! saved in the file `addresses` in the node's state directory. That file is only a cache, so
+//! losing it is harmless, and invalid records in it are ignored.
 
 use super::record::{AddressRecord, RECORD_BYTES_MAX, RecordError, SignedRecord};
 use smt_base::durable;
@@ -20,7 +23,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 pub const PAGE_MAX: usize = 64;
 /// Name of the file in the state directory.
 pub const FILE: &str = "addresses";
-/// The most records in the file, which is more than any genesis has replicas.
+/// Maximum number of records in the file. It exceeds the number of replicas in any network.
 const FILE_RECORDS_MAX: usize = 1 << 20;
 /// Maximum length of the file in bytes.
 const FILE_BYTES_MAX: usize = FILE_RECORDS_MAX * RECORD_BYTES_MAX;
@@ -30,6 +33,7 @@ const FILE_BYTES_MAX: usize = FILE_RECORDS_MAX * RECORD_BYTES_MAX;
 pub struct Records {
     genesis_hash: Digest,
     roster: Roster,
+    /// Whether records with loopback addresses are accepted.
     loopback: bool,
     /// The newest record of each replica, with the key that signed it. A record is valid only while
     /// that key holds the seat.
@@ -50,7 +54,8 @@ impl Records {
         Records { roster, ..self }
     }
 
-    /// Verifies and adds a record from any source. Returns it if it is new.
+    /// Decodes, verifies and adds a record from any source. Returns the record if it is newer than
+    /// the stored one.
     ///
     /// # Errors
     /// [`RecordError`].
@@ -58,7 +63,7 @@ impl Records {
         self.take(SignedRecord::from_bytes(bytes, RECORD_BYTES_MAX)?)
     }
 
-    /// Verifies and adds a decoded record. Returns it if it is new.
+    /// Verifies and adds a decoded record. Returns the record if it is newer than the stored one.
     ///
     /// # Errors
     /// [`RecordError`].
@@ -69,13 +74,18 @@ impl Records {
         }
         let key = signed.check(self.genesis_hash, &self.roster, self.loopback)?;
         let record = signed.record.clone();
-        Ok(self.keep(key, signed).then_some(record))
+        Ok(self.insert_if_newer(key, signed).then_some(record))
     }
 
     /// Looks for signs of a second node that runs with our consensus key. Returns the record in
     /// `bytes` if it is validly signed for our seat `node`, but names a peer id other than our own,
     /// `peer`. The record need not be the newest.
-    pub(super) fn double(&self, node: NodeId, peer: PeerId, bytes: &[u8]) -> Option<AddressRecord> {
+    pub(super) fn rival_record(
+        &self,
+        node: NodeId,
+        peer: PeerId,
+        bytes: &[u8],
+    ) -> Option<AddressRecord> {
         let signed = SignedRecord::from_bytes(bytes, RECORD_BYTES_MAX).ok()?;
         let is_other =
             signed.record.node == node && signed.record.peer().is_some_and(|other| other != peer);
@@ -83,6 +93,7 @@ impl Records {
             .then_some(signed.record)
     }
 
+    /// Returns the stored record of `node`, unless the key that signed it has lost the seat.
     fn known(&self, node: NodeId) -> Option<SignedRecord> {
         self.newest
             .read()
@@ -101,25 +112,29 @@ impl Records {
         self.roster.newest(shard)?.seats(replica, key).then_some(signed)
     }
 
-    fn keep(&self, key: PublicKey, signed: SignedRecord) -> bool {
+    /// Stores a verified record that `key` has signed, unless the table has a valid record of the
+    /// same replica that is at least as new. Returns whether the record was stored.
+    fn insert_if_newer(&self, key: PublicKey, signed: SignedRecord) -> bool {
         let mut newest = self.newest.write().unwrap_or_else(PoisonError::into_inner);
         let before = newest.get(&signed.record.node).and_then(|kept| self.current(kept));
-        let news = before.is_none_or(|before| signed.supersedes(before, self.genesis_hash));
-        if news {
+        let is_newer = before.is_none_or(|before| signed.supersedes(before, self.genesis_hash));
+        if is_newer {
             newest.insert(signed.record.node, (key, signed));
         }
-        news
+        is_newer
     }
 
-    /// The newest record of a replica.
+    /// Returns the newest record of a replica.
     #[must_use]
     pub fn of(&self, node: NodeId) -> Option<AddressRecord> {
         self.known(node).map(|signed| signed.record)
     }
 
-    /// Signs a new record for this replica that replaces all earlier ones, unless the newest has
-    /// the same content. The sequence number is `now` (milliseconds since 1970), or one more than
-    /// the newest if the clock was set back.
+    /// Signs and stores a new record for this replica, unless its newest record already has the
+    /// same peer id and addresses.
+    ///
+    /// The new record must supersede all earlier ones. So its sequence number is `now`
+    /// (milliseconds since 1970), or the previous number plus one if the clock was set back.
     pub fn announce(
         &self,
         node: NodeId,
@@ -131,8 +146,8 @@ impl Records {
         let newest = self.of(node);
         let next = newest.as_ref().map_or(0, |record| record.sequence.saturating_add(1));
         let record = AddressRecord::new(node, peer, now.max(next), addresses);
-        if !newest.is_some_and(|newest| newest.says(&record)) {
-            self.keep(signer.key(), record.sign(self.genesis_hash, signer));
+        if !newest.is_some_and(|newest| newest.has_same_content(&record)) {
+            self.insert_if_newer(signer.key(), record.sign(self.genesis_hash, signer));
         }
     }
 
@@ -149,8 +164,8 @@ impl Records {
         current.take(PAGE_MAX).map(smt_types::Canonical::to_bytes).collect()
     }
 
-    /// Loads the file, and returns the number of invalid records in it. A record whose key has
-    /// since lost its seat is skipped, but not counted as invalid.
+    /// Loads the file, and returns the number of invalid records in it, or 1 if the file cannot be
+    /// decoded at all. A record whose key has since lost its seat is skipped, but not counted.
     ///
     /// # Errors
     /// An error of the file system. A missing file counts as empty.
@@ -172,7 +187,7 @@ impl Records {
             .count())
     }
 
-    /// Writes the file.
+    /// Atomically replaces the file in `dir` with the records whose keys still hold their seats.
     ///
     /// # Errors
     /// An error of the file system. The old file is then unchanged.

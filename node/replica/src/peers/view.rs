@@ -1,4 +1,5 @@
-//! A replica's view of its network.
+//! What a process knows about its network. The command that starts a node builds this view, and the
+//! replicas, peer discovery and the RPC server share it.
 
 use super::{PeerBook, Records};
 use smt_api::schema::DevelopmentAccount;
@@ -24,7 +25,7 @@ pub struct NetworkView {
     pub roster: Roster,
     /// The map between peer ids and replicas.
     pub peer_book: Arc<PeerBook>,
-    /// The replicas' address records.
+    /// The addresses that the replicas have signed and published.
     pub records: Arc<Records>,
     /// The process's clock.
     pub clock: Clock,
@@ -38,7 +39,8 @@ pub struct NetworkView {
 /// What the command that has started a node knows about the network.
 #[derive(Debug, Default)]
 pub struct About {
-    /// The operator of each seat, according to the address book.
+    /// The operator of each seat, according to the address book, the file that lists the replicas
+    /// at genesis.
     pub operators: BTreeMap<NodeId, String>,
     /// The address of each seat, according to the address book.
     pub addresses: BTreeMap<NodeId, PeerAddr>,
@@ -49,7 +51,7 @@ pub struct About {
 }
 
 impl NetworkView {
-    /// The address prefix.
+    /// Returns the human-readable prefix of this network's account addresses.
     #[must_use]
     pub fn hrp(&self) -> Hrp {
         self.genesis.hrp()

@@ -1,15 +1,18 @@
-//! Connects to distant shards while clients' requests are being forwarded to them. A node is
-//! permanently connected only to its *partners*, most of which are in its *district*, the triangle
-//! of 27 shards that it belongs to. Credits need no further connections, because they travel
-//! between partners.
+//! Opens temporary connections to other shards, so that clients' requests can be forwarded there. A
+//! node is permanently connected only to its partners. That is enough for credits, which travel
+//! from partner to partner, but a client's request goes directly to its shard.
 //!
-//! A *visit* is a temporary connection to a shard. It dials the replica with the same index as this
-//! node, and then the whole committee if that replica does not answer. If none answers, it searches
-//! for newer address records. Replicas know the records of adjacent shards, so the search walks
-//! towards the shard in at most seven steps.
+//! A *visit* is such a temporary connection to a shard. It first dials one replica, and then the
+//! whole committee if that replica does not answer. The addresses come from the *address book*, the
+//! file that lists the replicas at genesis, and from *address records*, which replicas sign and
+//! pass on to each other.
 //!
-//! Within its district, a replica visits a shard only if its partner there is not enough for a
-//! forwarded request.
+//! If no replica answers, the visit searches for newer records. Every replica knows the records of
+//! its adjacent shards. So the search walks towards the target from shard to shard, which takes at
+//! most seven hops.
+//!
+//! A replica has a partner in every shard of its own district. It visits such a shard only if a
+//! request needs another replica there.
 
 use super::discovery::fetch;
 use super::{Names, NetworkView};
@@ -24,16 +27,16 @@ use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use tracing::debug;
 
-/// The most shards visited at a time. A further visit ends the least recently used one.
+/// Maximum number of shards visited at a time. A further visit ends the least recently used one.
 const VISITS_MAX: usize = 1_024;
-/// The most concurrent searches for addresses.
+/// Maximum number of concurrent searches for addresses.
 const SEARCHES_MAX: usize = 64;
 /// A visit ends when it has not been used for this long. No forwarded request takes longer.
-const IDLE: Duration = Duration::from_secs(120);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
 /// The shortest interval between two searches for the same shard.
-const SEARCHES_APART: Duration = Duration::from_secs(10);
+const SEARCH_INTERVAL: Duration = Duration::from_secs(10);
 /// How long to wait for a dialled replica before trying others.
-const CONNECTING: Duration = Duration::from_secs(1);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long requests wait for a search, counted from its start.
 const SEARCH_WAIT_MAX: Duration = Duration::from_secs(4);
 /// The interval at which a waiting request polls for a connection.
@@ -44,15 +47,20 @@ pub struct Visits {
     node: NodeId,
     swarm: SwarmHandle,
     view: Arc<NetworkView>,
+    /// Limits the number of concurrent searches.
     searches: Semaphore,
     shards: Mutex<BTreeMap<ShardAddress, Visit>>,
 }
 
+/// The state of the visit to one shard.
 struct Visit {
+    /// When the visit was last used.
     used: Instant,
+    /// When the latest search for the shard began.
     searched: Option<Instant>,
     /// The shard's host names in the address book.
     names: Arc<Names>,
+    /// The replicas that the visit has dialled, to be disconnected when it ends.
     dialled: BTreeMap<NodeId, PeerId>,
 }
 
@@ -63,9 +71,9 @@ impl Visits {
     }
 
     /// Dials `shard` if it is outside our district, and waits up to a few seconds until one of its
-    /// replicas is connected.
+    /// replicas is connected. If necessary, it starts a search for the shard's addresses.
     pub async fn reach(self: &Arc<Self>, shard: ShardAddress) {
-        if self.is_near(shard) {
+        if self.is_in_district(shard) {
             return;
         }
         let Some(counterpart) = self.counterpart(shard) else { return };
@@ -75,35 +83,37 @@ impl Visits {
         }
     }
 
-    /// Dials `node` as an additional replica of its shard. This is needed when the usual replica
-    /// has failed, or when a read needs answers from a quorum.
+    /// Dials `node` as an additional replica of its shard, unless this node keeps a permanent
+    /// connection to it. This is needed when the usual replica has failed, or when a read needs
+    /// answers from a quorum.
     ///
     /// It waits for the connection only on the first attempt, and only if another replica of the
     /// shard is connected. That keeps dead replicas from slowing requests down.
     pub async fn reach_another(&self, node: NodeId) {
         let is_partner =
             || self.node.is_follower() || self.view.network.partners(self.node).contains(&node);
-        if node.shard == self.node.shard || (self.is_near(node.shard) && is_partner()) {
+        if node.shard == self.node.shard || (self.is_in_district(node.shard) && is_partner()) {
             return;
         }
         let is_new = self.with_visit(node.shard, |visit| !visit.dialled.contains_key(&node));
         if self.dial(node).is_some() && is_new && self.connected(node.shard).is_some() {
-            wait_until(CONNECTING, || self.connected_peer(node).is_some()).await;
+            wait_until(CONNECT_TIMEOUT, || self.connected_peer(node).is_some()).await;
         }
     }
 
-    /// A replica's peer, if it is connected.
+    /// Returns the peer id of the replica `node` if that replica is connected.
     #[must_use]
     pub fn connected_peer(&self, node: NodeId) -> Option<PeerId> {
         self.view.peer_book.peer(node).filter(|peer| self.swarm.version(peer).is_some())
     }
 
-    /// Periodically ends idle visits, and searches for a partner shard to which this node has no
-    /// connection. Runs until the task is aborted.
+    /// Periodically ends idle visits. In a network of several districts, it also picks a random
+    /// partner's shard to which this node has no connection, and searches for it. Runs until the
+    /// task is aborted.
     pub(crate) async fn run(self: Arc<Self>) {
         loop {
-            tokio::time::sleep(SEARCHES_APART).await;
-            self.end_where(&mut self.shards(), |visit| visit.used.elapsed() >= IDLE);
+            tokio::time::sleep(SEARCH_INTERVAL).await;
+            self.end_where(&mut self.shards(), |visit| visit.used.elapsed() >= IDLE_TIMEOUT);
             if district(self.node.shard) == ShardAddress::ROOT {
                 continue;
             }
@@ -117,7 +127,7 @@ impl Visits {
         }
     }
 
-    fn is_near(&self, shard: ShardAddress) -> bool {
+    fn is_in_district(&self, shard: ShardAddress) -> bool {
         district(shard) == district(self.node.shard)
     }
 
@@ -148,6 +158,8 @@ impl Visits {
         change(visit)
     }
 
+    /// Ends the visits for which `is_over` returns `true`, and disconnects the peers that they
+    /// dialled.
     fn end_where(
         &self,
         shards: &mut BTreeMap<ShardAddress, Visit>,
@@ -162,7 +174,8 @@ impl Visits {
         });
     }
 
-    /// Dials a replica at the addresses of its record and of the address book.
+    /// Dials a replica at the addresses in its record and in the address book, without waiting for
+    /// the connection. Returns its peer id, or `None` if no usable peer id is known.
     fn dial(&self, node: NodeId) -> Option<PeerId> {
         let (record, listed) = (self.view.records.of(node), self.view.about.addresses.get(&node));
         self.with_visit(node.shard, |visit| {
@@ -199,7 +212,8 @@ impl Visits {
         self.view.network.seats(shard).nth(usize::from(self.node.replica.0).checked_rem(size)?)
     }
 
-    /// A connected replica of a shard.
+    /// Returns a connected replica of `shard`. The swarm knows a peer's wire version only while
+    /// that peer is connected.
     fn connected(&self, shard: ShardAddress) -> Option<(NodeId, PeerId)> {
         self.view
             .peer_book
@@ -208,51 +222,55 @@ impl Visits {
             .find(|(_, peer)| self.swarm.version(peer).is_some())
     }
 
-    async fn wait(&self, shard: ShardAddress, patience: Duration) {
-        wait_until(patience, || self.connected(shard).is_some()).await;
+    /// Waits until a replica of `shard` is connected, for at most `timeout`.
+    async fn wait(&self, shard: ShardAddress, timeout: Duration) {
+        wait_until(timeout, || self.connected(shard).is_some()).await;
     }
 
-    /// Starts a search for a shard that is not connected, unless one began recently. Returns when
-    /// the latest search began, or `None` if the shard is connected.
+    /// Starts a background search for a shard that is not connected, unless a search began
+    /// recently. Returns the start time of the latest search, or `None` if the shard is connected.
     fn search_if_unreached(self: &Arc<Self>, shard: ShardAddress) -> Option<Instant> {
         if self.connected(shard).is_some() {
             return None;
         }
         self.with_visit(shard, |visit| {
-            if visit.searched.is_none_or(|since| since.elapsed() >= SEARCHES_APART) {
+            if visit.searched.is_none_or(|since| since.elapsed() >= SEARCH_INTERVAL) {
                 visit.searched = Some(Instant::now());
                 let visits = self.clone();
                 tokio::spawn(async move {
-                    tokio::time::timeout(SEARCHES_APART, visits.search(shard)).await
+                    tokio::time::timeout(SEARCH_INTERVAL, visits.search(shard)).await
                 });
             }
             visit.searched
         })
     }
 
+    /// Tries to connect to `shard`, first at its known addresses and then by looking for newer
+    /// ones.
     async fn search(&self, shard: ShardAddress) {
-        let _turn = self.searches.acquire().await;
+        let _permit = self.searches.acquire().await;
         if self.connect(shard).await.is_none() && self.walk_to(shard).await.is_none() {
             debug!(node = %self.node, %shard, "no replica of a distant shard can be reached");
         }
     }
 
-    /// Connects to a shard at the addresses that are known.
+    /// Connects to a shard at its known addresses, dialling first one replica and then all of them.
+    /// Returns a connected replica, or `None` if none answers in time.
     async fn connect(&self, shard: ShardAddress) -> Option<(NodeId, PeerId)> {
         self.with_visit(shard, |visit| visit.names.clone()).look_up().await;
         for seats in [vec![self.counterpart(shard)?], self.view.network.seats(shard).collect()] {
             if self.connected(shard).is_none()
                 && seats.into_iter().filter_map(|seat| self.dial(seat)).count() > 0
             {
-                self.wait(shard, CONNECTING).await;
+                self.wait(shard, CONNECT_TIMEOUT).await;
             }
         }
         self.connected(shard)
     }
 
     /// Connects to `target` by walking through ever nearer shards and requesting address records at
-    /// each. Every walk picks a random route, so a dead or Byzantine replica cannot block the next
-    /// attempt.
+    /// each. Returns `None` if a shard on the way cannot be reached. Every walk picks a random
+    /// route, so a dead or Byzantine replica cannot block every attempt.
     async fn walk_to(&self, target: ShardAddress) -> Option<()> {
         let random = RandomState::new();
         let connected = self.view.peer_book.among(self.swarm.connected());
@@ -274,14 +292,16 @@ impl Visits {
         Some(())
     }
 
+    /// Fetches the address records of `shard` from `peer`. Returns the replicas with new records.
     async fn fetch(&self, peer: PeerId, shard: ShardAddress) -> Vec<NodeId> {
         fetch(self.node, &self.swarm, &self.view.records, peer, shard).await
     }
 }
 
-async fn wait_until(patience: Duration, is_done: impl Fn() -> bool) {
+/// Polls `is_done` until it returns `true` or `timeout` has passed.
+async fn wait_until(timeout: Duration, is_done: impl Fn() -> bool) {
     let since = Instant::now();
-    while !is_done() && since.elapsed() < patience {
+    while !is_done() && since.elapsed() < timeout {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

@@ -1,5 +1,5 @@
-//! Counts the operations that have run in each *step*, a fixed interval of time, and keeps the
-//! newest operations.
+//! Statistics on recent operations, for the RPC method `smt_getActivity`. This module counts the
+//! operations that have run in each *step*, a fixed interval of time, and keeps the newest ones.
 
 use super::steps::{Steps, step_starts};
 use smt_api::schema::LISTED_MAX;
@@ -9,8 +9,8 @@ use smt_types::{Address, OperationId};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-/// The most objects whose operations are counted in one step. Later objects are left out, which is
-/// acceptable because a busy object appears early.
+/// Maximum number of objects that get their own counter in one step. Objects that first appear
+/// after the limit is reached get none. That rarely affects a busy object, which appears early.
 const OBJECTS_MAX: usize = 1_024;
 
 /// An operation that has run.
@@ -33,6 +33,9 @@ pub struct RanOperation {
 }
 
 impl RanOperation {
+    /// Summarises the log item `item`, whose result is `ran`. The method and the caller come from
+    /// the signed operation, or else from the call that was due in the object's queue, such as an
+    /// incoming payment. Returns `None` if the item called no method.
     fn of(ran: &Ran, item: &Item, time_us: u64) -> Option<RanOperation> {
         let (method, caller) = match item.signed() {
             Some(signed) => (signed.operation.method, Some(signed.operation.caller.address())),
@@ -79,7 +82,7 @@ pub struct RecentOperations {
 }
 
 impl RecentOperations {
-    /// The last operations, newest first.
+    /// Returns the latest operations, newest first.
     #[must_use]
     pub fn newest(&self) -> Vec<RanOperation> {
         self.newest.iter().copied().collect()
@@ -100,7 +103,7 @@ impl RecentOperations {
     /// Records the operations of a log entry that has run. They are counted at the entry's
     /// timestamp, so a replica that is catching up shows no false peak. A timestamp in the future
     /// is clamped to `now_us`.
-    pub(crate) fn note(&mut self, entry: &Entry, executed: &Executed, now_us: u64) {
+    pub(crate) fn record(&mut self, entry: &Entry, executed: &Executed, now_us: u64) {
         let (position, time_us) =
             (entry.signed.header.position, entry.signed.header.dense.time_us.min(now_us));
         if position <= self.position {

@@ -1,9 +1,10 @@
-//! Measures the time to `final` of the payments that clients have submitted to this replica, and
-//! sums it up per *step*, a fixed interval of time.
+//! Statistics on recent payments, for the RPC method `smt_getActivity`. This module measures each
+//! payment's *time to `final`*, from its submission to this replica until it is final. It adds
+//! these times up for each *step*, a fixed interval of time.
 //!
-//! Only a payment's gateway can measure this. Other replicas do not see the payment arrive, have
-//! different clocks, and may learn late that it is final. A payment costs a few hash map lookups
-//! and no write to the store.
+//! Only a payment's gateway can measure this time. Other replicas do not see the payment arrive,
+//! have different clocks, and can learn late that it is final. Timing a payment costs a few hash
+//! map lookups and no write to the store.
 
 use super::steps::Steps;
 use smt_api::schema::LISTED_MAX;
@@ -12,7 +13,8 @@ use smt_types::{Digest, PaymentId};
 use std::collections::{HashMap, VecDeque};
 use std::time::{Duration, Instant};
 
-/// The most payments in one generation of timers. A full generation takes 2 MB.
+/// Maximum number of payments in each of the two maps in `RecentPayments::timers`. A full map takes
+/// 2 MB.
 const GENERATION_MAX: usize = 50_000;
 
 /// A payment that was submitted here and has become final.
@@ -41,17 +43,20 @@ pub struct PaymentStep {
     pub max_us: u64,
 }
 
+/// The stopwatch of one payment.
 #[derive(Clone, Copy, Debug)]
 enum Timer {
+    /// The payment arrived at this time, and is not final yet.
     Running(Instant),
+    /// The payment took this many microseconds to become final.
     Stopped { final_us: u64 },
 }
 
 /// The newest payments and their times.
 #[derive(Debug, Default)]
 pub struct RecentPayments {
-    /// The current and the previous generation of timers, keyed by [`key`]. When the current one is
-    /// full, the previous one is discarded.
+    /// The current and the previous generation of timers, keyed by [`key`]. When the current
+    /// generation is full, it replaces the previous generation, which bounds the memory.
     timers: [HashMap<u64, Timer>; 2],
     newest: VecDeque<FinalPayment>,
     steps: Steps<PaymentStep>,
@@ -70,7 +75,8 @@ fn micros(time: Duration) -> u64 {
 }
 
 impl RecentPayments {
-    /// The time to `final` of a payment that was submitted here.
+    /// Returns the time to `final` of a payment in microseconds, or `None` if the payment is not
+    /// final or was not submitted here recently.
     #[must_use]
     pub fn final_us(&self, id: &PaymentId) -> Option<u64> {
         match self.timers.iter().find_map(|timers| timers.get(&key(id)))? {
@@ -79,7 +85,7 @@ impl RecentPayments {
         }
     }
 
-    /// The last payments, newest first.
+    /// Returns the latest final payments that were submitted here, newest first.
     #[must_use]
     pub fn newest(&self) -> Vec<FinalPayment> {
         self.newest.iter().copied().collect()
@@ -110,7 +116,8 @@ impl RecentPayments {
         self.timers.iter_mut().for_each(|timers| _ = timers.remove(&key(id)));
     }
 
-    /// Records that payments of `batch` have become final. `now` and `now_us` are the current
+    /// Counts payments that have become final, and stops the timers of those submitted here.
+    /// `payments` has their ids and their indices in `batch`. `now` and `now_us` are the current
     /// monotonic and wall-clock time.
     pub(crate) fn finish(
         &mut self,

@@ -1,6 +1,6 @@
-//! The changes of seats, rules and budgets that the node's operator has approved. Each is a file
-//! `STATE/approvals/seat-FINGERPRINT`, `rules-N` or `budgets-N` with an [`Approval`] in canonical
-//! bytes.
+//! Stores the changes of seats, rules and budgets that the node's operator has approved. Each
+//! [`Approval`] is a file of canonical bytes in the folder `approvals` of the node's state
+//! directory. The file is named `seat-FINGERPRINT`, `rules-N` or `budgets-N`.
 //!
 //! Commands write and delete these files, and the running node reads them. So an approval survives
 //! a restart, and approving requires write access to the state directory.
@@ -13,7 +13,7 @@ use std::os::unix::fs::{MetadataExt as _, lchown};
 use std::path::{Path, PathBuf};
 use std::{fmt, fs, io};
 
-/// The largest approval file, in bytes.
+/// Maximum size of an approval file, in bytes.
 const BYTES_MAX: usize = 1024;
 
 /// What the operator has approved, and for how long.
@@ -25,15 +25,15 @@ pub struct Approval {
     pub lapses: Epoch,
 }
 
-/// How commands and files name a change.
+/// The short name of a change, as it appears in commands and in file names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Name {
-    /// New keys for a seat.
+    /// New keys for a seat, identified by their fingerprint.
     Seat(Fingerprint),
     /// New rules.
     Rules(Rules),
-    /// New budgets. Budgets with the same number share a file, so a new approval replaces the old
-    /// one.
+    /// New budgets. A shard numbers its changes of budgets consecutively, and the file is named
+    /// after that number. So a second approval for the same number replaces the first.
     Budgets(Budgets),
 }
 
@@ -62,7 +62,9 @@ impl fmt::Display for Name {
 /// The folder of approvals.
 #[derive(Clone, Debug)]
 pub struct Approvals {
+    /// The node's state directory.
     state: PathBuf,
+    /// The folder `approvals` in the state directory.
     dir: PathBuf,
 }
 
@@ -73,7 +75,7 @@ impl Approvals {
         Approvals { state: state.to_owned(), dir: state.join("approvals") }
     }
 
-    /// The file of an approval.
+    /// Returns the path of the file that holds the approval of the named change.
     #[must_use]
     pub fn file(&self, name: Name) -> PathBuf {
         self.dir.join(match name {
@@ -83,7 +85,7 @@ impl Approvals {
         })
     }
 
-    /// Writes an approval durably, or renews it.
+    /// Writes an approval durably, replacing any earlier approval with the same file name.
     ///
     /// # Errors
     /// An error of the file system.
@@ -108,7 +110,7 @@ impl Approvals {
         }
     }
 
-    /// Reads all approvals, ordered by when they lapse. Files that cannot be read, or whose name
+    /// Reads all approvals, ordered by when they expire. Files that cannot be read, or whose name
     /// does not match their content, are skipped.
     #[must_use]
     pub fn read(&self) -> Vec<Approval> {

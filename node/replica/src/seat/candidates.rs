@@ -1,13 +1,15 @@
-//! Tracks *candidates*, the nodes whose keys are waiting for a seat. Each candidate reports its
-//! progress to the members of its shard, signed with its new key.
+//! Tracks *candidates*, the nodes whose keys are waiting for a seat. Each candidate regularly sends
+//! the shard's committee members a *progress report* with its newest decided epoch, signed with its
+//! new key.
 //!
 //! ```text
 //! request = 2 · seat · ed25519 key · decided epoch · signature
 //! signed  = BLAKE3 in the domain `Candidate` of (genesis hash, seat, decided epoch)
 //! ```
 //!
-//! The reports ensure that a shard never gives a seat to keys that no node is running. Replaying a
-//! report is useless, because its epoch soon falls behind.
+//! A member supports a change of seat only while the candidate reports that it has caught up. So a
+//! shard never gives a seat to keys that no node is running. An attacker gains nothing by replaying
+//! a report, because the epoch in it soon falls behind.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_gossip::Bytes;
@@ -18,10 +20,10 @@ use smt_types::{Canonical as _, Digest, Epoch, PublicKey, Signature, Signer};
 /// The first byte of a progress report. Other requests begin with a different byte, or are JSON.
 const MARK: u8 = 2;
 
-/// The largest progress report, in bytes.
+/// Maximum size of a progress report, in bytes.
 const BYTES_MAX: usize = 256;
 
-/// Most candidates that a member remembers.
+/// Maximum number of candidates that a member remembers.
 const CANDIDATES_MAX: usize = 16;
 
 /// The time without a report after which a candidate is considered gone, in microseconds.
@@ -34,11 +36,12 @@ pub struct Progress {
     pub node: NodeId,
     /// Its new key.
     pub key: PublicKey,
-    /// Its newest cut.
+    /// The epoch of the candidate's newest decided cut.
     pub decided: Epoch,
     signature: Signature,
 }
 
+/// Returns the digest that a candidate for the seat `node` signs.
 fn digest(genesis_hash: Digest, node: NodeId, decided: Epoch) -> Digest {
     hash::hash_of(Domain::Candidate, &(genesis_hash, node, decided))
 }
@@ -60,17 +63,18 @@ impl Progress {
         }
     }
 
+    /// Returns whether the report is validly signed by the key that it names.
     pub(super) fn is_signed(&self, genesis_hash: Digest) -> bool {
         self.key.verify(digest(genesis_hash, self.node, self.decided).as_bytes(), &self.signature)
     }
 
-    /// Encodes the request.
+    /// Encodes the report as a request to a member.
     #[must_use]
     pub fn encode(&self) -> Bytes {
         Bytes::from([vec![MARK], self.to_bytes()].concat())
     }
 
-    /// Decodes a request; `None` for anything else.
+    /// Decodes a request. Returns `None` if it is not a well-formed progress report.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Progress> {
         Progress::from_bytes(bytes.strip_prefix(&[MARK])?, BYTES_MAX).ok()
@@ -93,9 +97,11 @@ pub struct Candidate {
 pub(super) struct Candidates(Vec<Candidate>);
 
 impl Candidates {
-    /// Records a candidate's report. If the table overflows, it evicts the oldest candidate whose
-    /// key the operator has not approved, because anybody can generate keys to fill the table.
-    pub(super) fn note(&mut self, new: Candidate, is_approved: impl Fn(&PublicKey) -> bool) {
+    /// Records a candidate's report, and forgets the candidates that have stopped reporting.
+    ///
+    /// Anybody can generate keys to fill the table. So on overflow, the oldest candidate whose key
+    /// the operator has not approved is evicted, or the oldest of all if every key is approved.
+    pub(super) fn record(&mut self, new: Candidate, is_approved: impl Fn(&PublicKey) -> bool) {
         let is_same = |old: &Candidate| {
             (old.progress.node, old.progress.key) == (new.progress.node, new.progress.key)
         };
@@ -112,6 +118,7 @@ impl Candidates {
         }
     }
 
+    /// Returns the candidates that have reported within `SILENCE_MAX_US`.
     pub(super) fn fresh(&self, now_us: u64) -> Vec<Candidate> {
         self.0.iter().filter(|candidate| is_fresh(candidate, now_us)).cloned().collect()
     }
@@ -151,7 +158,7 @@ mod tests {
             .into_iter()
             .chain((1..40).map(|seed| candidate_at(seed, 9)))
         {
-            table.note(candidate, |key| *key == approved.key);
+            table.record(candidate, |key| *key == approved.key);
         }
         let fresh = table.fresh(SILENCE_MAX_US);
         assert_eq!((fresh.len(), &fresh[0].progress), (CANDIDATES_MAX, &approved));

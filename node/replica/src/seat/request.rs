@@ -1,5 +1,8 @@
-//! A request for a seat: a public TOML file with the genesis hash, the seat, and the new public
-//! keys with their proof of possession.
+//! The file with which a node operator requests a seat for new keys. The other operators pass it to
+//! `smt-node seat approve`.
+//!
+//! The file is TOML and holds no secret. It contains the genesis hash, the seat, and the new public
+//! keys with their *proof of possession*, which shows that the author has the secret keys.
 
 use serde::Deserialize;
 use smt_base::durable;
@@ -13,16 +16,17 @@ use std::{fmt, io};
 /// Version of the format.
 const VERSION: u32 = 1;
 
-/// The largest request file, in bytes.
+/// Maximum size of a request file, in bytes.
 const BYTES_MAX: usize = 4096;
 
-/// The first 80 bits of an ed25519 key, for people to compare. A replica's ed25519 key signs its
-/// BabyJubJub key in the proof of possession, so the fingerprint identifies both keys.
+/// The first 80 bits of an ed25519 key, for people to compare. A replica also has a second key, on
+/// the BabyJubJub curve. The ed25519 key signs the second key in the proof of possession, so the
+/// fingerprint identifies both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fingerprint([u8; 10]);
 
 impl Fingerprint {
-    /// The fingerprint of a key's bytes.
+    /// Returns the fingerprint of an encoded ed25519 public key.
     #[must_use]
     pub fn of(key: &[u8; 32]) -> Fingerprint {
         Fingerprint(key.first_chunk().copied().unwrap_or_default())
@@ -81,25 +85,28 @@ pub enum RequestError {
     NotPossessed(PathBuf),
 }
 
+/// The fields of the TOML file.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Fields {
     #[serde(rename = "version")]
     _version: u32,
+    /// The genesis hash, in hex.
     genesis: String,
     shard: String,
     replica: u8,
+    /// The public keys and their proof of possession, as canonical bytes in hex.
     keys: String,
 }
 
 impl Request {
-    /// The fingerprint of the new keys.
+    /// Returns the fingerprint of the new keys.
     #[must_use]
     pub fn fingerprint(&self) -> Fingerprint {
         Fingerprint::from(&self.keys.ed25519)
     }
 
-    /// Writes a new file.
+    /// Writes the request to a new file.
     ///
     /// # Errors
     /// [`RequestError::Io`], also if the file exists.
@@ -132,6 +139,7 @@ impl Request {
         }
     }
 
+    /// Parses the content of a request file, without checking the proof of possession.
     fn parse(bytes: &[u8]) -> Result<Request, String> {
         let text = smt_base::text::decode(bytes).map_err(|error| error.to_string())?;
         // Report only the message. The full error quotes a line, which would leak a secret if a key

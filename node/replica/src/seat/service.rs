@@ -1,6 +1,9 @@
-//! The task that drives changes of seats. On a committee member, it passes the operator's approvals
-//! to the core. On a *candidate*, a node whose keys are waiting for a seat, it reports the node's
-//! progress to the members.
+//! The task that drives changes of a shard's seats, rules and budgets. A node's operator approves a
+//! change with a command, which writes an *approval* file.
+//!
+//! On a committee member, this task reads those files and passes the approvals to the core. On a
+//! *candidate*, a node whose keys are waiting for a seat, it reports the node's newest decided
+//! epoch to the members.
 //!
 //! A member holds back the approval of a seat change until the candidate has caught up, because
 //! seating it earlier would weaken the committee.
@@ -23,12 +26,12 @@ use tracing::{info, warn};
 /// candidate.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The most epochs that a candidate may be behind and still count as caught up, in addition to one
-/// second's worth of epochs.
+/// A candidate counts as caught up if it is behind by at most one second plus this many epochs.
 const BEHIND_MAX: u64 = 2;
 
-/// An approval, with the reason why this node is holding it back, if it is.
-pub type Standing = (Approval, Option<String>);
+/// An approval, and the reason why this node is holding it back. The reason is `None` if the
+/// approval was passed to the core.
+pub type ApprovalStatus = (Approval, Option<String>);
 
 /// What a node knows of candidates and of its operator's approvals.
 pub struct SeatService {
@@ -37,10 +40,11 @@ pub struct SeatService {
     known: Mutex<Known>,
 }
 
+/// The service's mutable state.
 #[derive(Default)]
 struct Known {
     candidates: Candidates,
-    approvals: Vec<Standing>,
+    approvals: Vec<ApprovalStatus>,
 }
 
 impl SeatService {
@@ -56,11 +60,11 @@ impl SeatService {
 
     /// Returns the approvals as of the last time they were read.
     #[must_use]
-    pub fn approvals(&self) -> Vec<Standing> {
+    pub fn approvals(&self) -> Vec<ApprovalStatus> {
         self.known().approvals.clone()
     }
 
-    /// The candidates that have reported lately.
+    /// Returns the candidates that have reported in the last few seconds.
     #[must_use]
     pub fn candidates(&self) -> Vec<Candidate> {
         self.known().candidates.fresh(self.view.clock.now())
@@ -82,11 +86,14 @@ impl SeatService {
                 .any(|(approval, _)| Name::from(&approval.change) == Name::Seat(key.into()))
         };
         candidates
-            .note(Candidate { progress, behind, seen_us: self.view.clock.now() }, is_approved);
+            .record(Candidate { progress, behind, seen_us: self.view.clock.now() }, is_approved);
     }
 
-    /// Runs until the task is aborted. `candidate` holds this node's keys that have no seat,
-    /// together with the seat that they are meant for.
+    /// Periodically submits the approvals in `folder` if this node is a committee member, and
+    /// reports its progress if it is a candidate. Runs until the task is aborted.
+    ///
+    /// `candidate` is set if this node holds keys that have no seat. It contains the seat that they
+    /// are meant for, and the keys.
     pub async fn run(
         self: Arc<Self>,
         folder: Approvals,
@@ -112,7 +119,11 @@ impl SeatService {
         }
     }
 
-    /// Deletes obsolete approvals, and passes those that need not wait to the core.
+    /// Reads the approvals in `folder`, deletes the obsolete ones, and passes the rest to the core
+    /// unless they have to wait for a candidate.
+    ///
+    /// `succession` has the shard's committees so far, `present` its current rules and budgets, and
+    /// `decided` its newest decided epoch.
     async fn submit_approvals(
         &self,
         folder: &Approvals,
@@ -120,7 +131,7 @@ impl SeatService {
         present: (Rules, Budgets),
         decided: Epoch,
     ) {
-        let mut standing: Vec<Standing> = Vec::new();
+        let mut statuses: Vec<ApprovalStatus> = Vec::new();
         for approval in folder.read() {
             let name = Name::from(&approval.change);
             if let Some(reason) = obsolete_reason(&approval, succession, present, decided) {
@@ -128,42 +139,44 @@ impl SeatService {
                     Ok(_) => info!(%name, reason, "deleted an approval"),
                     Err(error) => warn!(%name, reason, %error, "cannot delete an approval"),
                 }
-            } else if standing.len() < MAX_APPROVALS {
-                let waits = self.obstacle(&approval.change);
-                standing.push((approval, waits));
+            } else if statuses.len() < MAX_APPROVALS {
+                let waits = self.reason_to_wait(&approval.change);
+                statuses.push((approval, waits));
             }
         }
-        let named = standing
+        let ready = statuses
             .iter()
             .filter(|(_, waits)| waits.is_none())
             .map(|(approval, _)| approval.change.clone());
-        // Send the approvals every time, because the core loses them when it pauses or adopts a
-        // fetched state.
-        if self.handle.push(Job::Approve(named.collect())).await.is_ok() {
-            self.known().approvals = standing;
+        // Send the approvals every time, because the core loses them when it pauses for lack of
+        // disk space or switches to a state fetched from peers.
+        if self.handle.push(Job::Approve(ready.collect())).await.is_ok() {
+            self.known().approvals = statuses;
         }
     }
 
     /// Returns why a change has to wait, or `None` if it may proceed. A seat change waits until its
     /// candidate is running and has caught up.
-    fn obstacle(&self, change: &Reconfiguration) -> Option<String> {
+    fn reason_to_wait(&self, change: &Reconfiguration) -> Option<String> {
         let Reconfiguration::Seat(change) = change else { return None };
-        let is_it = |found: &Candidate| {
+        let has_new_key = |found: &Candidate| {
             (found.progress.node.replica, found.progress.key) == (change.seat, change.new.ed25519)
         };
-        let of_a_second = 1000u64.checked_div(self.view.genesis.epoch_ms.into()).unwrap_or(0);
-        match self.candidates().into_iter().find(is_it) {
+        let epochs_per_second = 1000u64.checked_div(self.view.genesis.epoch_ms.into()).unwrap_or(0);
+        match self.candidates().into_iter().find(has_new_key) {
             None => Some("no node with the new key is heard".to_owned()),
-            Some(Candidate { behind, .. }) if behind > BEHIND_MAX.saturating_add(of_a_second) => {
+            Some(Candidate { behind, .. })
+                if behind > BEHIND_MAX.saturating_add(epochs_per_second) =>
+            {
                 Some(format!("the node with the new key is {behind} epochs behind"))
             }
             Some(_) => None,
         }
     }
 
-    /// Reports this node's progress to the committee as a candidate for the seat `node`, unless its
-    /// keys hold that seat or have held it. In every case, it describes the keys' situation in the
-    /// node's status.
+    /// Sends the committee a progress report as a candidate for the seat `node`. No report is sent
+    /// if the keys in `secrets` hold that seat or have held it. In either case, the node's status
+    /// gets a text that tells the operator whether the keys await, hold or have lost the seat.
     async fn report_candidacy(
         &self,
         node: NodeId,
@@ -181,10 +194,9 @@ impl SeatService {
                 "key {print} has lost seat {node} and never votes again; destroy it and its copies"
             )
         } else {
-            // The committee may already have given the seat to this key without this node knowing.
-            // The node then connects as a follower under a replica's peer id, which peers refuse,
-            // so it may never find out. That is why the text tells the operator what to do in this
-            // case.
+            // The last sentence of this text is for a node whose store predates the hand-over that
+            // gave its key the seat. Such a node connects as a follower, but its peers know its
+            // peer id as a replica's and refuse it. So it cannot learn of the hand-over from them.
             format!(
                 "key {print} waits for seat {node}: the other operators approve it with `smt-node \
                  seat approve`. If the key has got the seat already, start it with the state \
@@ -198,18 +210,20 @@ impl SeatService {
         let progress = Progress::sign(self.view.genesis_hash, node, decided, secrets);
         let connected = self.view.peer_book.among(self.handle.swarm().connected());
         let members = connected.into_iter().filter(|(other, _)| other.shard == node.shard);
-        let told: Vec<_> = members
+        let requests: Vec<_> = members
             .map(|(_, peer)| self.handle.swarm().request(peer, progress.encode(), POLL_INTERVAL))
             .collect();
         // Record the report locally too. A committee member that is replacing its own keys is also
         // the candidate, and its approval waits for this report.
         self.note_progress(progress);
         // Failures are ignored, because a member that misses this report gets the next one.
-        futures::future::join_all(told).await;
+        futures::future::join_all(requests).await;
     }
 }
 
-/// Returns why an approval can never take effect any more, or `None` if it still can.
+/// Returns why an approval can no longer take effect, or `None` if it still can. The other
+/// arguments are the shard's committees so far, its current rules and budgets, and its newest
+/// decided epoch.
 fn obsolete_reason(
     approval: &Approval,
     succession: &Succession,
@@ -225,9 +239,9 @@ fn obsolete_reason(
             (*new <= rules).then(|| format!("the shard has rules {rules}"))
         }
         Reconfiguration::Budgets(new) => {
-            // Changes of budgets are numbered. The approval is obsolete only if the shard has
-            // already reached its number. One that seems too far ahead must be kept, because this
-            // node may just be behind after a restart.
+            // Changes of budgets are numbered consecutively, and the approval is obsolete once the
+            // shard has reached its number. An approval whose number seems too high must be kept,
+            // because this node could just be behind after a restart.
             (new.number <= budgets.number)
                 .then(|| format!("the shard has {}", Name::Budgets(budgets)))
         }
@@ -237,6 +251,7 @@ fn obsolete_reason(
             Some("the key has its seat".to_owned())
         }
         Reconfiguration::Seat(change) => {
+            // Check whether the change would still yield a valid next committee.
             succession.after(change, decided).err().map(|error| error.to_string())
         }
     }

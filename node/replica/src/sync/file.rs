@@ -1,4 +1,8 @@
-//! The file format of snapshots, which hold a shard's state at one cut.
+//! Reads and writes snapshot files, which hold a shard's state at one cut. State sync downloads
+//! into such a file, and operators export and import them.
+//!
+//! A snapshot's *head* holds the cut's certified header and the small parts of the state. The
+//! accounts and the objects' key-value pairs follow in *chunks*, each with a Merkle proof.
 //!
 //! ```text
 //! file   = "smt-snapshot 4\n\0" · record …
@@ -8,11 +12,11 @@
 //! | tag | body |
 //! | --- | --- |
 //! | 1 | The canonical [`Head`]. There is exactly one, directly after the hand-overs. |
-//! | 2 | A canonical [`StateChunk`] with accounts or rows of objects. Chunks may come in any order. |
+//! | 2 | A canonical [`StateChunk`] with accounts or with objects' key-value pairs. Chunks may come in any order. |
 //! | 3 | A canonical [`Outbox`]. There is one for each shard that has ever been sent credits, after all chunks. |
 //! | 4 | The end record, with the number of preceding records as u32 LE. |
 //! | 5 | A canonical [`HandOver`]. The shard's hand-overs from genesis to the head's committee come first, oldest first. |
-//! | 6 | A canonical [`Stretch`] with parcels of credits from the preceding outbox. Each record holds the parcels just before those of the previous record. |
+//! | 6 | A canonical [`Stretch`] with consecutive parcels of the preceding outbox. An outbox's records go from its newest parcels to its oldest. |
 //!
 //! Records have no checksums, because each is verified against the head, and the head against its
 //! committee's signatures. While a state is being fetched, the file has no end record, and a
@@ -27,21 +31,22 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, BufReader, BufWriter, Read, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
+/// The first bytes of a snapshot, which include the format's version.
 const MAGIC: &[u8; 16] = b"smt-snapshot 4\n\0";
 
-/// The largest record body, in bytes.
+/// Maximum size of a record's body, in bytes.
 const BODY_BYTES_MAX: usize = 320 << 20;
 
-/// A record.
+/// A record of a snapshot file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Part {
     /// The state without its accounts, objects and credits.
     Head(Box<Head>),
-    /// Accounts or rows of objects.
+    /// A chunk of accounts, or of objects' key-value pairs.
     Chunk(StateChunk),
     /// The outbox for another shard.
     Outbox(Box<Outbox>),
-    /// Parcels of unconsumed credits from the preceding outbox.
+    /// Parcels of the preceding outbox that the receiving shard has not consumed yet.
     Parcels(Stretch),
     /// The end of the file, with the number of preceding records.
     End(u32),
@@ -92,6 +97,7 @@ pub enum FileError {
 }
 
 impl Part {
+    /// Returns the record's tag and its encoded body.
     fn encode(&self) -> (u8, Vec<u8>) {
         match self {
             Part::Head(head) => (1, head.to_bytes()),
@@ -103,6 +109,7 @@ impl Part {
         }
     }
 
+    /// Decodes a record from its tag and body. The error is `None` if the tag is unknown.
     fn decode(tag: u8, body: &[u8]) -> Result<Part, Option<DecodeError>> {
         match tag {
             1 => Ok(Part::Head(Box::new(Head::from_bytes(body, MAX_HEAD_BYTES)?))),
@@ -116,21 +123,23 @@ impl Part {
     }
 }
 
+/// Extracts the format's version from a file's first bytes, if they are those of a snapshot.
 fn version(magic: &[u8]) -> Option<u32> {
     str::from_utf8(magic).ok()?.strip_prefix("smt-snapshot ")?.lines().next()?.parse().ok()
 }
 
-/// Reads one record after another.
+/// Reads a snapshot's records in order. It decodes them, but does not verify them.
 pub struct Reader {
     file: PathBuf,
     input: BufReader<File>,
-    /// Position of the next record.
+    /// The byte offset of the next record.
     at: u64,
+    /// The number of records read so far.
     count: u32,
 }
 
 impl Reader {
-    /// Opens a snapshot.
+    /// Opens a snapshot, and checks that it has the format version of this release.
     ///
     /// # Errors
     /// [`FileError`].
@@ -172,13 +181,14 @@ impl Reader {
         }
     }
 
-    /// Number of the records that were read.
+    /// Returns the number of records read so far.
     #[must_use]
     pub fn count(&self) -> u32 {
         self.count
     }
 
-    /// The next record; `None` if the file ends after a complete one.
+    /// Reads the next record. Returns `None` at the end of the file, and `FileError::Torn` if the
+    /// file ends in the middle of a record.
     ///
     /// # Errors
     /// [`FileError`].
@@ -228,13 +238,15 @@ impl Reader {
         Ok(())
     }
 
-    /// Position of the next record.
+    /// Returns the byte offset of the next record.
     #[must_use]
     pub fn at(&self) -> u64 {
         self.at
     }
 }
 
+/// Reads until `buffer` is full or the input ends, and returns the number of bytes read. Unlike
+/// `read_exact`, this lets the caller tell a clean end of the file from a truncated record.
 fn read_up_to(input: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
     let mut have = 0;
     while let Some(rest @ [_, ..]) = buffer.get_mut(have..) {
@@ -248,15 +260,16 @@ fn read_up_to(input: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
     Ok(have)
 }
 
-/// Appends records.
+/// Appends records to a snapshot file.
 pub struct Writer {
     file: PathBuf,
     output: BufWriter<File>,
+    /// The number of records in the file.
     count: u32,
 }
 
 impl Writer {
-    /// Creates a snapshot and replaces an existing file.
+    /// Creates a snapshot without records, replacing any existing file.
     ///
     /// # Errors
     /// [`FileError::Io`].
@@ -321,7 +334,7 @@ impl Writer {
         })
     }
 
-    /// Writes the end and syncs the file.
+    /// Appends the end record and syncs the file.
     ///
     /// # Errors
     /// [`FileError::Io`].

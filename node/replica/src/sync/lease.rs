@@ -1,27 +1,33 @@
-//! The *lease*, which limits how long a replica keeps the state of one cut available for *readers*,
-//! the nodes that fetch it. A reader *books* a cut by asking the replica to keep it.
+//! Limits how long a replica keeps the state of one cut available for state sync.
 //!
-//! A replica cannot tell an honest follower from an attacker, so the same two rules apply to all
+//! A node that downloads the state is called a *reader*. It *books* a cut by asking the replica to
+//! keep that cut's state. This costs memory, so the replica keeps only one cut at a time, and only
+//! for a limited time, the *lease*.
+//!
+//! A replica cannot tell an honest reader from an attacker, so the same two rules apply to all
 //! readers:
 //!
-//! - Nobody can end a lease that is in use.
-//! - Nobody can extend a lease beyond its *term*, its fixed maximum duration.
+//! - No reader can end a lease that is in use by booking another cut.
+//! - No reader can extend a lease beyond its fixed maximum duration.
 //!
-//! The term is long enough to fetch the whole state. A reader that joins late may see the lease end
-//! before it has finished. It can then book the next cut and gets a whole term.
+//! The maximum duration is long enough to download the whole state. If a reader joins late and the
+//! lease ends before it has finished, it books the next cut, which starts a new lease.
 
-/// The shortest term, in microseconds.
-const TERM_US: u64 = 120_000_000;
+/// The part of a lease's maximum duration that does not depend on the state's size, in
+/// microseconds.
+const BASE_DURATION_US: u64 = 120_000_000;
 
-/// The speed of the slowest reader that can still fetch the whole state within one term, in bytes
-/// per microsecond (2 MB a second). The term grows with the state at this rate.
+/// The assumed speed of a slow reader, in bytes per microsecond (2 MB a second). The time to
+/// download the state at this speed is added to the lease's maximum duration.
 const BYTES_PER_US: u64 = 2;
 
-/// The lease of a held cut. All times are in microseconds.
+/// The lease on one cut's state. All times are in microseconds.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Lease {
+    /// When the lease began.
     since: u64,
-    term_us: u64,
+    /// The lease's maximum duration.
+    duration_us: u64,
     /// When the cut was last requested.
     asked_at: u64,
 }
@@ -30,35 +36,38 @@ impl Lease {
     /// Starts a lease at `now` for a state of `bytes` bytes.
     pub(crate) fn new(now: u64, bytes: usize) -> Lease {
         let fetch_us = u64::try_from(bytes).unwrap_or(u64::MAX) / BYTES_PER_US;
-        Lease { since: now, term_us: TERM_US.saturating_add(fetch_us), asked_at: now }
+        Lease { since: now, duration_us: BASE_DURATION_US.saturating_add(fetch_us), asked_at: now }
     }
 
-    pub(crate) fn asked(&mut self, now: u64) {
+    /// Records that a reader has requested a part of the state.
+    pub(crate) fn record_request(&mut self, now: u64) {
         self.asked_at = now;
     }
 
     /// Returns whether the cut was requested recently, in which case a new booking must not replace
-    /// it. The grace period of an eighth of the term lets a reader restart and verify what it has
-    /// fetched.
+    /// it. "Recently" is an eighth of the maximum duration, which gives a reader time to restart
+    /// and to verify what it has already downloaded.
     pub(crate) fn is_used(&self, now: u64) -> bool {
-        now < self.asked_at.saturating_add(self.term_us / 8)
+        now < self.asked_at.saturating_add(self.duration_us / 8)
     }
 
-    /// Returns whether the term is over, or half a term has passed without a request.
+    /// Returns whether the maximum duration is over, or half of it has passed without a request.
     pub(crate) fn has_ended(&self, now: u64) -> bool {
         now >= self
             .since
-            .saturating_add(self.term_us)
-            .min(self.asked_at.saturating_add(self.term_us / 2))
+            .saturating_add(self.duration_us)
+            .min(self.asked_at.saturating_add(self.duration_us / 2))
     }
 
     /// Estimates when the last reader will have stored the state and caught up with the shard.
+    /// Until then, the replica must not prune the later cuts.
     ///
-    /// The reader starts as far behind as fetching and storing took. Assuming that it executes cuts
-    /// one and a half times as fast as the shard decides them, it needs twice that lag to catch up.
-    /// That makes three times the lag since the lease began.
+    /// The shard moves on while the reader downloads and stores the state. Call that time the
+    /// *lag*. It lasts until the last request, plus an allowance for storing. A reader that
+    /// executes cuts 1.5 times as fast as the shard decides them needs 2 * lag to close the gap. So
+    /// it has caught up 3 * lag after the lease began.
     pub(crate) fn caught_up_by(&self) -> u64 {
-        let lag_us = self.asked_at.saturating_sub(self.since).saturating_add(self.term_us / 8);
+        let lag_us = self.asked_at.saturating_sub(self.since).saturating_add(self.duration_us / 8);
         self.since.saturating_add(lag_us.saturating_mul(3))
     }
 }
@@ -79,7 +88,7 @@ mod tests {
             );
             for now in (0..term).step_by(10).map(|second| second * SECOND) {
                 assert!(lease.is_used(now) && !lease.has_ended(now));
-                lease.asked(now);
+                lease.record_request(now);
             }
             assert!(lease.has_ended(term * SECOND));
             assert!((3 * term * SECOND..4 * term * SECOND).contains(&lease.caught_up_by()));

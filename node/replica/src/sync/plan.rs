@@ -1,32 +1,38 @@
-//! Plans the requests with which a replica fetches its shard's state from its peers. It uses no
-//! clock, network or disk.
+//! Plans the requests with which a replica that is far behind fetches its shard's state from its
+//! peers. The plan uses no clock, network or disk. Its caller, the `search` module, sends the
+//! requests and reports the answers.
 //!
-//! A peer serves the state of only one cut at a time, which it is said to *hold*. The plan has
-//! three stages:
+//! A peer serves the state of only one cut at a time, which it is said to *hold*. A peer's *status*
+//! (`Standing`) consists of its newest cut, the oldest cut that it still stores, and the cut that
+//! it holds. The plan has four stages:
 //!
-//! 1. *Look*: ask all replicas of the shard for their progress. If the shard is only slightly
-//!    ahead, catch up cut by cut instead.
+//! 1. *Survey*: ask all replicas of the shard for their status. If the shard is only slightly
+//!    ahead, stop here, because the replica can catch up cut by cut.
 //! 2. *Book*: ask all replicas to hold the same future cut, so that several offer the same state.
-//!    If that cut never comes, they hold their newest. If several already hold the same cut, use
-//!    that one.
-//! 3. *Fetch*: get the cut's *head*, which has the certified header, and then its chunks from all
-//!    replicas that hold it, a different part from each. A replica that sends invalid data is never
-//!    asked again. When no replica holds the cut any more, start again with another.
+//!    If that cut never comes, they hold their newest cut. This stage is skipped if enough replicas
+//!    already hold the same recent cut.
+//! 3. *Head*: fetch the cut's *head*, which contains its certified header.
+//! 4. *Fetch*: fetch the accounts and objects in *chunks*, spread over all replicas that hold the
+//!    cut. Each chunk is verified against the header. If no replica holds the cut any more, start
+//!    again at stage 1.
 //!
-//! Byzantine replicas may lie about their progress, so a claim counts only if more replicas support
-//! it than may be faulty (`liars()`). This replica stops voting only when a certified header proves
-//! that there is a later state.
+//! Accounts and objects are in two tries. Each trie's key space is split into *ranges*, which are
+//! fetched in parallel. A range is read from left to right with one request at a time, and each
+//! answer tells where the next chunk starts. The *coverage* records which parts have arrived.
 //!
-//! A head that refers to an unknown committee may be honest, so its sender is asked for hand-overs.
-//! A state is abandoned if its committee turns out to have been replaced since.
+//! A head can be signed by a committee that this replica does not know yet, in which case its
+//! sender is asked for hand-overs. Conversely, a state is abandoned if its committee turns out to
+//! have been replaced at a later epoch.
 //!
-//! The tries of accounts and of objects are both fetched in parallel *ranges* of their key space.
-//! Each range is read from left to right with one request at a time, and each answer tells where
-//! the next one starts. The *coverage* records which parts have arrived.
+//! Up to `liars()` replicas of the committee can be Byzantine. The plan guards against them in
+//! three ways:
 //!
-//! A Byzantine replica can also send valid chunks slowly. So the fastest replica gets the next
-//! request. A cut is abandoned if it arrives too slowly, all of its holders could be Byzantine, and
-//! other replicas could serve another cut.
+//! - They can lie about their status. So the most extreme claims are disregarded, and only a
+//!   certified header makes the plan report that a state is needed. That matters because the
+//!   replica stops voting while it fetches a state.
+//! - They can send invalid data. A replica that does so is never asked again.
+//! - They can send valid chunks slowly. So the fastest replica gets the next request, and a cut
+//!   that only a few slow replicas hold is abandoned.
 
 use super::wire::{Answer, Ask, Standing};
 use smt_ledger::snapshot::{Coverage, SnapshotError, StateChunk, Tree};
@@ -36,14 +42,13 @@ use smt_types::{Bounded, Checker, Epoch, Succession};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// The most epochs that a replica may be behind and still catch up cut by cut.
+/// A replica that is at most this many epochs behind catches up cut by cut.
 const NEAR_EPOCHS: u64 = 64;
-/// The most epochs that a replica with only the genesis state catches up cut by cut. The limit is
-/// lower because such a replica has none of those cuts' batches.
+/// Replaces `NEAR_EPOCHS` for a replica that has only the genesis state. The limit is lower because
+/// such a replica has none of the missed cuts' batches.
 const NEAR_GENESIS: u64 = 8;
-/// The greatest age, in epochs, at which a cut that peers already hold is fetched instead of
-/// booking a newer one. The older the cut, the more epochs the replica has to catch up with
-/// afterwards.
+/// If peers already hold a cut that is at most this many epochs old, it is fetched without booking
+/// a newer cut. The older the cut, the more epochs the replica has to execute afterwards.
 const FRESH_EPOCHS: u64 = 48;
 /// How many epochs ahead a cut is booked, so that the request reaches all replicas before they
 /// decide it.
@@ -51,15 +56,16 @@ const BOOKED_AHEAD: u64 = 2;
 
 /// A time or duration in milliseconds.
 pub type Time = u64;
-/// Wait between two status requests to one replica.
-const LOOK_AGAIN: Time = 100;
-/// How long to wait for other answers after the first one.
+/// The interval between two status or booking requests to one replica.
+const POLL_INTERVAL: Time = 100;
+/// How long to wait for the other replicas once the first has answered or holds the booked cut. It
+/// is also the interval between status requests in the fetch stage.
 const GRACE: Time = 700;
-/// Time limit for a booking.
-const BOOKED_MAX: Time = 20_000;
+/// The time after which an unsuccessful booking is abandoned.
+const BOOKING_TIMEOUT: Time = 20_000;
 /// The initial backoff for a replica that did not answer. It doubles with each failure, up to
 /// sixteen times this.
-const PAUSE: Time = 500;
+const BACKOFF_MIN: Time = 500;
 
 /// Maximum number of concurrent requests for chunks to one replica.
 const ASKS_PER_PEER: usize = 2;
@@ -68,21 +74,22 @@ const RANGE_TRITS: u8 = 3;
 
 /// The length of the window over which the fetch's speed is measured.
 const WINDOW: Time = 20_000;
-/// The fewest new bytes that must arrive in one window for the fetch not to count as too slow.
+/// The fetch counts as too slow if fewer new bytes than this arrive in one window.
 const WINDOW_BYTES_MIN: usize = 4 << 20;
 
 /// Why a request has no answer.
-pub type Lost = String;
+pub type RequestFailure = String;
 
 /// An event for the caller.
 #[derive(Debug)]
-pub enum News {
+pub enum Event {
     /// The replica can catch up cut by cut.
     Near,
     /// The state must be fetched: a certified header proves a cut that the replica cannot reach by
     /// itself.
     Far,
-    /// The head of another cut has arrived, and its chunks are being fetched.
+    /// The head of a cut has arrived, and its chunks are being fetched. Any chunks from before this
+    /// event are obsolete.
     Began,
     /// A verified chunk.
     Chunk(StateChunk),
@@ -90,21 +97,27 @@ pub enum News {
     Complete,
     /// A replica has sent invalid data and is not asked again.
     Dropped(NodeId, String),
-    /// The state is certified, but this program cannot use it.
+    /// The state is certified, but has rules that this release does not support.
     Unusable(SnapshotError),
 }
 
+/// What the plan knows about one replica.
 #[derive(Debug, Default)]
 struct Peer {
     is_connected: bool,
+    /// The peer's last reported status.
     standing: Option<Standing>,
     /// When the peer's status was last requested.
-    looked: Option<Time>,
+    polled_at: Option<Time>,
+    /// The number of requests in flight to the peer.
     requests: usize,
+    /// The number of failures since the peer last delivered a head or a chunk.
     failures: u32,
+    /// The end of the current backoff.
     paused_until: Time,
     /// The speed of the peer's last chunk in bytes per second, if it has sent one in this window.
     speed: Option<u64>,
+    /// Whether the peer has sent invalid data.
     is_excluded: bool,
     /// Whether the peer has referred to an unknown committee, and so should be asked for
     /// hand-overs.
@@ -114,36 +127,41 @@ struct Peer {
 impl Peer {
     /// Backs off from a peer that did not answer, or did not deliver what it had announced.
     fn fail(&mut self, now: Time) {
-        self.paused_until = now.saturating_add(PAUSE.saturating_mul(1 << self.failures.min(4)));
+        self.paused_until =
+            now.saturating_add(BACKOFF_MIN.saturating_mul(1 << self.failures.min(4)));
         self.failures = self.failures.saturating_add(1);
         self.speed = Some(self.speed.unwrap_or(0) / 8);
     }
 
+    /// Returns whether a request can be sent to the peer now.
     fn is_available(&self, now: Time) -> bool {
         self.is_connected && !self.is_excluded && self.paused_until <= now
     }
 
+    /// Returns whether the peer has reported that it holds the cut of `epoch`.
     fn holds(&self, epoch: Epoch) -> bool {
         self.standing.is_some_and(|standing| standing.held == Some(epoch))
     }
 
-    /// Returns the peer's last reported status. Its held cut is hidden while we back off from the
-    /// peer for failing to deliver.
+    /// Returns the peer's last reported status. While we back off from the peer, its held cut is
+    /// left out, so that the plan does not choose a cut that the peer fails to deliver.
     fn effective_standing(&self, now: Time) -> Option<Standing> {
         let held = |standing: Standing| standing.held.filter(|_| self.paused_until <= now);
         self.standing.map(|standing| Standing { held: held(standing), ..standing })
     }
 }
 
+/// The stage that the plan is in.
 #[derive(Debug)]
 enum Stage {
-    /// Asking all replicas for their progress. The value is the time of the first answer.
-    Look(Option<Time>),
+    /// Asking all replicas for their status. The value is the time of the first answer.
+    Survey(Option<Time>),
     /// Waiting for replicas to hold a cut. The values are the booked epoch, the time of the
     /// booking, and the time at which a replica first held the cut.
     Book(Epoch, Time, Option<Time>),
     /// Requesting the head of this cut.
     Head(Epoch),
+    /// Requesting chunks.
     Fetch,
     Done,
 }
@@ -153,11 +171,13 @@ pub struct Plan<'a> {
     /// This replica's newest cut.
     own: Epoch,
     /// Whether to fetch a later state even if the shard is only slightly ahead.
-    is_wanted: bool,
+    is_forced: bool,
+    /// The shard's committees since genesis, as far as they are known.
     succession: Succession,
     checker: &'a dyn Checker,
     peers: BTreeMap<NodeId, Peer>,
     stage: Stage,
+    /// The head of the state being fetched, and which parts of the state have arrived.
     coverage: Option<Coverage>,
     /// The ranges with a request in flight, each with the requested path and the time of the
     /// request.
@@ -167,13 +187,13 @@ pub struct Plan<'a> {
 }
 
 impl<'a> Plan<'a> {
-    /// Creates the plan for a replica whose newest cut is `own`. If `is_wanted` is set, a later
+    /// Creates the plan for a replica whose newest cut is `own`. If `is_forced` is set, a later
     /// state is fetched even if the shard is only slightly ahead. `coverage` resumes a partly
     /// fetched state from an earlier run.
     #[must_use]
     pub fn new(
         own: Epoch,
-        is_wanted: bool,
+        is_forced: bool,
         succession: Succession,
         checker: &'a dyn Checker,
         coverage: Option<Coverage>,
@@ -181,18 +201,18 @@ impl<'a> Plan<'a> {
         let (peers, ranges) = (BTreeMap::new(), BTreeMap::new());
         Plan {
             own,
-            is_wanted,
+            is_forced,
             succession,
             checker,
             peers,
-            stage: Stage::Look(None),
+            stage: Stage::Survey(None),
             coverage,
             ranges,
             window: (0, 0),
         }
     }
 
-    /// Updates the connected replicas.
+    /// Records that exactly the replicas in `nodes` are connected.
     pub fn connected(&mut self, nodes: &[NodeId]) {
         for node in nodes {
             self.peers.entry(*node).or_default();
@@ -202,7 +222,7 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// The shard's committees, as far as they are known.
+    /// Returns the shard's committees, as far as they are known.
     #[must_use]
     pub fn succession(&self) -> &Succession {
         &self.succession
@@ -216,16 +236,17 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// Returns whether the committee of `epoch` was replaced at a later epoch, which makes the
-    /// state of `epoch` unusable.
+    /// Returns whether the committee of `epoch` was replaced at a later epoch. The state of `epoch`
+    /// is then unusable, because only the last state of a replaced committee is accepted.
     fn is_closed(&self, epoch: Epoch) -> bool {
         self.succession
             .hand_over_after(epoch)
             .is_some_and(|hand_over| hand_over.header.epoch > epoch)
     }
 
-    /// Discards the partly fetched state and starts over if its committee has since been replaced,
-    /// unless it is the state of that committee's closing header.
+    /// Discards the partly fetched state and starts over if the state's committee has been
+    /// replaced. The exception is the committee's last state, whose header is the one in the
+    /// hand-over.
     fn drop_closed(&mut self) {
         let is_superseded = |coverage: &Coverage| {
             let header = &coverage.head().opening.certified.header;
@@ -234,23 +255,23 @@ impl<'a> Plan<'a> {
                 .is_some_and(|hand_over| hand_over.header != *header)
         };
         if self.coverage.as_ref().is_some_and(is_superseded) {
-            (self.coverage, self.stage) = (None, Stage::Look(None));
+            (self.coverage, self.stage) = (None, Stage::Survey(None));
         }
     }
 
-    /// The partly fetched state.
+    /// Returns the head and the progress of the state being fetched.
     #[must_use]
     pub fn coverage(&self) -> Option<&Coverage> {
         self.coverage.as_ref()
     }
 
-    /// The complete state, after [`News::Complete`].
+    /// Consumes the plan and returns the coverage, which is complete after [`Event::Complete`].
     #[must_use]
     pub fn into_coverage(self) -> Option<Coverage> {
         self.coverage
     }
 
-    /// Replicas that hold the fetched cut.
+    /// Returns the usable replicas that hold the cut being fetched.
     #[must_use]
     pub fn sources(&self) -> Vec<NodeId> {
         let Some(epoch) = self.coverage.as_ref().map(epoch_of) else { return Vec::new() };
@@ -265,11 +286,13 @@ impl<'a> Plan<'a> {
         peers.into_iter().map(|(node, _)| *node).collect()
     }
 
+    /// Returns the replicas that are connected and have sent nothing invalid.
     fn usable(&self) -> impl Iterator<Item = (&NodeId, &Peer)> {
         self.peers.iter().filter(|(_, peer)| peer.is_connected && !peer.is_excluded)
     }
 
-    /// The requests to send now. Report the outcome of each with [`Plan::answered`].
+    /// Returns the requests to send now, and goes back to the survey if the current stage is stuck.
+    /// The caller must report the outcome of each request with [`Plan::answered`].
     pub fn next(&mut self, now: Time) -> Vec<(NodeId, Ask)> {
         if let Some((node, peer)) = self.peers.iter_mut().find(|(_, peer)| peer.knows_more) {
             (peer.knows_more, peer.requests) = (false, peer.requests.saturating_add(1));
@@ -279,10 +302,10 @@ impl<'a> Plan<'a> {
         }
         match self.stage {
             Stage::Done => Vec::new(),
-            Stage::Look(_) => self.ask_all(now, &Ask::Standing),
+            Stage::Survey(_) => self.ask_all(now, &Ask::Standing),
             Stage::Book(epoch, since, _) => {
-                if now >= since.saturating_add(BOOKED_MAX) {
-                    self.stage = Stage::Look(None);
+                if now >= since.saturating_add(BOOKING_TIMEOUT) {
+                    self.stage = Stage::Survey(None);
                 }
                 self.ask_all(now, &Ask::Hold(epoch))
             }
@@ -301,7 +324,7 @@ impl<'a> Plan<'a> {
                     .values()
                     .any(|peer| peer.requests > 0 || (peer.is_available(now) && peer.holds(epoch)))
                 {
-                    self.stage = Stage::Look(None);
+                    self.stage = Stage::Survey(None);
                 }
                 Vec::new()
             }
@@ -315,19 +338,22 @@ impl<'a> Plan<'a> {
         }
     }
 
+    /// Returns the request `ask` for each available replica that has no request in flight and was
+    /// not polled within `POLL_INTERVAL`, and marks these requests as sent.
     fn ask_all(&mut self, now: Time, ask: &Ask) -> Vec<(NodeId, Ask)> {
         let mut requests = Vec::new();
         for (node, peer) in
             self.peers.iter_mut().filter(|(_, peer)| peer.is_available(now) && peer.requests == 0)
         {
-            if peer.looked.is_none_or(|at| now >= at.saturating_add(LOOK_AGAIN)) {
-                (peer.requests, peer.looked) = (1, Some(now));
+            if peer.polled_at.is_none_or(|at| now >= at.saturating_add(POLL_INTERVAL)) {
+                (peer.requests, peer.polled_at) = (1, Some(now));
                 requests.push((*node, ask.clone()));
             }
         }
         requests
     }
 
+    /// Enters the fetch stage and starts measuring its speed.
     fn begin_fetch(&mut self, now: Time) {
         (self.stage, self.window) = (Stage::Fetch, (now, 0));
     }
@@ -348,11 +374,11 @@ impl<'a> Plan<'a> {
         for (node, peer) in &mut self.peers {
             peer.speed = None;
             if gives_up && sources.contains(node) {
-                peer.paused_until = now.saturating_add(BOOKED_MAX);
+                peer.paused_until = now.saturating_add(BOOKING_TIMEOUT);
             }
         }
         if gives_up {
-            self.stage = Stage::Look(None);
+            self.stage = Stage::Survey(None);
         }
         gives_up
     }
@@ -388,28 +414,31 @@ impl<'a> Plan<'a> {
         for (node, peer) in
             self.peers.iter_mut().filter(|(_, peer)| peer.is_available(now) && !peer.holds(epoch))
         {
-            if peer.requests == 0 && peer.looked.is_none_or(|at| now >= at.saturating_add(GRACE)) {
-                (peer.requests, peer.looked) = (1, Some(now));
+            if peer.requests == 0 && peer.polled_at.is_none_or(|at| now >= at.saturating_add(GRACE))
+            {
+                (peer.requests, peer.polled_at) = (1, Some(now));
                 others.push((*node, Ask::Standing));
             }
         }
         if self.ranges.is_empty() && self.sources().is_empty() {
-            // No source is left, so look again. Keep the chunks so far, because a replica that we
-            // are backing off from may still hold the cut.
-            self.stage = Stage::Look(None);
+            // No replica holds the cut, so survey again. Keep the chunks so far, because a replica
+            // that we are backing off from could still hold the cut.
+            self.stage = Stage::Survey(None);
         }
         requests.append(&mut others);
         requests
     }
 
-    /// Handles the outcome of a request.
+    /// Handles the outcome of the request `ask` to the replica `from`, and returns the resulting
+    /// events. Heads, chunks and hand-overs are verified. The plan backs off from a replica that
+    /// fails to deliver, and excludes a replica that sends invalid data.
     pub fn answered(
         &mut self,
         now: Time,
         from: NodeId,
         ask: &Ask,
-        outcome: Result<Answer, Lost>,
-    ) -> Vec<News> {
+        outcome: Result<Answer, RequestFailure>,
+    ) -> Vec<Event> {
         let Some(peer) = self.peers.get_mut(&from) else { return Vec::new() };
         peer.requests = peer.requests.saturating_sub(1);
         let is_answered = |(of, _): &(Tree, u8), (asked, _): &mut (KeyPath, Time)| matches!(ask, Ask::Chunk(_, tree, path) if of == tree && asked.to_bytes() == *path);
@@ -429,7 +458,7 @@ impl<'a> Plan<'a> {
         match (ask, answer) {
             (Ask::Standing | Ask::Hold(_), Answer::Standing(standing)) => {
                 peer.standing = Some(standing);
-                self.choose(now)
+                self.advance_stage(now)
             }
             (Ask::Head(epoch), Answer::Head(head)) => {
                 let is_asked = head.opening.certified.header.epoch == *epoch;
@@ -438,19 +467,21 @@ impl<'a> Plan<'a> {
                         peer.failures = 0;
                         self.coverage = Some(Coverage::new(*head));
                         self.begin_fetch(now);
-                        let mut news = vec![News::Far, News::Began];
-                        news.extend(self.completion());
-                        news
+                        let mut events = vec![Event::Far, Event::Began];
+                        events.extend(self.completion());
+                        events
                     }
-                    Ok(()) => self
-                        .drop_peer(from, "a snapshot of another epoch than requested".to_owned()),
+                    Ok(()) => self.exclude_peer(
+                        from,
+                        "a snapshot of another epoch than requested".to_owned(),
+                    ),
                     Err(error @ (SnapshotError::Unknown(_) | SnapshotError::Closed(_))) => {
                         peer.fail(now);
                         peer.knows_more = matches!(error, SnapshotError::Unknown(_));
                         Vec::new()
                     }
-                    Err(error @ SnapshotError::Rules(_)) => vec![News::Unusable(error)],
-                    Err(error) => self.drop_peer(from, error.to_string()),
+                    Err(error @ SnapshotError::Rules(_)) => vec![Event::Unusable(error)],
+                    Err(error) => self.exclude_peer(from, error.to_string()),
                 }
             }
             (Ask::Chunk(epoch, tree, path), Answer::Chunk(chunk)) => {
@@ -469,11 +500,11 @@ impl<'a> Plan<'a> {
                             .checked_div(now.saturating_sub(asked_at).max(1));
                         peer.failures = 0;
                         self.window.1 = self.window.1.saturating_add(fresh);
-                        let mut news = vec![News::Chunk(chunk)];
-                        news.extend(self.completion());
-                        news
+                        let mut events = vec![Event::Chunk(chunk)];
+                        events.extend(self.completion());
+                        events
                     }
-                    Err(error) => self.drop_peer(from, error.to_string()),
+                    Err(error) => self.exclude_peer(from, error.to_string()),
                 }
             }
             (Ask::Follow(_), Answer::Messages(messages)) => {
@@ -483,7 +514,7 @@ impl<'a> Plan<'a> {
                         && let Err(error) = self.succession.push(&hand_over, self.checker)
                     {
                         self.drop_closed();
-                        return self.drop_peer(from, error.to_string());
+                        return self.exclude_peer(from, error.to_string());
                     }
                 }
                 self.drop_closed();
@@ -500,26 +531,29 @@ impl<'a> Plan<'a> {
                 peer.fail(now);
                 Vec::new()
             }
-            _ => self.drop_peer(from, "an answer to another request".to_owned()),
+            _ => self.exclude_peer(from, "an answer to another request".to_owned()),
         }
     }
 
-    fn drop_peer(&mut self, node: NodeId, why: String) -> Vec<News> {
+    /// Excludes a replica that has sent invalid data, and returns the event that reports it.
+    fn exclude_peer(&mut self, node: NodeId, why: String) -> Vec<Event> {
         if let Some(peer) = self.peers.get_mut(&node) {
             peer.is_excluded = true;
         }
-        vec![News::Dropped(node, why)]
+        vec![Event::Dropped(node, why)]
     }
 
-    fn completion(&mut self) -> Option<News> {
+    /// Finishes the plan and returns `Complete` if all chunks have arrived.
+    fn completion(&mut self) -> Option<Event> {
         self.coverage.as_ref()?.first_missing().is_none().then(|| {
             self.stage = Stage::Done;
-            News::Complete
+            Event::Complete
         })
     }
 
-    /// Advances the stage based on the statuses that the replicas have reported so far.
-    fn choose(&mut self, now: Time) -> Vec<News> {
+    /// Advances from the survey or booking stage if the statuses reported so far allow it, and
+    /// returns the resulting events.
+    fn advance_stage(&mut self, now: Time) -> Vec<Event> {
         let known: Vec<Standing> =
             self.usable().filter_map(|(_, peer)| peer.effective_standing(now)).collect();
         let (count, all) = (known.len(), self.usable().count());
@@ -538,9 +572,9 @@ impl<'a> Plan<'a> {
             return Vec::new();
         };
         match self.stage {
-            Stage::Look(since) => {
+            Stage::Survey(since) => {
                 let since = since.unwrap_or(now);
-                self.stage = Stage::Look(Some(since));
+                self.stage = Stage::Survey(Some(since));
                 if count < all && now < since.saturating_add(GRACE) {
                     return Vec::new();
                 }
@@ -548,9 +582,9 @@ impl<'a> Plan<'a> {
                 let ahead = newest.0.saturating_sub(self.own.0);
                 let peers_have_next_cut = oldest.0 <= self.own.0.saturating_add(1);
                 let is_near = ahead == 0 || (ahead <= near && peers_have_next_cut);
-                if is_near && !self.is_wanted {
+                if is_near && !self.is_forced {
                     self.stage = Stage::Done;
-                    return vec![News::Near];
+                    return vec![Event::Near];
                 }
                 // If an earlier run has already fetched a complete state, use it. It does not
                 // matter whether any replica still holds that cut, as long as the peers still have
@@ -560,7 +594,7 @@ impl<'a> Plan<'a> {
                     && oldest.0 <= epoch_of(&whole).0.saturating_add(1)
                 {
                     (self.coverage, self.stage) = (Some(whole), Stage::Done);
-                    return vec![News::Far, News::Complete];
+                    return vec![Event::Far, Event::Complete];
                 }
                 if !self.select_held_cut(now, &known, newest, false) {
                     self.stage =
@@ -579,7 +613,7 @@ impl<'a> Plan<'a> {
                 let has_waited = offered.is_some_and(|at| now >= at.saturating_add(GRACE));
                 // After half the time limit, settle for any held cut, such as one that another
                 // syncing node has booked.
-                let is_late = now >= since.saturating_add(BOOKED_MAX / 2);
+                let is_late = now >= since.saturating_add(BOOKING_TIMEOUT / 2);
                 if holding >= all || has_waited || is_late {
                     self.select_held_cut(now, &known, newest, is_late);
                 }
@@ -588,11 +622,12 @@ impl<'a> Plan<'a> {
         }
         // Reaching `Fetch` directly means that we resume a cut whose head an earlier run has
         // verified.
-        if matches!(self.stage, Stage::Fetch) { vec![News::Far] } else { Vec::new() }
+        if matches!(self.stage, Stage::Fetch) { vec![Event::Far] } else { Vec::new() }
     }
 
-    /// Selects a held cut to fetch and returns whether there was one. A partly fetched cut is
-    /// preferred. Otherwise it picks the recent cut that the most replicas hold.
+    /// Selects a held cut to fetch, enters the head or fetch stage for it, and returns whether
+    /// there was such a cut. A partly fetched cut is preferred, and otherwise the recent cut with
+    /// the most holders. `known` has the peers' statuses, and `newest` is the shard's newest epoch.
     ///
     /// Two kinds of cut are accepted only as a last resort, when `is_late` is set:
     ///
@@ -639,6 +674,7 @@ impl<'a> Plan<'a> {
     }
 }
 
+/// Returns the epoch of the state being fetched.
 fn epoch_of(coverage: &Coverage) -> Epoch {
     coverage.head().opening.certified.header.epoch
 }
@@ -647,6 +683,7 @@ fn epoch_of(coverage: &Coverage) -> Epoch {
 /// range is complete.
 fn missing_in(coverage: &Coverage, tree: Tree, range: u8) -> Option<KeyPath> {
     let (start, depth) = coverage.start(tree);
+    // A range starts at the path whose first trits below the root are its number in base 3.
     let start_of = |number: u8| {
         let trits = (0..RANGE_TRITS).map(|position| {
             let weight = 3u8.pow(u32::from(RANGE_TRITS.saturating_sub(position).saturating_sub(1)));

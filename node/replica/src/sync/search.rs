@@ -1,15 +1,19 @@
-//! Fetches a shard's state into a snapshot file, sending the requests that [`super::plan`] chooses.
-//! Each chunk is verified and written at once, so a state of any size takes only a few megabytes of
-//! memory.
+//! Downloads a shard's state from its replicas into a snapshot file. One such download is called a
+//! *search*.
+//!
+//! The search first fetches the snapshot's *head*, which contains a cut's certified header. Then it
+//! fetches the accounts and objects in *chunks*. [`super::plan`] chooses these requests, and its
+//! *coverage* tracks which chunks have arrived. Each chunk is verified and written at once, so a
+//! state of any size takes only a few megabytes of memory.
 //!
 //! After the accounts and objects, the search fetches each outbox's *backlog*, the credits that the
 //! destination shard has not consumed yet. They arrive in *stretches* of consecutive parcels.
 //!
-//! After a crash, the next search continues from the file if the file is complete or a replica
-//! still holds that cut. The file is verified like data from peers.
+//! After a crash, the next search reuses the file if the file has all chunks or a replica still
+//! serves the same cut. The file is verified like data from peers.
 
 use super::file::{FileError, Part, Reader, Writer};
-use super::plan::{News, Plan};
+use super::plan::{Event, Plan};
 use super::wire::{Answer, Ask};
 use crate::peers::PeerBook;
 use futures::future::{BoxFuture, join_all};
@@ -29,8 +33,8 @@ use tracing::{info, warn};
 /// Time limit for an answer.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How often all replicas are asked for a stretch of credits when none delivers it and some do not
-/// answer at all. The rounds are a second apart.
+/// Maximum number of rounds in which all replicas are asked for one stretch of credits. The rounds
+/// are a second apart.
 const CREDITS_ROUNDS: usize = 10;
 
 /// The interval at which the plan is polled while no answer arrives.
@@ -46,11 +50,11 @@ pub enum SearchError {
     /// The received parts cannot be stored.
     #[error(transparent)]
     File(#[from] FileError),
-    /// The state needs a newer program. No peer is at fault.
+    /// The state needs a newer release of the node. No peer is at fault.
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
-    /// No replica answered for the credits in flight to this shard. The state is incomplete without
-    /// them, but a later search may get them.
+    /// The replicas did not answer the requests for the credits to the given shard. The state is
+    /// incomplete without those credits, but a later search can try again.
     #[error("no replica has answered when asked for the credits to shard {0}")]
     Credits(ShardAddress),
 }
@@ -74,13 +78,14 @@ pub struct Progress {
     pub epoch: Epoch,
     /// The number of accounts received.
     pub accounts: usize,
-    /// The number of object rows received.
+    /// The number of objects' key-value pairs received.
     pub rows: usize,
     /// The percentage of the state.
     pub percent: u8,
 }
 
 impl Progress {
+    /// Summarises how much of the state has arrived.
     fn of(coverage: &Coverage) -> Progress {
         let [accounts, rows] = Tree::ALL.map(|tree| coverage.count(tree));
         Progress {
@@ -102,7 +107,7 @@ impl std::fmt::Display for Progress {
 pub struct Search {
     /// The searching node.
     pub node: NodeId,
-    /// Its network.
+    /// The node's connections to its peers.
     pub swarm: SwarmHandle,
     /// The known replicas.
     pub peer_book: Arc<PeerBook>,
@@ -111,31 +116,36 @@ pub struct Search {
     pub roster: Roster,
 }
 
-/// A request and its outcome.
+/// A finished request: the replica that was asked, the request, and its answer or error.
 type Asked = (NodeId, Ask, Result<Answer, String>);
 
 impl Search {
-    /// Fetches the state of a cut later than `own` into `file` as a complete snapshot. Returns
-    /// `None` without fetching if the replica can catch up cut by cut, unless `is_wanted` is set.
+    /// Fetches the state of a cut later than `own`, this node's newest cut, into `file`. Calls
+    /// `report` with the progress, and returns the final totals.
+    ///
+    /// If the node is close enough to catch up cut by cut, returns `None` without fetching, unless
+    /// `is_forced` is set.
     ///
     /// # Errors
     /// [`SearchError`].
     pub fn run<'a>(
         &'a self,
         own: Epoch,
-        is_wanted: bool,
+        is_forced: bool,
         file: &'a Path,
         report: &'a (dyn Fn(Step) + Sync),
     ) -> BoxFuture<'a, Result<Option<Progress>, SearchError>> {
         // Box the future, so that it is compiled here and not in the crate of the commands, which
         // is not optimised.
-        Box::pin(self.fetch(own, is_wanted, file, report))
+        Box::pin(self.fetch(own, is_forced, file, report))
     }
 
+    /// Implements `run`. It resumes from the file if possible. Then it sends the plan's requests,
+    /// feeds the answers back, and writes each verified chunk, until the state is complete.
     async fn fetch(
         &self,
         own: Epoch,
-        is_wanted: bool,
+        is_forced: bool,
         file: &Path,
         report: &(dyn Fn(Step) + Sync),
     ) -> Result<Option<Progress>, SearchError> {
@@ -147,7 +157,7 @@ impl Search {
         if let Some(coverage) = &coverage {
             info!(%node, has = %Progress::of(coverage), "continuing with the state that an earlier run has fetched in part");
         }
-        let mut plan = Plan::new(own, is_wanted, succession, &checker, coverage);
+        let mut plan = Plan::new(own, is_forced, succession, &checker, coverage);
         let started = Instant::now();
         let now = || u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
         let mut asked: JoinSet<Asked> = JoinSet::new();
@@ -165,21 +175,21 @@ impl Search {
                 () = tokio::time::sleep(TICK) => continue,
             };
             let Ok((from, ask, outcome)) = answer else { continue };
-            for news in block_in_place(|| plan.answered(now(), from, &ask, outcome)) {
-                match news {
-                    News::Near => return Ok(None),
-                    News::Far => report(Step::Needed),
-                    News::Began => output = self.begin(&plan, file)?,
-                    News::Chunk(chunk) => {
+            for event in block_in_place(|| plan.answered(now(), from, &ask, outcome)) {
+                match event {
+                    Event::Near => return Ok(None),
+                    Event::Far => report(Step::Needed),
+                    Event::Began => output = self.begin(&plan, file)?,
+                    Event::Chunk(chunk) => {
                         if let Some(writer) = &mut output {
                             block_in_place(|| writer.append(&Part::Chunk(chunk)))?;
                         }
                     }
-                    News::Dropped(peer, why) => {
+                    Event::Dropped(peer, why) => {
                         warn!(%node, %peer, why, "a peer has sent invalid data of the state and is not asked again");
                     }
-                    News::Unusable(error) => return Err(error.into()),
-                    News::Complete => {
+                    Event::Unusable(error) => return Err(error.into()),
+                    Event::Complete => {
                         let Some((coverage, writer)) = plan.coverage().zip(output) else {
                             return Ok(None);
                         };
@@ -200,6 +210,8 @@ impl Search {
         }
     }
 
+    /// Starts a new snapshot file with the hand-overs and the head that the plan has just verified.
+    /// Returns `None` if the plan has no head.
     fn begin(&self, plan: &Plan<'_>, file: &Path) -> Result<Option<Writer>, SearchError> {
         let Some(head) = plan.coverage().map(Coverage::head) else { return Ok(None) };
         let (node, epoch) = (self.node, head.opening.certified.header.epoch.0);
@@ -208,7 +220,8 @@ impl Search {
         Ok(Some(Writer::begin(file, plan.succession().hand_overs(), head)?))
     }
 
-    /// Fetches the credits that other shards have not consumed, and ends the file.
+    /// Fetches and writes the credits that other shards have not consumed, newest first, and then
+    /// completes the file.
     async fn finish(
         &self,
         head: &Head,
@@ -241,12 +254,13 @@ impl Search {
         Ok(block_in_place(|| writer.finish())?)
     }
 
-    /// Asks all replicas how many credits of each outbox the destination shard has consumed. Only
-    /// the credits after that point have to be fetched.
+    /// Returns a description of each outbox that has ever been used. It has the number of credits
+    /// that the destination has consumed, which need not be fetched. It also has the newest valid
+    /// header that proves the outbox's content to the destination (`shown_by`).
     ///
-    /// The number cannot be proven. A Byzantine replica could overstate it to hide credits, or
-    /// understate it to make this node fetch the whole history. So this takes the lower median of
-    /// the answers.
+    /// The consumed number cannot be proven. A Byzantine replica could overstate it to hide
+    /// credits, or understate it to make this node fetch the whole history. So all connected
+    /// replicas are asked, and the lower median of their answers is used.
     async fn outboxes(
         &self,
         head: &Head,
@@ -264,16 +278,16 @@ impl Search {
         };
         let lists: Vec<_> = answers.into_iter().filter_map(list).collect();
         let agreed = |destination: ShardAddress| {
-            let said = lists
+            let claimed = lists
                 .iter()
                 .filter_map(|list| list.iter().find(|outbox| outbox.destination == destination));
-            let mut said: Vec<&Outbox> = said.collect();
-            said.sort_by_key(|outbox| outbox.consumed);
-            let median = said
-                .get(said.len().saturating_sub(1) / 2)
+            let mut claimed: Vec<&Outbox> = claimed.collect();
+            claimed.sort_by_key(|outbox| outbox.consumed);
+            let median = claimed
+                .get(claimed.len().saturating_sub(1) / 2)
                 .ok_or(SearchError::Credits(destination))?;
             let valid =
-                said.iter().filter(|outbox| outbox.verify(head, succession, checker).is_ok());
+                claimed.iter().filter(|outbox| outbox.verify(head, succession, checker).is_ok());
             let newest = valid
                 .filter_map(|outbox| outbox.shown_by.as_ref())
                 .max_by_key(|shown| shown.header.epoch);
@@ -285,8 +299,8 @@ impl Search {
     /// Fetches and verifies the next stretch of a backlog. Returns `None` if the replicas answer
     /// that they do not have it.
     ///
-    /// `spent` tracks the time that each replica has taken so far. The replica with the least is
-    /// asked first, so that a slow one gets few requests.
+    /// `spent` tracks the total time that each replica has taken to answer. The replica with the
+    /// lowest total is asked first, so that a slow replica gets few requests.
     async fn next_stretch(
         &self,
         backlog: &mut Backlog,
@@ -317,14 +331,15 @@ impl Search {
             }
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
-        // Some replicas never answered. If more replicas have denied having the credits than may be
-        // Byzantine, one of them is honest, so believe them. Otherwise a silent replica could block
-        // this node for ever.
+        // Some replicas never answered, but a silent replica must not block this node for ever. At
+        // most `liars` replicas are Byzantine. If more than that have denied having the credits, an
+        // honest replica is among them, so believe the denial.
         let liars = self.roster.of(self.node.shard).map_or(0, |known| known.newest().liars());
         if denials > liars { Ok(None) } else { Err(SearchError::Credits(backlog.destination())) }
     }
 
-    /// Sends a request to one replica.
+    /// Sends a request to the replica `to`. The future returns the replica, the request and the
+    /// decoded answer, which is not verified yet.
     pub(crate) fn ask(&self, to: NodeId, ask: Ask) -> impl Future<Output = Asked> + Send + use<> {
         let (swarm, peer_book) = (self.swarm.clone(), self.peer_book.clone());
         async move {
@@ -341,7 +356,7 @@ impl Search {
         }
     }
 
-    /// The other connected replicas of the shard.
+    /// Returns the other connected replicas of the shard.
     fn peers(&self) -> Vec<NodeId> {
         let connected = self.swarm.connected();
         let nodes = connected.iter().filter_map(|peer| self.peer_book.node(peer));

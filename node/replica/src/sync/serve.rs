@@ -1,14 +1,15 @@
-//! Serves the state of one cut to other nodes (*readers*) while this replica executes later cuts.
+//! The serving side of state sync. It lets other nodes (*readers*) download the state of one cut
+//! while this replica goes on executing later cuts.
 //!
 //! To *hold* a cut, the running ledger keeps its accounts and objects as they were at that cut.
-//! Only one cut is held at a time, and later readers use the one that is already held.
+//! Only one cut is held at a time, so a reader that comes later uses the cut that is already held.
 //!
 //! A reader *books* a future epoch at several replicas, so that they all hold the same cut. That
 //! epoch may never come, because the shard may need the reader's own vote for its next cut. In that
 //! case the replicas hold their newest cut instead.
 //!
-//! The cut is released when its [`Lease`] ends, when it takes too much memory, or when its
-//! committee has been replaced.
+//! The cut is released when its time limit, the [`Lease`], ends. It is also released when it takes
+//! too much memory, or when its committee has been replaced.
 
 use super::lease::Lease;
 use super::wire::{Answer, Ask, Standing};
@@ -20,8 +21,9 @@ use smt_trie::KeyPath;
 use smt_types::{Bounded, Epoch};
 use std::thread::{Builder, JoinHandle};
 
-/// How long to wait for a booked cut while no cuts are decided at all, in microseconds.
-const PATIENCE_US: u64 = 2_000_000;
+/// If no cut is decided for this many microseconds, and for at least two epochs, the shard counts
+/// as stalled. The newest cut is then held instead of the booked cut.
+const STALL_US: u64 = 2_000_000;
 
 /// How many epochs ahead a cut may be booked.
 const AHEAD_MAX: u64 = 16;
@@ -34,7 +36,7 @@ const CREDIT_BYTES: u64 = 117;
 pub(crate) struct StateServer {
     /// The epoch to hold when it becomes the newest cut.
     booked: Option<Epoch>,
-    /// The newest cut at the last check, and since when it is the newest.
+    /// The newest cut at the last check, and the time at which it was first seen, in microseconds.
     newest: (Epoch, u64),
     hold: Hold,
     /// The memory that the held cut took as of the newest cut. See [`ShardLedger::held_bytes`].
@@ -43,17 +45,22 @@ pub(crate) struct StateServer {
     released: Vec<(Epoch, u64)>,
 }
 
+/// The state of the held cut.
 #[derive(Debug, Default)]
 enum Hold {
     #[default]
     Nothing,
-    /// Another thread sorts the rows of this cut, see [`Held::prepare`].
+    /// Another thread is sorting the objects' data of this cut, so that it can be served in chunks.
+    /// The thread returns the state's size in bytes. See [`Held::prepare`].
     Preparing(Epoch, JoinHandle<usize>),
+    /// Readers can download this cut.
     Offered(Epoch, Lease),
 }
 
 impl StateServer {
-    /// Answers a request.
+    /// Answers a reader's request: for this replica's status, to book a cut, for the held cut's
+    /// header or a chunk of its state, or for the outboxes and their credits. Answers `Gone` if the
+    /// data is not available.
     pub(crate) fn answer(
         &mut self,
         replica: &mut Replica<ShardLedger>,
@@ -101,7 +108,7 @@ impl StateServer {
                 // Count this request as a use of the lease. The reader is still syncing, and will
                 // need the cuts after the held one to catch up.
                 if let Hold::Offered(_, lease) = &mut self.hold {
-                    lease.asked(now);
+                    lease.record_request(now);
                 }
                 stored::stretch(disk, Column::Outbox, *destination, *first, *count)
                     .map_or(Answer::Gone, Answer::Parcels)
@@ -126,8 +133,9 @@ impl StateServer {
         self.released.iter().map(|(epoch, _)| *epoch).chain(held).min()
     }
 
-    /// Holds a booked cut once it is decided, and releases a held cut that is no longer worth its
-    /// memory. The core calls this after each step.
+    /// Advances the held cut through its states. It offers a cut that has been prepared, releases a
+    /// cut that is no longer worth its memory, and holds a booked cut once that is decided, unless
+    /// the previous cut is still in use. The core calls this after each input.
     pub(crate) fn update_hold(&mut self, replica: &mut Replica<ShardLedger>, now: u64) {
         self.offer(replica, now);
         // No cut can be held while the next one is being executed.
@@ -151,10 +159,10 @@ impl StateServer {
                 self.release(replica);
             }
         }
-        let is_last = now
-            >= self.newest.1.saturating_add(PATIENCE_US.max(replica.epoch_us().saturating_mul(2)));
+        let is_stalled =
+            now >= self.newest.1.saturating_add(STALL_US.max(replica.epoch_us().saturating_mul(2)));
         match self.booked {
-            Some(booked) if booked == decided || (booked > decided && is_last) => {
+            Some(booked) if booked == decided || (booked > decided && is_stalled) => {
                 self.booked = None;
                 let is_used = match &self.hold {
                     Hold::Nothing => false,
@@ -172,6 +180,7 @@ impl StateServer {
         }
     }
 
+    /// Holds the newest cut in place of any earlier one, and starts the thread that prepares it.
     fn hold(&mut self, replica: &mut Replica<ShardLedger>) {
         self.release(replica);
         replica.ledger_mut().hold();
@@ -183,7 +192,7 @@ impl StateServer {
         }
     }
 
-    /// Offers the held cut once it is prepared.
+    /// Starts the lease and offers the held cut to readers, if the preparing thread has finished.
     fn offer(&mut self, replica: &mut Replica<ShardLedger>, now: u64) {
         if matches!(&self.hold, Hold::Preparing(_, thread) if thread.is_finished())
             && let Hold::Preparing(epoch, thread) = std::mem::take(&mut self.hold)
@@ -200,6 +209,7 @@ impl StateServer {
         }
     }
 
+    /// Releases the held cut's state, and records how long its readers will need the later cuts.
     fn release(&mut self, replica: &mut Replica<ShardLedger>) {
         if let Hold::Offered(epoch, lease) = std::mem::take(&mut self.hold) {
             self.released.push((epoch, lease.caught_up_by()));
@@ -220,12 +230,14 @@ impl StateServer {
         epoch: Epoch,
     ) -> Option<&'a Held> {
         match &mut self.hold {
-            Hold::Offered(offered, lease) if *offered == epoch => lease.asked(now),
+            Hold::Offered(offered, lease) if *offered == epoch => lease.record_request(now),
             _ => return None,
         }
         replica.ledger().held()
     }
 
+    /// Returns this replica's status for a reader: its newest cut, the oldest cut that it still
+    /// stores (`u64::MAX` if none), and the cut that it offers.
     fn standing(&self, replica: &Replica<ShardLedger>, disk: &Disk) -> Standing {
         // Search from the first epoch that pruning has left complete, because older cuts may be
         // partly deleted.

@@ -1,4 +1,9 @@
-//! A shard's complete, verified state, read from a file and ready for a store or a core.
+//! Reads and verifies a complete snapshot file, and writes its state to a store. This is the last
+//! step of state sync, and of an operator's import of a snapshot.
+//!
+//! A state can be too large for one atomic write, so it is stored in two steps. `store_bulk` writes
+//! the large parts next to the old state, where they have no effect yet. The caller then commits
+//! `writes`, which switches the store to the new state.
 
 use super::file::{FileError, Part, Reader};
 use smt_consensus::{Column, Network, Write, adopt, stored};
@@ -13,9 +18,9 @@ use std::path::{Path, PathBuf};
 /// A shard's verified state. Its unconsumed credits stay in the file, because they may not fit into
 /// memory.
 pub struct ShardState {
-    /// Everything except accounts, objects and credits.
+    /// The cut's certified header, and everything else except accounts, objects and credits.
     pub head: Head,
-    /// The ledger.
+    /// The ledger with the accounts and objects.
     pub ledger: ShardLedger,
     /// The outboxes, each with the position in the file at which its parcels begin.
     outboxes: Vec<(Outbox, u64)>,
@@ -62,11 +67,12 @@ pub enum ImportError {
 }
 
 impl ShardState {
-    /// Stores the rows that can be too many for one write set, namely [`ShardLedger::bulk`] and the
-    /// parcels of credits in the file. Returns `false` if `should_continue` has cancelled the work.
+    /// Stores the large parts of the state in several commits: the accounts and objects
+    /// ([`ShardLedger::bulk`]), and the parcels of credits in the file. Returns `false` if
+    /// `should_continue` has cancelled the work.
     ///
-    /// The parcels can safely be stored while the replica still runs on its old state. It reads a
-    /// credit only once one of its headers says that the credit was sent.
+    /// The parcels can safely be stored while the replica still runs on its old state, because the
+    /// replica reads only those credits that its own headers list as sent.
     ///
     /// # Errors
     /// [`ImportError::File`] and [`ImportError::Store`].
@@ -88,9 +94,9 @@ impl ShardState {
         Ok(store.commit_in_parts(&mut self.ledger.bulk(), should_continue)?)
     }
 
-    /// Returns the remaining rows, which must be committed atomically with
-    /// [`ShardLedger::replacing`]. They are for the store of replica `me`, whose newest cut so far
-    /// is that of epoch `before`.
+    /// Returns the writes for the cut's header and decision, the outboxes and the hand-overs. They
+    /// must be committed atomically with [`ShardLedger::replacing`], which activates the new
+    /// ledger. `me` is the store's replica, and `before` is the epoch of its newest cut so far.
     #[must_use]
     pub fn writes(&self, me: ReplicaIndex, before: Epoch) -> Vec<Write> {
         let mut writes = adopt::cut(me, before, &self.head.opening.certified, &self.head.decision);
@@ -101,7 +107,8 @@ impl ShardState {
 
     /// Reads a snapshot and verifies its signatures, accounts, objects, credits and completeness.
     ///
-    /// This takes a few hashes per account and row, and memory for one copy of the state.
+    /// This takes a few hashes per account and per value of an object, and memory for one copy of
+    /// the state.
     ///
     /// # Errors
     /// [`ImportError`].

@@ -1,6 +1,9 @@
-//! The requests and answers of state sync, encoded as canonical bytes. A request begins with a
-//! marker byte. A replica *holds* a cut while it keeps that cut's state available for others to
-//! fetch.
+//! The requests and answers with which a node catches up from a replica: state sync, the stream of
+//! cuts, a follower's queries and archive downloads. All are encoded as canonical bytes, and a
+//! request begins with a marker byte.
+//!
+//! A replica *holds* a cut while it keeps that cut's state available for others to fetch. The state
+//! is sent as a *head* with the certified header, followed by *chunks* of accounts and objects.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_archive::Span;
@@ -17,7 +20,7 @@ use smt_types::{Bounded, Canonical, Epoch, ShardAddress};
 /// nodes.
 pub const MARK: u8 = 1;
 
-/// The largest request, in bytes.
+/// Maximum size of a request, in bytes.
 const ASK_BYTES_MAX: usize = 16 << 10;
 
 /// A request to a replica about its shard's state.
@@ -31,11 +34,11 @@ pub enum Ask {
     Head(Epoch),
     /// Requests the held cut's accounts or objects around a key path. The answer is `Chunk`.
     Chunk(Epoch, Tree, [u8; PATH_BYTES]),
-    /// Requests, for each outbox, how much has been consumed and the replica's newest header that
-    /// lists it. The answer is `Outboxes`.
+    /// Requests, for each outbox, the number of consumed credits and the newest header that records
+    /// a change of the outbox. The answer is `Outboxes`.
     Outboxes,
-    /// Carries a protocol query from a follower, of the kind that a replica sends after an absence.
-    /// The answer is `Messages`.
+    /// Carries a query of the consensus protocol, such as for a missing batch or for hand-overs.
+    /// Followers use it because they cannot send protocol messages. The answer is `Messages`.
     Follow(message::Ask),
     /// Requests the credits to a shard between two credit numbers, beginning with the newest. The
     /// answer is `Parcels`.
@@ -43,8 +46,8 @@ pub enum Ask {
     /// Requests the decided cuts from a position on. The replica waits a while if it has none yet.
     /// The answer is `Cuts`.
     Cuts(Position),
-    /// Requests an archive segment with the newest epochs of this span that the replica has. With
-    /// an offset, it requests the rest of a segment. The answer is `Segment`.
+    /// Requests a *segment*, an archive file, with the newest epochs of this span that the replica
+    /// has. With an offset, it requests the rest of a segment. The answer is `Segment`.
     Segment(Span, Option<u64>),
 }
 
@@ -61,7 +64,7 @@ pub struct CutPart {
     pub is_last: bool,
 }
 
-/// A replica's progress and what it offers.
+/// A replica's status for state sync: which cuts it has, and which state it offers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Standing {
     /// Its newest cut.
@@ -72,7 +75,7 @@ pub struct Standing {
     pub held: Option<Epoch>,
 }
 
-/// An answer.
+/// A replica's answer to an `Ask`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Answer {
     /// The answer to `Standing` and `Hold`.
@@ -83,7 +86,7 @@ pub enum Answer {
     Chunk(StateChunk),
     /// The answer to `Outboxes`.
     Outboxes(Bounded<Outbox, MAX_SOURCES>),
-    /// The answer to `Follow`, with the messages that a replica would get.
+    /// The answer to `Follow`, with the protocol messages that answer the query.
     Messages(Vec<Message>),
     /// The replica does not have the requested data, or no longer has it.
     Gone,
@@ -97,7 +100,7 @@ pub enum Answer {
 }
 
 impl Ask {
-    /// A request for the chunk around a path.
+    /// Creates a request for the chunk around `path` in the trie `tree` of the cut of `epoch`.
     #[must_use]
     pub fn chunk(epoch: Epoch, tree: Tree, path: &KeyPath) -> Ask {
         Ask::Chunk(epoch, tree, path.to_bytes())
@@ -111,7 +114,7 @@ impl Ask {
         Bytes::from(bytes)
     }
 
-    /// Decodes a request; `None` for anything else.
+    /// Decodes a request. Returns `None` if it is malformed or of another kind.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Ask> {
         let (mark, rest) = bytes.split_first()?;

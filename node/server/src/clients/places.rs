@@ -1,7 +1,9 @@
 //! Counts connections by client address, and chooses which one to close when the endpoint is full.
 //!
-//! A *place* is the slot that one connection occupies. It counts against the client's address and
-//! against each network that contains the address.
+//! Each connection occupies one *place*. A place counts against each of the client's *networks*,
+//! which `client_networks` lists from the narrowest to the widest. For IPv4 that is only the
+//! address itself. For IPv6 it is the /64, the /56 and the /48, and the wider networks have a
+//! multiple of the limit.
 
 use crate::lock;
 use ipnet::IpNet;
@@ -18,12 +20,15 @@ pub(crate) struct Places {
     per_address_max: usize,
 }
 
+/// The occupied places.
 #[derive(Debug, Default)]
 struct Table {
+    /// The number of places that each network holds.
     counts: HashMap<IpNet, usize>,
     /// For each place, the token whose cancellation closes its connection. The key is the client's
     /// address and the place's serial number.
     holders: BTreeMap<(IpAddr, u64), CancellationToken>,
+    /// The serial number of the newest place.
     issued: u64,
 }
 
@@ -67,7 +72,8 @@ impl Places {
     }
 
     /// Evicts one connection to make room for `newcomer`, whose own place is already counted.
-    /// Returns whether a connection was evicted.
+    /// Returns whether a connection was evicted. `newcomer` is `None` for a client that is not
+    /// counted by address, which is treated as holding one place.
     ///
     /// It picks the IP network that holds the most places, then the address in it that holds the
     /// most, and evicts that address's newest connection. Nothing is evicted unless the picked
@@ -95,6 +101,7 @@ impl Table {
         self.counts.get(network).copied().unwrap_or(0)
     }
 
+    /// Frees a place and returns its connection's token, or `None` if the place was freed before.
     fn remove(&mut self, key: (IpAddr, u64)) -> Option<CancellationToken> {
         let token = self.holders.remove(&key)?;
         for (network, _) in client_networks(key.0) {

@@ -1,4 +1,7 @@
-//! Limits CPU time by client address, with token buckets.
+//! Limits the CPU time that the endpoint spends on each client, with token buckets.
+//!
+//! A client has one bucket for each of its *networks*. For IPv4 that is only the address itself.
+//! For IPv6 it is the /64, the /56 and the /48, and the wider networks get a multiple of the rate.
 
 use crate::lock;
 use ipnet::IpNet;
@@ -9,8 +12,8 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 /// The maximum number of buckets. At this limit, the buckets that have refilled completely are
-/// deleted. If there are none, new clients share one bucket. So an attacker with many addresses can
-/// slow down new clients, but cannot exhaust memory.
+/// deleted. If that frees no room, all new clients use one *shared bucket*. So an attacker with
+/// many addresses can slow down new clients, but cannot exhaust memory.
 const BUCKETS_MAX: usize = 16_384;
 
 /// A token bucket of CPU time for each client network.
@@ -22,8 +25,10 @@ const BUCKETS_MAX: usize = 16_384;
 pub(super) struct RateLimit {
     /// The CPU time that a client gets per second.
     rate: Duration,
+    /// The time that an empty bucket needs to refill completely.
     burst: Duration,
-    /// When each network's bucket will be full again.
+    /// When each network's bucket will be full again. This time stands for the bucket's level: if
+    /// it is more than `burst` away, the level is below zero.
     full_at: Mutex<HashMap<IpNet, Instant>>,
 }
 
@@ -60,7 +65,8 @@ impl RateLimit {
 }
 
 /// Returns the key of the bucket for `network`: the network itself if the table has room for it, or
-/// else the key of the shared bucket.
+/// else `IpNet::default()`, the key of the shared bucket. If the table is full, this first tries to
+/// make room by deleting refilled buckets.
 fn key(buckets: &mut HashMap<IpNet, Instant>, network: IpNet, now: Instant) -> IpNet {
     let has_room =
         |buckets: &HashMap<_, _>| buckets.len() < BUCKETS_MAX || buckets.contains_key(&network);

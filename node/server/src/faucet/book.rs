@@ -1,5 +1,12 @@
-//! The faucet's book: what each client has received today, and the signed payments that are not in
-//! a cut yet.
+//! The bookkeeping of the faucet, which gives coins to clients that ask for them. The *book*
+//! records what each client has received today, and the *pending* payments, which are signed but
+//! not in a cut yet.
+//!
+//! A *limited* faucet has daily limits, and saves its book in a file. A *development* faucet does
+//! neither.
+//!
+//! Clients are identified by their IP *networks*. For IPv4 that is only the address itself. For
+//! IPv6 it is the /64, the /56 and the /48, and the wider networks get a multiple of the limits.
 
 use super::Allowance;
 use ipnet::IpNet;
@@ -35,6 +42,7 @@ pub(super) const PENDING_MAX: usize = 64;
 /// accounts at once. It equals the number of payments that a replica holds for one payer.
 const DEVELOPMENT_PENDING_MAX: usize = 1_024;
 
+/// The faucet's records, in the form in which they are saved as JSON.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Book {
@@ -45,17 +53,21 @@ pub(super) struct Book {
     pending: Vec<Pending>,
     /// The day to which `clients` refers, in days since 1970. It never decreases.
     day: u64,
+    /// What each client has received on `day`, under the address that `key` returns for it.
     clients: BTreeMap<IpAddr, Taken>,
 }
 
+/// A signed payment whose seq no cut has used yet.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Pending {
     seq: u64,
     amount: u64,
+    /// The encoded payment, kept for resubmitting it.
     payment: HexBytes,
 }
 
+/// The total amount and the number of payments that a client or a network has received today.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Taken {
@@ -63,15 +75,16 @@ struct Taken {
     payments: u32,
 }
 
-/// A client's request, at the time of the newest cut.
+/// A client's request for coins.
 #[derive(Clone, Copy)]
-pub(super) struct Claim {
+pub(super) struct PayoutRequest {
     pub(super) client: IpAddr,
     pub(super) amount: Amount,
+    /// The timestamp of the newest cut, in microseconds since 1970. It determines the day.
     pub(super) time_us: u64,
 }
 
-/// The balance in the newest cut, and the fee of a payment.
+/// The faucet's balance, and the fee of a payment.
 #[derive(Clone, Copy)]
 pub(super) struct Funds {
     pub(super) balance: Amount,
@@ -99,27 +112,28 @@ impl Book {
         Seq(self.next_seq)
     }
 
+    /// Returns the encoded pending payments.
     pub(super) fn pending(&self) -> Vec<HexBytes> {
         self.pending.iter().map(|pending| pending.payment.clone()).collect()
     }
 
-    /// Checks that a limited faucet may grant `claim`: the funds, the daily limits and the number
+    /// Checks that a limited faucet may grant `request`: the funds, the daily limits and the number
     /// of pending payments must all allow it.
     pub(super) fn check(
         &self,
         allowance: &Allowance,
         funds: Funds,
-        claim: Claim,
+        request: PayoutRequest,
     ) -> Result<(), RpcError> {
         let max = allowance.client_daily;
-        if claim.amount.0 > max {
+        if request.amount.0 > max {
             let text = format!("the faucet pays a client at most {max} a day");
             return Err(RpcError::new(ErrorKind::FaucetLimit, text)
                 .with("max", max)
                 .retryable(false));
         }
-        self.check_funds(funds, claim.amount)?;
-        self.check_day(allowance, claim)?;
+        self.check_funds(funds, request.amount)?;
+        self.check_day(allowance, request)?;
         self.check_pending(PENDING_MAX)
     }
 
@@ -139,6 +153,7 @@ impl Book {
         self.check_pending(DEVELOPMENT_PENDING_MAX)
     }
 
+    /// Checks that fewer than `max` payments are pending.
     fn check_pending(&self, max: usize) -> Result<(), RpcError> {
         if self.pending.len() >= max {
             let text =
@@ -165,15 +180,16 @@ impl Book {
         Err(RpcError::new(ErrorKind::FaucetDrained, text).with("left", left))
     }
 
-    /// Checks the daily limits of the client, of its IP networks, and of all clients together.
+    /// Checks the daily limits of the client, of its IP networks, and of all clients together. The
+    /// error tells the client how much it can still get, and when the limits are reset.
     fn check_day(
         &self,
         allowance: &Allowance,
-        Claim { client, amount, time_us }: Claim,
+        PayoutRequest { client, amount, time_us }: PayoutRequest,
     ) -> Result<(), RpcError> {
         if time_us / DAY_US > self.day {
-            // A new day has begun, so nothing is used up yet. No further check is needed, because a
-            // single amount never exceeds a day's limits.
+            // A new day has begun, so nothing is used up yet. The amount fits, because `check` has
+            // compared it with a client's daily limit, which is at most the limit for all clients.
             return Ok(());
         }
         // Of the networks that contain the client, the one with the least allowance left decides.
@@ -231,14 +247,15 @@ impl Book {
         })
     }
 
-    /// Counts a payment that [`Book::check`] has allowed.
-    pub(super) fn count(&mut self, claim: Claim) {
-        let today = claim.time_us / DAY_US;
+    /// Adds a payment that [`Book::check`] has allowed to the client's total for today. If a new
+    /// day has begun, all totals are reset first.
+    pub(super) fn count(&mut self, request: PayoutRequest) {
+        let today = request.time_us / DAY_US;
         if today > self.day {
             (self.day, self.clients) = (today, BTreeMap::new());
         }
-        let taken = self.clients.entry(key(claim.client)).or_default();
-        taken.amount = taken.amount.saturating_add(claim.amount.0);
+        let taken = self.clients.entry(key(request.client)).or_default();
+        taken.amount = taken.amount.saturating_add(request.amount.0);
         taken.payments = taken.payments.saturating_add(1);
     }
 
@@ -252,7 +269,7 @@ impl Book {
     }
 }
 
-/// A client's key in the book: the first address of its narrowest network.
+/// Returns a client's key in the book, which is the first address of its narrowest network.
 fn key(client: IpAddr) -> IpAddr {
     client_networks(client).next().map_or(client, |(network, _)| network.network())
 }

@@ -1,6 +1,11 @@
-//! Serves `smt_faucet`. See [`crate::faucet`] for the kinds of faucet and their rules.
+//! Serves `smt_faucet`, which gives coins to a client that asks for them.
+//!
+//! On a development network, each replica has a *development* faucet without daily limits.
+//! Elsewhere, an operator can run a *limited* faucet, which has daily limits per IP address. A
+//! faucet's *purse* holds its key, its limits and its pending payments. See [`crate::faucet`] for
+//! the rules.
 
-use super::{Cut, Faucet, Purse};
+use super::{AccountState, Faucet, Purse};
 use crate::context::{self, after};
 use crate::forwarder::{Forwarder, Request};
 use crate::node::Node;
@@ -19,10 +24,10 @@ use std::time::Duration;
 use tokio::task::block_in_place;
 
 /// Interval at which payments whose seqs are still unused are submitted again.
-const RESUBMIT: Duration = Duration::from_secs(2);
+const RESUBMIT_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Pause before a refused payment is submitted again while its client waits.
-const RETRY: Duration = Duration::from_millis(500);
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
 /// Pays from the node's faucet.
 pub(crate) struct FaucetService {
@@ -63,6 +68,8 @@ impl FaucetService {
     /// Forwards the call to exactly one replica of `shard`. Sending it to several would pay several
     /// times, because each replica has its own faucet account. So a harmless query first finds a
     /// replica that responds.
+    ///
+    /// On success, the payment's shard is remembered for later queries by the payment's id.
     async fn forward(
         &self,
         shard: ShardAddress,
@@ -73,6 +80,8 @@ impl FaucetService {
         );
         let request = Request::waiting(CallFaucet::NAME, params);
         match self.forwarder.ask_patiently::<Submitted>(NodeId { shard, replica }, &request).await {
+            // `holders` counts the replicas that could have acted on the call. If there is one, a
+            // retry could pay twice.
             Err(error) if error.retryable && request.holders() > 0 => {
                 let text = format!(
                     "the faucet may have paid, so look at the balance before you ask again: {}",
@@ -84,24 +93,25 @@ impl FaucetService {
         }
     }
 
-    /// Signs one payment, and submits it until it has reached the wanted stage or the deadline has
-    /// come.
+    /// Pays from this node's own faucet. Signs one payment, and submits it until it has reached the
+    /// stage that the client waits for, such as final, or until the request's deadline.
     pub(crate) async fn faucet(&self, params: schema::Faucet) -> Result<Submitted, RpcError> {
         let (purse, payee) = (self.purse()?, self.node.address(&params.address)?);
         let amount = Amount(params.amount.map_or(purse.allowance.amount, |amount| amount.0));
         let (client, wait) = match context::payer().client() {
             _ if purse.is_development() => (Ipv4Addr::LOCALHOST.into(), params.wait_for()),
             Some(client) => (client.ip, params.wait.unwrap_or(WaitFor::Credited)),
+            // The call was forwarded, so the client's IP address is unknown and cannot be limited.
             None => return Err(no_faucet(None)),
         };
-        let cut = self.account(purse).await?;
+        let state = self.account(purse).await?;
         let signed =
-            block_in_place(|| purse.sign(&self.node.view.genesis, cut, client, payee, amount))?;
+            block_in_place(|| purse.sign(&self.node.view.genesis, state, client, payee, amount))?;
         // The faucet is the payer, so retrying this payment is its job, not the caller's.
         loop {
             match self.payments.submit(HexBytes(signed.to_bytes()), wait).await {
-                Err(error) if error.retryable && after(RETRY) < context::deadline() => {
-                    tokio::time::sleep(RETRY).await
+                Err(error) if error.retryable && after(RETRY_PAUSE) < context::deadline() => {
+                    tokio::time::sleep(RETRY_PAUSE).await
                 }
                 outcome => {
                     return outcome.map_err(|error| after_signing(signed.payment.id(), error));
@@ -115,23 +125,24 @@ impl FaucetService {
     pub(crate) async fn resubmit(self: Arc<Self>) {
         let Ok(purse) = self.purse() else { return };
         loop {
-            tokio::time::sleep(RESUBMIT).await;
-            let Ok(cut) = self.account(purse).await else { continue };
-            let pending = block_in_place(|| purse.pending(cut.next_seq));
+            tokio::time::sleep(RESUBMIT_INTERVAL).await;
+            let Ok(state) = self.account(purse).await else { continue };
+            let pending = block_in_place(|| purse.pending(state.next_seq));
             // A payment stays pending until a cut has used its seq, so the answers do not matter.
             drop(self.payments.submit_all(pending, WaitFor::Received).await);
         }
     }
 
-    /// Returns the balance and the daily limit of a limited faucet. Returns `None` if this node has
-    /// no such faucet, or if the core does not answer within a second.
+    /// Returns the balance and the daily limit of a limited faucet, for the metrics. Returns `None`
+    /// if this node has no such faucet, or if its account cannot be read within a second.
     pub(crate) async fn funds(&self) -> Option<(u64, u64)> {
         let purse = self.purse().ok().filter(|purse| !purse.is_development())?;
-        let cut =
+        let state =
             tokio::time::timeout(Duration::from_secs(1), self.account(purse)).await.ok()?.ok()?;
-        Some((cut.balance.0, purse.allowance.daily))
+        Some((state.balance.0, purse.allowance.daily))
     }
 
+    /// Returns the faucet's purse, or the error for a node without a faucet.
     fn purse(&self) -> Result<&Purse, RpcError> {
         match &self.faucet {
             Faucet::None { url } => Err(no_faucet(url.as_deref())),
@@ -141,7 +152,7 @@ impl FaucetService {
 
     /// Reads the faucet's account. A development faucet reads the current state. A limited faucet
     /// reads the newest cut, and fails if that cut is stale.
-    async fn account(&self, purse: &Purse) -> Result<Cut, RpcError> {
+    async fn account(&self, purse: &Purse) -> Result<AccountState, RpcError> {
         let (address, is_live) = (purse.address(), purse.is_development());
         if !is_live {
             self.node.check_fresh()?;
@@ -157,12 +168,12 @@ impl FaucetService {
                 .map(|account| (account.balance, account.next_seq)),
         });
         let (balance, next_seq) = account.await?.unwrap_or_default();
-        Ok(Cut { balance, next_seq, time_us: self.node.handle.pulse().cut_us })
+        Ok(AccountState { balance, next_seq, time_us: self.node.handle.pulse().cut_us })
     }
 }
 
-/// Rewrites an error that occurred after the payment was signed. It must not be retryable, because
-/// sending the same request again would ask for a second payment.
+/// Rewrites an error that occurred after the payment `id` was signed. The result is never
+/// retryable, because sending the same request again would ask for a second payment.
 fn after_signing(id: PaymentId, error: RpcError) -> RpcError {
     if !error.retryable {
         return RpcError {
@@ -180,6 +191,8 @@ fn after_signing(id: PaymentId, error: RpcError) -> RpcError {
     }
 }
 
+/// Builds the error for a node without a faucet. It points to the network's faucet if `url` is
+/// given.
 fn no_faucet(url: Option<&str>) -> RpcError {
     let elsewhere =
         url.map(|url| format!("; the network's faucet is at {url}")).unwrap_or_default();

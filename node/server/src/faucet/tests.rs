@@ -12,7 +12,7 @@ struct Bench {
     dir: TempDir,
     genesis: Genesis,
     faucet: Purse,
-    cut: Cut,
+    cut: AccountState,
 }
 
 fn open(seed: u8, dir: &TempDir) -> Result<Purse, OpenError> {
@@ -23,7 +23,7 @@ impl Bench {
     fn new() -> Bench {
         let dir = tempfile::tempdir().unwrap();
         let genesis = Shape::new(1, 3, 1, 500).genesis().with_limits(Limits::PUBLIC);
-        let cut = Cut {
+        let cut = AccountState {
             balance: Amount(1_000_000),
             next_seq: Seq(5),
             time_us: (20_000 * 24 + 22) * HOUR_US,
@@ -109,7 +109,7 @@ fn the_book_is_bounded() {
     let (bench, mut book) = (Bench::new(), Book::default());
     let allowance = Allowance { daily: u64::MAX, ..ALLOWANCE };
     let funds = Funds { balance: Amount(u64::MAX), fee: Amount(0) };
-    let claim = |n: usize| Claim {
+    let claim = |n: usize| PayoutRequest {
         client: IpAddr::V4((n as u32).into()),
         amount: Amount(1),
         time_us: bench.cut.time_us,

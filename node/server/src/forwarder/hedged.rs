@@ -1,4 +1,5 @@
-//! Hedged requests: if an attempt is slow, the next one starts while the first keeps running.
+//! Runs hedged requests: if an attempt is slow, the next attempt starts while the first keeps
+//! running. The forwarder uses this so that one slow replica or shard does not hold up a client.
 
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
@@ -7,6 +8,7 @@ use std::time::Duration;
 
 /// Several attempts at one task, of which the caller needs only the first that succeeds.
 pub(super) struct Hedged<'a, T> {
+    /// The attempts that have not started yet.
     waiting: std::vec::IntoIter<BoxFuture<'a, T>>,
     running: FuturesUnordered<BoxFuture<'a, T>>,
     delay: Duration,

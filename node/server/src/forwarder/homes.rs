@@ -1,10 +1,12 @@
-//! Decides which shards to ask for a payment or operation. Its id does not reveal its *home*, the
-//! shard that processes it.
+//! Decides which shards to ask when a client looks up a payment or operation by its id. The id does
+//! not reveal the *home*, the shard that processes the payment or operation.
 //!
-//! In a network of up to 243 shards, a node asks all shards. In a larger one, it asks only the
-//! shards of its *district*, the nearby shards in an enclosing triangle. It also remembers the home
-//! of recent ids that have passed through it. A client that gets `unknown_transaction` submits its
-//! payment again, which is always safe.
+//! In a network of up to 243 shards, a node asks all shards. In a larger network, it asks only the
+//! shards of its district. The node also remembers the homes of ids that it has recently handled,
+//! and asks a remembered home first.
+//!
+//! So in a large network, a search can miss a payment. The client then gets `unknown_transaction`
+//! and submits the same payment again, which is always safe.
 
 use smt_consensus::routes::DISTRICT_LEVELS;
 use smt_consensus::topology::district;
@@ -12,7 +14,7 @@ use smt_types::ShardAddress;
 use smt_types::crypto::Cache;
 use std::sync::OnceLock;
 
-/// The number of levels of the largest network in which a node asks all shards.
+/// The number of levels of the largest network in which a node asks all shards (3^5 = 243).
 const SEARCHED_LEVELS: u8 = 5;
 
 /// The number of ids whose homes are remembered, which takes 3 MiB.
@@ -21,6 +23,7 @@ const IDS_MAX: usize = 1 << 16;
 /// A cache of the home shards of recent ids. Its entries are only hints.
 #[derive(Debug)]
 pub(crate) struct Homes {
+    /// This node's shard.
     own: ShardAddress,
     known: OnceLock<Cache<ShardAddress>>,
 }
@@ -30,12 +33,15 @@ impl Homes {
         Homes { own, known: OnceLock::new() }
     }
 
+    /// Remembers the home of `id`. Does nothing if the whole network fits into one district, where
+    /// all shards are adjacent anyway.
     pub(crate) fn note(&self, id: &[u8; 32], home: ShardAddress) {
         if home.level() > DISTRICT_LEVELS {
             self.known.get_or_init(|| Cache::new(IDS_MAX)).hold(id, home);
         }
     }
 
+    /// Returns the remembered home of `id`, if any.
     pub(crate) fn of(&self, id: &[u8; 32]) -> Option<ShardAddress> {
         self.known.get()?.held(id)
     }
@@ -54,8 +60,8 @@ impl Homes {
         }
     }
 
-    /// Returns the shards to ask, in two rounds: first `likely` and the shards of this node's
-    /// district, then the distant ones.
+    /// Returns the shards to ask, as two lists. The first has `likely` and the shards of this
+    /// node's district, and the second has the more distant shards.
     pub(super) fn search_order(&self, likely: Option<ShardAddress>) -> [Vec<ShardAddress>; 2] {
         let others =
             self.searched().shards(self.own.level()).filter(|shard| Some(*shard) != likely);
@@ -64,7 +70,7 @@ impl Homes {
         [likely.into_iter().chain(near).collect(), far]
     }
 
-    /// The triangle that this node searches.
+    /// Returns the triangle that this node searches: the whole network, or its own district.
     fn searched(&self) -> ShardAddress {
         if self.own.level() <= SEARCHED_LEVELS { ShardAddress::ROOT } else { district(self.own) }
     }

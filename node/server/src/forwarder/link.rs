@@ -1,14 +1,18 @@
-//! Carries the calls of all clients to one replica, and their answers back. [`forwarded`] describes
-//! the protocol.
+//! Carries the calls that this node forwards to one replica, and brings their answers back. One
+//! network request carries many calls, and its response carries whichever answers are ready.
+//! [`forwarded`] describes the protocol.
 //!
-//! The replica keeps a call in memory until it has answered. So the call is charged to its client
-//! for that long, even if the client has disconnected. The charge comes out of the link's *window*,
-//! a memory budget that is smaller than what a replica grants to one node.
+//! The replica does not rate-limit this node's clients, so the link limits their use of the
+//! replica's memory and CPU time.
 //!
-//! This node must rate-limit its clients, because the replica does not. But a query's CPU time and
-//! answer size are known only after it has run. So a client may have only a few queries running at
-//! a replica, each of which holds a permit called a *turn*. The client's other queries wait here.
-//! They are refused if the earlier ones have overdrawn the client's CPU budget.
+//! **Memory.** The replica keeps a call in memory until it has answered. For that long, the call
+//! counts against its client's share of the link's memory limit, even if the client has
+//! disconnected.
+//!
+//! **CPU time.** Each answer reports the CPU time used, which is then charged to the client. But a
+//! client could send many expensive *queries* (read-only calls) before the first charge arrives. So
+//! each query needs one of the client's few permits, called *turns*. Further queries wait here, and
+//! are refused if the earlier queries have exceeded the client's rate limit.
 
 use crate::clients::{Budget, Payer};
 use crate::context::{self, after};
@@ -28,11 +32,12 @@ use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, timeout_at};
 
-/// The memory that the calls of this node's clients share at a replica.
-const WINDOW_BYTES: usize = 32 << 20;
+/// The memory that the calls of this node's clients share at a replica, in bytes. It is less than
+/// the replica grants to one node.
+const MEMORY_BYTES: usize = 32 << 20;
 
-/// The maximum number of queries that a client's widest network may have at a replica at once.
-/// Calls and subscriptions are counted separately.
+/// The maximum number of queries that one IPv4 address or IPv6 /48 can have running at a replica.
+/// The limit applies separately to queries for clients' calls and for their subscriptions.
 const QUERIES_MAX: usize = 32;
 
 /// The maximum number of network requests in flight to the replica. The replica holds one request
@@ -40,7 +45,8 @@ const QUERIES_MAX: usize = 32;
 /// respond to the first.
 const REQUESTS_MAX: usize = 2;
 
-/// Time limit for a request, which includes [`forwarded::HOLD`] and the transfer of a long answer.
+/// The time limit for a network request. It covers the time for which the replica keeps the request
+/// open ([`forwarded::HOLD`]), and the transfer of a long answer.
 const REQUEST_LIMIT: Duration = Duration::from_secs(10);
 
 /// How long to wait before sending a request, if this node already has the maximum number of other
@@ -50,19 +56,20 @@ const BUSY_LIMIT: Duration = Duration::from_secs(1);
 /// An upper bound on the bytes that a call takes in a request, besides its parameters.
 const ENVELOPE_BYTES: usize = 128;
 
-/// The most CPU time that a client is charged for one call. The time is reported by the replica,
-/// which may be faulty.
+/// The maximum CPU time that a client is charged for one call. The cap is needed because the
+/// replica reports the time, and the replica may be faulty.
 const SPENT_MAX: Duration = Duration::from_millis(100);
 
 /// The channel that carries this node's forwarded calls to one replica.
 pub(super) struct Link {
-    /// The queue of calls for the link's task. The channel is unbounded, but `window` limits what
+    /// The queue of calls for the link's task. The channel is unbounded, but `memory` limits what
     /// is put into it.
     calls: mpsc::UnboundedSender<(Call, Pending)>,
-    window: Arc<Memory>,
+    /// Limits the memory of all unanswered calls.
+    memory: Arc<Memory>,
     /// The memory account for calls that the node makes for itself.
     own: Share,
-    /// The semaphores that limit concurrent queries, by client network and budget.
+    /// The turns of each client, by its IP network and the kind of work (calls or subscriptions).
     turns: Mutex<HashMap<(IpNet, Budget), Arc<Semaphore>>>,
 }
 
@@ -70,8 +77,11 @@ pub(super) struct Link {
 struct Pending {
     reply: oneshot::Sender<Answer>,
     deadline: Instant,
+    /// The party that is charged for the call's CPU time.
     payer: Payer,
+    /// When the call was queued.
     since: Instant,
+    /// The call's memory reservation, which is released on drop.
     _charge: Charge,
     _turn: Option<OwnedSemaphorePermit>,
 }
@@ -79,17 +89,18 @@ struct Pending {
 impl Link {
     /// Spawns the link's task, which ends when the link is dropped or this node stops.
     pub(super) fn open(handle: &ReplicaHandle, peer: PeerId) -> Link {
-        let (calls, handed_over) = mpsc::unbounded_channel();
-        handle.spawn(run(handle.swarm().clone(), peer, handed_over));
-        let window = Memory::new(WINDOW_BYTES, 0);
-        Link { calls, own: Share::of(&window), window, turns: Mutex::default() }
+        let (calls, queued) = mpsc::unbounded_channel();
+        handle.spawn(run(handle.swarm().clone(), peer, queued));
+        let memory = Memory::new(MEMORY_BYTES, 0);
+        Link { calls, own: Share::of(&memory), memory, turns: Mutex::default() }
     }
 
-    /// Waits until the client of the running request may send another query. The node's own queries
-    /// need no turn.
+    /// Waits until the client of the current request has a free turn, and returns the turn. Returns
+    /// `None` for the node's own queries and for clients without limits, which need no turn.
     ///
     /// # Errors
-    /// `overloaded` if no turn is free by the deadline; `rate_limited`.
+    /// `overloaded` if no turn is free by the deadline, and `rate_limited` if the client has used
+    /// too much CPU time.
     pub(super) async fn await_turn(
         &self,
         deadline: Instant,
@@ -107,6 +118,7 @@ impl Link {
         Ok(turn.map_err(|_| busy())?.ok())
     }
 
+    /// Returns the semaphore with a client's turns, and creates it if necessary.
     fn turns_of(&self, account: (IpNet, Budget)) -> Arc<Semaphore> {
         let mut turns = lock(&self.turns);
         if turns.len() == turns.capacity() {
@@ -123,8 +135,9 @@ impl Link {
     /// call keeps its `turn` until it is answered. The receiver fails if the answer is lost.
     ///
     /// # Errors
-    /// `overloaded` if the client's calls fill its share of the window; `body_too_large`.
-    pub(super) fn hand_over(
+    /// `overloaded` if the client's calls fill its share of the link's memory, and `body_too_large`
+    /// if the call does not fit into a network request.
+    pub(super) fn enqueue(
         &self,
         method: &str,
         params: Vec<u8>,
@@ -141,7 +154,9 @@ impl Link {
         let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
         let share = payer
             .client()
-            .map_or_else(|| self.own.clone(), |client| client.memory.within(&self.window));
+            .map_or_else(|| self.own.clone(), |client| client.memory.within(&self.memory));
+        // Express the client's unanswered work as a number of short calls. An overloaded replica
+        // serves the clients with the lowest load first.
         let load =
             u32::try_from(share.held().div_ceil(CALL_BYTES).saturating_add(1)).unwrap_or(u32::MAX);
         let (client, viewer) = (payer.widest_party(), context::viewer());
@@ -161,22 +176,23 @@ impl Link {
     }
 }
 
-/// The calls of a link.
+/// The unanswered calls of a link.
 struct Calls {
     unsent: Queue<(Call, Pending)>,
     sent: HashMap<u64, Pending>,
     /// The counter for call ids. It starts at a random value, so that answers to calls from before
     /// a restart of this node match no new call.
     next_id: u64,
+    /// When to check `sent` for overdue calls again.
     next_sweep: Instant,
 }
 
-/// The link's task. It sends the queued calls to `peer`, and keeps a request open while any call
-/// awaits its answer. It ends when the link is dropped.
+/// Runs the link's task until the link is dropped. Sends the queued calls to `peer`, and keeps a
+/// request open while any call awaits its answer.
 async fn run(
     swarm: SwarmHandle,
     peer: PeerId,
-    mut handed_over: mpsc::UnboundedReceiver<(Call, Pending)>,
+    mut queued: mpsc::UnboundedReceiver<(Call, Pending)>,
 ) {
     let next_id = getrandom::u64().unwrap_or_default();
     let mut calls =
@@ -192,7 +208,7 @@ async fn run(
             requests.push(swarm.request_when_free(peer, body, BUSY_LIMIT, REQUEST_LIMIT));
         }
         tokio::select! {
-            count = handed_over.recv_many(&mut new, CALLS_MAX) => {
+            count = queued.recv_many(&mut new, CALLS_MAX) => {
                 if count == 0 {
                     return;
                 }

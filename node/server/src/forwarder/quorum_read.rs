@@ -1,5 +1,5 @@
-//! A quorum read: combines the answers of several replicas of a shard, so that a single faulty
-//! replica cannot decide the result by returning an error or outdated data.
+//! Combines the answers of several replicas of a shard to one forwarded call, so that a single
+//! faulty replica cannot decide the result by returning an error or outdated data.
 
 use smt_api::error::{ErrorKind, RpcError};
 
@@ -45,6 +45,7 @@ impl<T> QuorumRead<T> {
             || self.errors.last().is_some_and(|last| self.count(last.kind) >= self.one_honest)
     }
 
+    /// Returns whether the required number of valid answers has arrived.
     pub(crate) fn has_enough(&self) -> bool {
         self.valid.len() >= if self.enough == Enough::Any { 1 } else { self.one_honest }
     }
@@ -65,6 +66,7 @@ impl<T> QuorumRead<T> {
         self.valid.into_iter().max_by_key(rank).ok_or_else(|| error.unwrap_or_else(silent))
     }
 
+    /// Returns how many of the collected errors are of this kind.
     fn count(&self, kind: ErrorKind) -> usize {
         self.errors.iter().filter(|error| error.kind == kind).count()
     }

@@ -1,8 +1,12 @@
 //! Processes a JSON-RPC request, from the bytes of its body to the bytes of the reply.
 //!
-//! A request is one call or a batch of calls. Each call has a price, which counts against the
-//! client's rate limit. The memory of the request and of the reply counts against the client too: a
-//! *charge* reserves it for as long as the node keeps them.
+//! The HTTP server and the WebSocket connections pass their requests here. A request is one call or
+//! a JSON-RPC batch of calls. Most calls go on to the *back end*, the node's services. The method
+//! table in `smt-api` has a `MethodRow` for each method, with its name, price and permission.
+//!
+//! Two limits protect the node. Each call's price counts against the client's rate limit. The
+//! request and the reply count against the client's memory limit: a `Charge` reserves their memory
+//! until it is dropped.
 //!
 //! A *will* is an operation that a WebSocket client has deposited, for the node to submit when the
 //! connection ends.
@@ -40,11 +44,12 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
-/// Maximum length of an id in bytes.
+/// The maximum length of a call's JSON-RPC id, in bytes.
 const ID_BYTES_MAX: usize = 256;
 
-/// How long the wills of a connection are retried, and the pause between two tries.
-const WILL_PATIENCE: Duration = Duration::from_secs(10);
+/// How long the node keeps trying to submit the wills of a closed connection.
+const WILL_TIMEOUT: Duration = Duration::from_secs(10);
+/// The pause between two attempts to submit a will.
 const WILL_PAUSE: Duration = Duration::from_millis(250);
 
 /// A type-erased back end, so that the server is compiled once and not for each back end.
@@ -56,22 +61,30 @@ trait Handler: Send + Sync {
         row: &'static MethodRow,
         params: &str,
     ) -> Result<Work<'a, String>, RpcError>;
+    /// Starts a subscription that sends its events to `sink`.
     fn subscribe<'a>(
         &'a self,
         request: Subscribe,
         sink: EventSink,
     ) -> BoxFuture<'a, Result<(), RpcError>>;
+    /// Submits a signed operation, and waits for its outcome.
     fn submit(&self, operation: HexBytes) -> Work<'_, schema::OperationResult>;
+    /// Returns whether the node is alive and ready.
     fn health(&self) -> Health;
+    /// Returns the network's identity, the node's identity and the time, against which logins and
+    /// wills are checked.
     fn realm(&self) -> Realm;
+    /// Returns the text of `/metrics`, including the endpoint's own counters in `traffic`.
     fn metrics(&self, traffic: TrafficSample) -> BoxFuture<'_, String>;
 }
 
 /// The remaining work of a call.
 type Work<'a, T> = BoxFuture<'a, Result<T, RpcError>>;
 
+/// Adapts a concrete back end to `Handler`.
 struct Erased<B>(Arc<B>);
 
+/// Implements `Handler`, with one match arm for each back-end method in the method table.
 macro_rules! handler {
     (
         backend {
@@ -147,29 +160,31 @@ impl AsRef<[u8]> for Reply {
 /// The result of a request.
 #[derive(Default)]
 pub(crate) struct Answer {
-    /// The reply; none if there were only notifications.
+    /// The reply, or `None` if all calls were notifications (calls without an id).
     pub(crate) reply: Option<Reply>,
     /// Subscriptions to start after the reply.
     pub(crate) starts: Vec<Start>,
 }
 
 impl Answer {
-    /// The answer to a request that has no valid calls.
+    /// Creates the answer to a request that has no valid calls.
     pub(crate) fn failed(error: &RpcError) -> Answer {
-        Answer { reply: Some(short(failure(error))), starts: Vec::new() }
+        Answer { reply: Some(uncharged_reply(failure(error))), starts: Vec::new() }
     }
 }
 
 /// A call's result as JSON, and the subscription to start if the call has created one.
-type Done = (String, Option<Start>);
+type CallResult = (String, Option<Start>);
 
-/// A running call. It owns its decoded parameters and does not borrow the request.
-struct Begun<'a> {
+/// A call that is ready to run, or has been refused. It owns its decoded parameters and does not
+/// borrow the request.
+struct PreparedCall<'a> {
     /// The id as written; none for a notification.
     id: Option<String>,
     /// The method's row in the method table, or `None` if the call names no known method.
     row: Option<&'static MethodRow>,
-    work: Result<Work<'a, Done>, RpcError>,
+    /// The future that runs the call, or the reason why the call was refused.
+    work: Result<Work<'a, CallResult>, RpcError>,
 }
 
 /// Processes the requests of one endpoint.
@@ -177,6 +192,7 @@ pub(crate) struct Dispatcher {
     handler: Box<dyn Handler>,
     pub(crate) config: RpcConfig,
     pub(crate) clients: Arc<Clients>,
+    /// Counts calls and errors for the metrics.
     pub(crate) traffic: Traffic,
     /// The number of open calls on all WebSockets together.
     pub(crate) socket_calls: AtomicUsize,
@@ -236,13 +252,13 @@ impl Dispatcher {
                 .sum(),
         );
         // Calls start in order, so that payments of one payer stay in seq order.
-        let calls: Vec<Begun<'_>> =
+        let calls: Vec<PreparedCall<'_>> =
             calls.into_iter().map(|call| self.begin(call, caller)).collect();
         drop(body);
         let mut answer = if is_batch {
-            self.batch(calls, caller).await
+            self.run_batch(calls, caller).await
         } else {
-            self.single(calls, caller).await
+            self.run_single(calls, caller).await
         };
         if let Some(reply) = &mut answer.reply {
             for_calls.shrink(reply.text.len());
@@ -251,12 +267,13 @@ impl Dispatcher {
         answer
     }
 
-    /// Refuses a whole request. If it is a single call, the error has its id.
+    /// Refuses a whole request. If the request is a single `call`, the reply carries that call's
+    /// id.
     fn refuse(&self, call: Option<&Call<'_>>, error: &RpcError) -> Answer {
         self.traffic.failed(error.kind);
         let id = call.and_then(|call| call.id).map(RawValue::get).filter(|id| id_allowed(id));
         Answer {
-            reply: Some(short(envelope(id.unwrap_or("null"), Err(error.clone())))),
+            reply: Some(uncharged_reply(envelope(id.unwrap_or("null"), Err(error.clone())))),
             starts: Vec::new(),
         }
     }
@@ -264,40 +281,48 @@ impl Dispatcher {
     /// Parses a request into its calls. A request that is rejected as a whole costs the client as
     /// much as one call.
     fn parse<'a>(&self, body: &'a [u8], caller: Caller<'_>) -> Result<Request<'a>, RpcError> {
-        let free = |error: RpcError| caller.client.pay(1).err().unwrap_or(error);
+        let pay_and_refuse = |error: RpcError| caller.client.pay(1).err().unwrap_or(error);
         let max = self.config.request_bytes_max;
         if body.len() > max {
-            return Err(free(body_too_large(body.len(), max)));
+            return Err(pay_and_refuse(body_too_large(body.len(), max)));
         }
         let max = self.config.batch_calls_max;
-        let request = request::parse(body, max).map_err(|error| free(malformed(&error)))?;
+        let request =
+            request::parse(body, max).map_err(|error| pay_and_refuse(malformed(&error)))?;
         if let Request::Many { count, .. } = &request {
             if *count == 0 {
-                return Err(free(RpcError::new(ErrorKind::InvalidRequest, "the batch is empty")));
+                return Err(pay_and_refuse(RpcError::new(
+                    ErrorKind::InvalidRequest,
+                    "the batch is empty",
+                )));
             }
             if *count > max {
                 let text = format!("the batch has {count} calls; at most {max} are allowed");
-                return Err(free(RpcError::new(ErrorKind::BatchTooLarge, text).with("max", max)));
+                return Err(pay_and_refuse(
+                    RpcError::new(ErrorKind::BatchTooLarge, text).with("max", max),
+                ));
             }
         }
         Ok(request)
     }
 
-    async fn single(&self, calls: Vec<Begun<'_>>, caller: Caller<'_>) -> Answer {
+    /// Runs a request that is not a batch. `calls` has exactly one element.
+    async fn run_single(&self, calls: Vec<PreparedCall<'_>>, caller: Caller<'_>) -> Answer {
         let mut answer = Answer::default();
         for call in calls {
-            let (reply, start) = self.end(call, caller).await;
+            let (reply, start) = self.finish(call, caller).await;
             answer.reply = reply;
             answer.starts.extend(start);
         }
         answer
     }
 
-    /// Runs the calls of a batch concurrently.
-    async fn batch(&self, calls: Vec<Begun<'_>>, caller: Caller<'_>) -> Answer {
+    /// Runs the calls of a batch concurrently, and joins their replies into a JSON array. A reply
+    /// that would make the array too long is replaced by an error.
+    async fn run_batch(&self, calls: Vec<PreparedCall<'_>>, caller: Caller<'_>) -> Answer {
         let outcomes = join_all(calls.into_iter().map(|call| async move {
             let id = call.id.clone();
-            (id, self.end(call, caller).await)
+            (id, self.finish(call, caller).await)
         }))
         .await;
         let (mut text, mut charges, mut starts) = (String::from("["), Vec::new(), Vec::new());
@@ -305,7 +330,7 @@ impl Dispatcher {
             starts.extend(start);
             let (Some(id), Some(mut reply)) = (id, reply) else { continue };
             if text.len().saturating_add(reply.text.len()) >= self.config.response_bytes_max {
-                reply = short(envelope(&id, Err(self.response_too_large())));
+                reply = uncharged_reply(envelope(&id, Err(self.response_too_large())));
             }
             if text.len() > 1 {
                 text.push(',');
@@ -318,23 +343,25 @@ impl Dispatcher {
         Answer { reply: (text.len() > 2).then_some(Reply { text, charges }), starts }
     }
 
-    /// Decodes a call and checks whether it is permitted.
-    fn begin<'a>(&'a self, call: Option<Call<'_>>, caller: Caller<'a>) -> Begun<'a> {
+    /// Validates a call's JSON-RPC fields, and prepares the call to run. `call` is `None` if the
+    /// client has sent something other than a JSON object. Invalid calls also count against the
+    /// rate limit.
+    fn begin<'a>(&'a self, call: Option<Call<'_>>, caller: Caller<'a>) -> PreparedCall<'a> {
         let invalid = |text: &str| RpcError::new(ErrorKind::InvalidRequest, text);
         let refuse = |id: Option<String>, text: &str| {
             let error = caller.client.pay(1).err().unwrap_or(invalid(text));
-            Begun { id, row: None, work: Err(error) }
+            PreparedCall { id, row: None, work: Err(error) }
         };
-        let nameless = Some("null".to_owned());
+        let null_id = Some("null".to_owned());
         let Some(Call { jsonrpc, id, method, params, login }) = call else {
             return refuse(
-                nameless,
+                null_id,
                 "a request must be an object with jsonrpc, id, method and params",
             );
         };
         let id = id.map(RawValue::get);
         if id.is_some_and(|id| !id_allowed(id)) {
-            return refuse(nameless, "id must be a string, a number or null, of at most 256 bytes");
+            return refuse(null_id, "id must be a string, a number or null, of at most 256 bytes");
         }
         let id = id.map(ToOwned::to_owned);
         if request::string(jsonrpc).as_deref() != Some("2.0") {
@@ -348,7 +375,7 @@ impl Dispatcher {
             Some(row) => self.prepare(row, params.map_or("{}", RawValue::get), login, caller),
             None => caller.client.pay(1).and(Err(unknown_method(&method))),
         };
-        Begun { id, row, work }
+        PreparedCall { id, row, work }
     }
 
     /// Charges a call's price, checks its permission and its login, and returns the future that
@@ -359,7 +386,7 @@ impl Dispatcher {
         params: &str,
         login: Option<&RawValue>,
         caller: Caller<'a>,
-    ) -> Result<Work<'a, Done>, RpcError> {
+    ) -> Result<Work<'a, CallResult>, RpcError> {
         self.traffic.called(row);
         if !caller.client.is_free {
             caller.client.pay(row.cost_of(params))?;
@@ -367,7 +394,7 @@ impl Dispatcher {
         if row.permission == Permission::Admin && !caller.admin {
             return Err(unauthorized(row.name));
         }
-        let viewer = login.map(|login| self.verify(login, caller)).transpose()?;
+        let viewer = login.map(|login| self.verify_login(login, caller)).transpose()?;
         // This is the default deadline. A method that has a `timeout_ms` parameter replaces it.
         let deadline = Some(after(Duration::from_millis(schema::TIMEOUT_MS_DEFAULT.into())));
         let context = Context { viewer, payer: caller.client.paying(Budget::Calls), deadline };
@@ -395,14 +422,16 @@ impl Dispatcher {
         }))
     }
 
-    fn verify(&self, login: &RawValue, caller: Caller<'_>) -> Result<Address, RpcError> {
+    /// Verifies the `login` field of a call, and returns the address of the key that signed it.
+    fn verify_login(&self, login: &RawValue, caller: Caller<'_>) -> Result<Address, RpcError> {
         let text = request::string(Some(login))
             .ok_or_else(|| RpcError::new(ErrorKind::BadLogin, "login must be a string"))?;
         login::verify(&text, &self.handler.realm(), &self.config.allowed_hosts, caller.local)
     }
 
-    /// Submits the wills of a connection that has ended. The client paid their price when it set
-    /// them, but they still count against its other limits.
+    /// Submits the wills of a connection that has ended. The client paid the fixed price of a call
+    /// when it deposited each will. The CPU time and memory for submitting them are still charged
+    /// to the client.
     pub(super) async fn submit_wills(&self, wills: &Wills, client: &Client) {
         let wills = wills.take();
         let all = wills
@@ -410,11 +439,12 @@ impl Dispatcher {
             .map(|(operation, _)| self.submit_with_retries(operation))
             .collect::<Vec<_>>();
         let context = Context { viewer: None, payer: client.paying(Budget::Calls), deadline: None };
-        if tokio::time::timeout(WILL_PATIENCE, context.scope(join_all(all))).await.is_err() {
+        if tokio::time::timeout(WILL_TIMEOUT, context.scope(join_all(all))).await.is_err() {
             tracing::debug!("a will has not run in time");
         }
     }
 
+    /// Submits a will until it succeeds or fails permanently. The caller enforces the time limit.
     async fn submit_with_retries(&self, operation: &HexBytes) {
         while self.handler.submit(operation.clone()).await.is_err_and(|error| error.retryable) {
             tokio::time::sleep(WILL_PAUSE).await;
@@ -426,7 +456,11 @@ impl Dispatcher {
     ///
     /// The memory reserved for the call covers a short reply. A long reply is charged separately,
     /// whether it is a result or an error.
-    async fn end(&self, call: Begun<'_>, caller: Caller<'_>) -> (Option<Reply>, Option<Start>) {
+    async fn finish(
+        &self,
+        call: PreparedCall<'_>,
+        caller: Caller<'_>,
+    ) -> (Option<Reply>, Option<Start>) {
         let outcome = match call.work {
             Ok(work) => work.await,
             Err(error) => Err(error),
@@ -448,6 +482,8 @@ impl Dispatcher {
             Ok(charge) => {
                 return (Some(Reply { text, charges: charge.into_iter().collect() }), start);
             }
+            // There is no memory for the reply. A write has already run, so its error must not
+            // suggest that the call was refused.
             Err(error) => match call.row.filter(|row| row.permission == Permission::Write) {
                 Some(row) => unknown_outcome(
                     row,
@@ -457,16 +493,18 @@ impl Dispatcher {
             },
         };
         self.traffic.failed(error.kind);
-        (Some(short(envelope(&id, Err(error)))), None)
+        (Some(uncharged_reply(envelope(&id, Err(error)))), None)
     }
 
-    /// Handles methods of the connection itself, and passes all others to the back end.
+    /// Decodes a call's parameters, and returns the future that produces its result. The endpoint
+    /// itself handles discovery, subscriptions, login challenges, wills and the log level. All
+    /// other methods go to the back end.
     fn route<'a>(
         &'a self,
         row: &'static MethodRow,
         params: &str,
         caller: Caller<'a>,
-    ) -> Result<Work<'a, Done>, RpcError> {
+    ) -> Result<Work<'a, CallResult>, RpcError> {
         let now = |result: String| Ok(futures::future::ready(Ok((result, None))).boxed());
         match row.name {
             Discover::NAME => {
@@ -526,6 +564,7 @@ impl Dispatcher {
         }
     }
 
+    /// Returns the error that replaces a reply which exceeds the configured size limit.
     fn response_too_large(&self) -> RpcError {
         let max = self.config.response_bytes_max;
         RpcError::new(
@@ -536,12 +575,13 @@ impl Dispatcher {
     }
 }
 
-/// Whether an id is valid: a string, a number or null.
+/// Returns whether `id`, which is JSON text, is a string, a number or null, and is not too long.
 fn id_allowed(id: &str) -> bool {
     id.len() <= ID_BYTES_MAX
         && (id == "null" || id.starts_with(|first: char| "\"-0123456789".contains(first)))
 }
 
+/// Returns the error for a method name that the endpoint does not know.
 pub(super) fn unknown_method(name: &str) -> RpcError {
     RpcError::new(
         ErrorKind::UnknownMethod,
@@ -555,6 +595,7 @@ fn unknown_outcome(row: &MethodRow, text: String) -> RpcError {
     RpcError::new(ErrorKind::Timeout, text).retryable(row.name != CallFaucet::NAME)
 }
 
+/// Returns the error for an admin method that was called without a valid admin token.
 fn unauthorized(method: &str) -> RpcError {
     let text = format!(
         "{method} needs the token in admin.toml of the node's state directory, in the HTTP header \
@@ -563,6 +604,7 @@ fn unauthorized(method: &str) -> RpcError {
     RpcError::new(ErrorKind::Unauthorized, text)
 }
 
+/// Returns the error for a method that needs a WebSocket, but was called over plain HTTP.
 fn websocket_only() -> RpcError {
     RpcError::new(
         ErrorKind::NotAvailable,
@@ -570,6 +612,7 @@ fn websocket_only() -> RpcError {
     )
 }
 
+/// Returns the error for an oversized request, of which `got` bytes have been read.
 pub(crate) fn body_too_large(got: usize, max: usize) -> RpcError {
     RpcError::new(
         ErrorKind::BodyTooLarge,
@@ -582,13 +625,14 @@ fn malformed(error: &serde_json::Error) -> RpcError {
     RpcError::new(ErrorKind::MalformedJson, format!("the request is not JSON: {error}"))
 }
 
+/// Serialises a method's result as JSON.
 fn encode<R: Serialize>(reply: &R) -> Result<String, RpcError> {
     serde_json::to_string(reply).map_err(|error| {
         RpcError::new(ErrorKind::Internal, format!("cannot encode the reply: {error}"))
     })
 }
 
-/// A JSON-RPC reply with a result that is already JSON.
+/// Builds a JSON-RPC response object. `id` and the result are already JSON text.
 fn envelope(id: &str, outcome: Result<String, RpcError>) -> String {
     let (name, value) = match outcome {
         Ok(result) => ("result", result),
@@ -598,11 +642,11 @@ fn envelope(id: &str, outcome: Result<String, RpcError>) -> String {
 }
 
 /// Wraps a short text as a reply for which no memory is charged.
-fn short(text: String) -> Reply {
+fn uncharged_reply(text: String) -> Reply {
     Reply { text, charges: Vec::new() }
 }
 
-/// The reply to a request that has no valid calls.
+/// Returns the text of an error reply with a null id, for a request that has no valid calls.
 pub(crate) fn failure(error: &RpcError) -> String {
     envelope("null", Err(error.clone()))
 }

@@ -1,9 +1,11 @@
 //! Turns the bytes of a WebSocket into messages and back (RFC 6455, section 5).
 //!
 //! The WebSocket library is used only to parse and write frame headers. Its own reader allocates
-//! the announced length of a message unconditionally, and its buffers never shrink, so an attacker
-//! could tie up megabytes on each of 10,000 connections. Here a message is charged to its
-//! connection before it is stored, and an idle connection has no buffer.
+//! the announced length of a message unconditionally, and its buffers never shrink. So an attacker
+//! could tie up megabytes on each of 10,000 connections.
+//!
+//! This decoder instead reserves memory from the client's limit (a `Share`) as the bytes arrive.
+//! The reservation (a `Charge`) stays with the message. An idle connection has no buffer.
 
 use smt_api::error::RpcError;
 use smt_api::memory::{Charge, Share};
@@ -13,10 +15,10 @@ pub(super) use tokio_tungstenite::tungstenite::protocol::frame::coding::{
     CloseCode, Control, Data, OpCode,
 };
 
-/// Longest payload of a control frame.
+/// The maximum payload length of a control frame, in bytes.
 const CONTROL_BYTES_MAX: usize = 125;
 
-/// A text or binary message, or why there was no memory for it.
+/// A text or binary message with its memory reservation, or the error if the reservation failed.
 type Message = Result<(Vec<u8>, Charge), RpcError>;
 
 /// What a client has sent.
@@ -30,10 +32,12 @@ pub(super) enum Received {
 /// The reading half of a WebSocket.
 pub(super) struct Decoder {
     memory: Share,
+    /// The maximum length of a message.
     bytes_max: usize,
     input: Vec<u8>,
     /// The number of bytes at the start of `input` that have been decoded.
     consumed: usize,
+    /// The frame whose payload has not fully arrived yet, if any.
     frame: Option<Frame>,
     /// The partly received message, and the total announced length of its frames so far.
     message: Option<(Message, usize)>,
@@ -45,6 +49,7 @@ struct Frame {
     is_final: bool,
     /// The frame's masking key, rotated so that its first byte applies to the next payload byte.
     mask: [u8; 4],
+    /// The number of payload bytes that have not been decoded yet.
     missing: usize,
 }
 
@@ -63,12 +68,12 @@ impl Decoder {
         self.frame.as_ref().map_or(0, |frame| frame.missing)
     }
 
-    /// Whether a message has begun and not ended.
+    /// Returns whether a message has been partly received.
     pub(super) fn is_within_message(&self) -> bool {
         self.message.is_some()
     }
 
-    /// The next message; `None` if more bytes are needed.
+    /// Decodes the next message, ping or pong. Returns `None` if more bytes are needed.
     ///
     /// # Errors
     /// The code with which to close the connection.
@@ -82,6 +87,9 @@ impl Decoder {
             }
             let (rest, mut control) =
                 (self.input.get(self.consumed..).unwrap_or_default(), Vec::new());
+            // Choose the bytes to consume and their destination. A control frame is consumed only
+            // once it is complete. Data is appended to the message as it arrives, or discarded if
+            // the message has no memory.
             let (part, to) = match (frame.opcode, rest.get(..frame.missing), &mut self.message) {
                 (OpCode::Control(_), all, _) => (all.unwrap_or_default(), Some(&mut control)),
                 (_, all, Some((Ok((bytes, _)), _))) => (all.unwrap_or(rest), Some(bytes)),
@@ -99,6 +107,7 @@ impl Decoder {
             return match frame.opcode {
                 OpCode::Control(Control::Ping) => Ok(Some(Received::Ping(control))),
                 OpCode::Control(Control::Pong) => Ok(Some(Received::Pong)),
+                // This is a close frame. Its payload must be empty or begin with a two-byte code.
                 OpCode::Control(_) if control.len() == 1 => Err(CloseCode::Protocol),
                 OpCode::Control(_) => Err(CloseCode::Normal),
                 OpCode::Data(_) if frame.is_final => {
@@ -107,6 +116,7 @@ impl Decoder {
                 OpCode::Data(_) => continue,
             };
         }
+        // Free the decoded bytes while waiting for more input.
         self.input =
             self.input.get(std::mem::take(&mut self.consumed)..).unwrap_or_default().to_vec();
         Ok(None)
@@ -148,8 +158,8 @@ impl Decoder {
         Ok(Some(Frame { opcode, is_final, mask, missing }))
     }
 
-    /// Adds a frame's announced length to the message, and checks the size limit. No memory is
-    /// reserved yet, because sending a header costs an attacker nothing.
+    /// Adds a frame's announced length to the message's length, and checks the size limit. No
+    /// memory is reserved yet, or an attacker could tie up memory by sending only headers.
     fn announce(&mut self, more: usize) -> Result<(), CloseCode> {
         let (begun, length) = self.message.take().unzip();
         let length = length.unwrap_or(0).saturating_add(more);

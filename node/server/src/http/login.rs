@@ -3,6 +3,10 @@
 //!
 //! A session would not survive a reconnect or a load balancer, would allow only one key per
 //! connection, and would need a bound on its memory.
+//!
+//! Logins are checked against a `Realm`, which has the network's genesis hash, this node's identity
+//! and the current time. It also tells whether the network is *closed*, which means that only an
+//! object's owner can see the object's state.
 
 use smt_api::backend::Realm;
 use smt_api::error::{ErrorKind, RpcError};
@@ -26,6 +30,8 @@ const SKEW_US: u64 = 60_000_000;
 /// signature takes longer than serving a cached read.
 static SIGNED: LazyLock<Cache<bool>> = LazyLock::new(|| Cache::new(16_384));
 
+/// Serves `smt_getChallenge`. A challenge names the network, this node and an expiry time, so the
+/// node can check it later without having stored it.
 pub(super) fn challenge(realm: &Realm) -> LoginChallenge {
     let expires_us = realm.time_us.saturating_add(VALID_US);
     let challenge = Challenge { genesis: realm.genesis_hash.0, node: realm.node, expires_us };
@@ -53,9 +59,9 @@ pub(super) fn verify(
     }
     let host = String::from_utf8_lossy(&login.host);
     let is_named = names.iter().any(|name| name.eq_ignore_ascii_case(&host));
-    // The login must name this endpoint's host. Otherwise a malicious endpoint could take a login
-    // that a client sent to it, and use it here. An open network skips this check, because all its
-    // data is public anyway. So its endpoints need not know their public addresses.
+    // The login must name this endpoint's host. Otherwise a malicious endpoint could reuse its own
+    // clients' logins here. A network that is not closed skips this check, because all its data is
+    // public anyway. So its endpoints need not know their public addresses.
     if realm.is_closed && !is_named && !is_own(&host, local) {
         return Err(bad(format!(
             "the login was signed for the host {host:?}. If that is this endpoint, its operator \

@@ -1,13 +1,14 @@
 //! Decides which web pages may use the endpoint: pages that it serves itself, and pages of
 //! configured origins. On development networks, all pages served from this machine may use it too.
 //!
-//! A browser lets any page send requests to loopback. Two headers reveal such requests, because
-//! pages cannot choose them. `Origin` is sent with each cross-origin POST and each WebSocket.
-//! `Host` contains the attacker's host name if that name was re-bound to a local address (DNS
-//! rebinding).
+//! A browser lets any page send requests to loopback, so a malicious site could reach a node on its
+//! visitor's machine. Two headers reveal such requests, because pages cannot choose them. `Origin`
+//! is sent with each cross-origin POST and each WebSocket. `Host` contains the attacker's host name
+//! if that name was re-bound to a local address (DNS rebinding).
 //!
-//! Pages of configured origins may call the endpoint and read the answers (CORS). They cannot use
-//! `admin_*` methods, because the header that carries the token is not allowed.
+//! Pages of configured origins can call the endpoint and read the answers (CORS). They cannot use
+//! `admin_*` methods, because the preflight response does not allow the `Authorization` header,
+//! which carries the admin token.
 
 use axum::http::{HeaderMap, HeaderValue, header};
 use std::net::IpAddr;
@@ -30,7 +31,8 @@ pub(crate) const PREFLIGHT: [(header::HeaderName, HeaderValue); 3] = [
 /// them through the browser of a visitor in the local network.
 const PUBLIC_PATHS: [&str; 3] = ["/", "/ws", "/openrpc.json"];
 
-/// Checks `Host` and `Origin`. Returns the origin if a web page calls.
+/// Checks that a request's `Host` and `Origin` headers are allowed. Returns the `Origin` header, if
+/// any, for the CORS headers of the response.
 ///
 /// # Errors
 /// `forbidden`, with the header and its value.
@@ -65,12 +67,12 @@ pub fn check(
         let is_listed =
             config.allowed_origins.iter().any(|allowed| allowed.eq_ignore_ascii_case(origin));
         let is_own = host.is_some_and(|host| {
-            place(origin).is_some_and(|place| place.eq_ignore_ascii_case(host))
+            authority(origin).is_some_and(|authority| authority.eq_ignore_ascii_case(host))
         });
-        let is_near = config.local_pages && is_local(origin);
+        let is_local_page = config.local_pages && is_local(origin);
         let is_public = PUBLIC_PATHS.contains(&path)
             && config.allowed_origins.iter().any(|allowed| allowed == "*");
-        if !(is_listed || is_public || is_own || is_near) {
+        if !(is_listed || is_public || is_own || is_local_page) {
             return Err(RpcError::new(
                 ErrorKind::Forbidden,
                 format!(
@@ -84,22 +86,22 @@ pub fn check(
 }
 
 /// Returns the host and port of an origin, in the form that the `Host` header uses.
-fn place(origin: &str) -> Option<&str> {
+fn authority(origin: &str) -> Option<&str> {
     origin.strip_prefix("http://").or_else(|| origin.strip_prefix("https://"))
 }
 
-/// Whether a page comes from this machine. Names that end in `.localhost` count too, because
-/// browsers resolve them to loopback (RFC 6761). The command `object dev` gives each object such a
-/// name.
+/// Returns whether a page comes from this machine. Names that end in `.localhost` count too,
+/// because browsers resolve them to loopback (RFC 6761). The command `object dev` gives each object
+/// such a name.
 fn is_local(origin: &str) -> bool {
-    let name = place(origin).map(|place| without_port(place).to_ascii_lowercase());
+    let name = authority(origin).map(|authority| without_port(authority).to_ascii_lowercase());
     name.is_some_and(|name| {
         name.ends_with(".localhost") || ["localhost", "127.0.0.1", "[::1]"].contains(&&*name)
     })
 }
 
-/// Whether the endpoint serves requests for `host`. IP addresses are always accepted, because DNS
-/// rebinding cannot affect them. A name must be `localhost` or in `allowed`.
+/// Returns whether the endpoint serves requests for `host`. IP addresses are always accepted,
+/// because DNS rebinding cannot affect them. A name must be `localhost` or in `allowed`.
 fn host_allowed(host: &str, allowed: &[String]) -> bool {
     let name = without_port(host);
     let bare = name.strip_prefix('[').and_then(|inner| inner.strip_suffix(']')).unwrap_or(name);

@@ -1,4 +1,5 @@
-//! The explorer, which every node serves at `GET /`. It uses the same API as all other clients.
+//! Serves the files of the explorer, the web app that every node offers at `GET /`. The explorer
+//! uses the same API as all other clients.
 //!
 //! Its sources are in `node/explorer`, and `npm run build` there builds the files that are embedded
 //! here.
@@ -17,7 +18,7 @@ const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; 
                       font-src data:; img-src data:; connect-src 'self' http: https: ws: wss:; \
                       base-uri 'none'; form-action 'none'";
 
-/// The name of the page itself.
+/// The file name of the explorer's HTML page.
 pub const INDEX: &str = "index.html";
 
 /// A file of the explorer.
@@ -27,23 +28,24 @@ pub struct File {
     pub name: &'static str,
     /// Its content.
     pub bytes: &'static [u8],
-    kind: &'static str,
+    content_type: &'static str,
     /// The file's ETag and gzipped content, computed on the first request.
     prepared: OnceLock<(String, Vec<u8>)>,
 }
 
+/// Creates a `File` whose content is compiled into the program.
 macro_rules! embed {
-    ($name:expr, $kind:literal, $path:literal) => {
+    ($name:expr, $content_type:literal, $path:literal) => {
         File {
             name: $name,
             bytes: include_bytes!(concat!(env!("CARGO_MANIFEST_DIR"), "/", $path)),
-            kind: $kind,
+            content_type: $content_type,
             prepared: OnceLock::new(),
         }
     };
 }
 
-/// All files, and the client library for other pages.
+/// The explorer's files, and the JavaScript client library for other web pages to import.
 pub static FILES: [File; 6] = [
     embed!(INDEX, "text/html; charset=utf-8", "../explorer/src/index.html"),
     embed!("explorer.css", "text/css", "../explorer/dist/explorer.css"),
@@ -55,10 +57,12 @@ pub static FILES: [File; 6] = [
 
 /// Returns the explorer's page for hosting on a server other than a node.
 ///
-/// Meta tags carry the security policy, the endpoint to call, and the genesis hash to verify
-/// against. The page that a node serves itself has no such hash: the page uses the hash to check
-/// the node, so it must come from elsewhere. If `object` is given, the page shows the workbench of
-/// the command `object dev` for that object.
+/// Meta tags carry the security policy, the endpoint to call, and the genesis hash against which
+/// the page verifies the node's answers. When a node serves the page itself, the hash is omitted,
+/// because a hash that comes from the node cannot be used to check that node.
+///
+/// If `object` is given, the page shows the *workbench*, in which a developer who runs `object dev`
+/// tries out that object.
 #[must_use]
 pub fn standalone_page(
     endpoint: Option<&str>,
@@ -86,10 +90,10 @@ pub fn file(path: &str, request: &HeaderMap) -> Option<Response<Body>> {
         find(if matches!(path, "/" | "/object.html") { INDEX } else { path.strip_prefix('/')? })?;
     let (tag, compressed) = file.prepared.get_or_init(|| prepare(file.bytes));
     let mut response = Response::builder()
-        // The tag is weak, because both encodings share it.
+        // The ETag is weak, because the plain and the gzipped response share it.
         .header(header::ETAG, format!("W/{tag}"))
         .header(header::VARY, "accept-encoding")
-        .header(header::CONTENT_TYPE, file.kind)
+        .header(header::CONTENT_TYPE, file.content_type)
         // `frame-ancestors` works only in a header, not in a meta tag, so it is not part of
         // `POLICY`.
         .header(header::CONTENT_SECURITY_POLICY, format!("{POLICY}; frame-ancestors 'none'"))
@@ -115,6 +119,7 @@ fn find(name: &str) -> Option<&'static File> {
     FILES.iter().find(|file| file.name == name)
 }
 
+/// Returns the ETag and the gzipped form of a file's content.
 fn prepare(bytes: &[u8]) -> (String, Vec<u8>) {
     let mut compressed = Vec::new();
     GzEncoder::new(bytes, Compression::default())
@@ -123,15 +128,17 @@ fn prepare(bytes: &[u8]) -> (String, Vec<u8>) {
     (format!("\"{}\"", blake3::hash(bytes).to_hex()), compressed)
 }
 
-/// Whether the request comes from Node.js's `fetch`, which asks for gzip without its caller's
-/// knowledge. That `fetch` decompresses the body but keeps `Content-Encoding` and `Content-Length`,
-/// so a proxy that passes its response on would send a file that no browser can read.
+/// Returns whether the request comes from Node.js's `fetch` with its default headers. Such requests
+/// get no gzip, although they ask for it. That `fetch` decompresses the body but keeps
+/// `Content-Encoding` and `Content-Length`, so a proxy built on it would pass on a response that no
+/// browser can read.
 fn is_plain_node_fetch(request: &HeaderMap) -> bool {
     let has =
         |name: header::HeaderName, value: &str| request.get(name).is_some_and(|sent| sent == value);
     has(header::USER_AGENT, "node") && has(header::ACCEPT_ENCODING, "gzip, deflate")
 }
 
+/// Returns whether an `Accept-Encoding` header lists gzip with a weight above zero.
 fn accepts_gzip(encodings: &HeaderValue) -> bool {
     encodings.to_str().unwrap_or_default().split(',').any(|encoding| {
         let (name, weight) = encoding.split_once(';').unwrap_or((encoding, "q=1"));

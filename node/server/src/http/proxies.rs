@@ -1,4 +1,5 @@
-//! Finds out which client is behind a proxy.
+//! Finds the IP address of a client behind a trusted reverse proxy, so that the server can apply
+//! its limits to that client instead of the proxy.
 
 use axum::http::HeaderMap;
 use ipnet::IpNet;
@@ -13,12 +14,12 @@ const FORWARDED_FOR: &str = "x-forwarded-for";
 pub(crate) struct Networks(Vec<IpNet>);
 
 impl Networks {
-    /// Parses addresses and networks. Ignores invalid ones, see [`network`].
+    /// Parses IP addresses and networks, and skips the texts that [`network`] cannot parse.
     pub(crate) fn new(texts: &[String]) -> Networks {
         Networks(texts.iter().filter_map(|text| network(text)).collect())
     }
 
-    /// Whether `ip` is in one of the networks.
+    /// Returns whether `ip` is in one of the networks.
     pub(crate) fn has(&self, ip: IpAddr) -> bool {
         let ip = ip.to_canonical();
         self.0.iter().any(|network| network.contains(&ip))
@@ -31,7 +32,7 @@ impl Networks {
 /// not a proxy is the client's. The client may have forged everything before it. Without the
 /// header, the caller itself is the client.
 ///
-/// Returns `None` if the proxy has forwarded the request, but does not name its client.
+/// Returns `None` if the header is present, but yields no address other than those of `proxies`.
 pub(crate) fn client(proxies: &Networks, caller: IpAddr, headers: &HeaderMap) -> Option<IpAddr> {
     let lines: Vec<&str> = headers
         .get_all(FORWARDED_FOR)

@@ -1,13 +1,15 @@
-//! Decodes the calls of a request. Parameters stay JSON text until their method and thereby their
-//! type is known, so the bytes of a thousand payments are copied only once. Nothing is decoded into
-//! a tree, which could take a hundred times the memory of its text.
+//! Splits the body of a JSON-RPC request into its calls, for the dispatcher.
+//!
+//! A call's parameters stay JSON text until the method, and so their type, is known. That way large
+//! parameters, such as a thousand payments, are copied only once. Nothing is decoded into a
+//! `serde_json::Value`, which could take a hundred times the memory of its text.
 
 use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 use std::fmt;
 
-/// A call as received. If a name appears twice, the last one counts.
+/// The fields of a call, as unvalidated JSON text. If a field appears twice, the last value counts.
 #[derive(Default)]
 pub(crate) struct Call<'a> {
     pub(crate) jsonrpc: Option<&'a RawValue>,
@@ -18,7 +20,7 @@ pub(crate) struct Call<'a> {
     pub(crate) login: Option<&'a RawValue>,
 }
 
-/// The text of a field, if it is a string.
+/// Returns the value of a field if it is a JSON string.
 pub(crate) fn string(field: Option<&RawValue>) -> Option<String> {
     serde_json::from_str(field.filter(|field| field.get().starts_with('"'))?.get()).ok()
 }
@@ -37,7 +39,7 @@ pub(crate) enum Request<'a> {
 /// Decodes a body, with at most `calls_max` calls of a batch.
 ///
 /// # Errors
-/// The body is no JSON.
+/// The body is not valid JSON.
 pub(crate) fn parse(body: &[u8], calls_max: usize) -> Result<Request<'_>, serde_json::Error> {
     // Skip a byte order mark. The body may have one if it comes from a file, as with
     // `curl -d @FILE`.
@@ -76,6 +78,7 @@ macro_rules! scalars {
     };
 }
 
+/// Deserialises a `Request`. The value is the maximum number of calls to keep from a batch.
 struct RequestSeed(usize);
 
 impl<'de> DeserializeSeed<'de> for RequestSeed {
@@ -93,6 +96,7 @@ impl<'de> Visitor<'de> for RequestSeed {
         call(map).map(|call| Request::One(Some(call)))
     }
 
+    /// Reads a batch, keeping calls up to the limit.
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Request<'de>, A::Error> {
         let (mut calls, mut count) = (Vec::new(), 0usize);
         while calls.len() < self.0
@@ -109,9 +113,11 @@ impl<'de> Visitor<'de> for RequestSeed {
     }
 }
 
+/// An element of a batch: a call, or `None` if the element is not a JSON object.
 struct Item<'a>(Option<Call<'a>>);
 
 impl<'de> Deserialize<'de> for Item<'de> {
+    /// Accepts any JSON value, so that one invalid element does not fail the whole batch.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         struct One;
         impl<'de> Visitor<'de> for One {
@@ -131,6 +137,7 @@ impl<'de> Deserialize<'de> for Item<'de> {
     }
 }
 
+/// Collects the fields of a call from a JSON object, and skips unknown fields.
 fn call<'de, A: MapAccess<'de>>(mut map: A) -> Result<Call<'de>, A::Error> {
     let mut call = Call::default();
     while let Some(name) = map.next_key::<String>()? {

@@ -1,8 +1,14 @@
 //! The HTTP server: accepts connections, enforces their limits, and routes requests.
 //!
-//! A *place* is one of the connection slots that a client's address may use. The server uses hyper
-//! directly, and axum only for the body types. The connection limit, the header timeout and
-//! graceful shutdown need our own accept loop, because `axum::serve` offers none of them.
+//! Connections are limited in total and per IP address. A `Place` is a guard that counts one
+//! connection against its address's limit. A trusted reverse proxy is exempt from that limit, and
+//! each of its requests counts as a connection of the client behind it.
+//!
+//! Clients are also *charged*: the CPU time and memory that they use count against their limits. A
+//! `Payer` is the party that is charged for CPU time.
+//!
+//! The server uses hyper directly, and axum only for the body types. `axum::serve` does not offer
+//! the connection limit, header timeout and graceful shutdown that we need.
 
 use super::dispatch::{Caller, Dispatcher, body_too_large, failure};
 use super::proxies::{self, Networks};
@@ -41,9 +47,9 @@ use tokio_util::sync::CancellationToken;
 /// The maximum number of excess connections, which are those beyond the connection limits. Each
 /// gets one response: a health check, or an error that names the limit. At this maximum, a new
 /// excess connection replaces the oldest.
-const LATE_MAX: usize = 32;
+const EXCESS_CONNECTIONS_MAX: usize = 32;
 /// The time limit for a connection that is beyond the limits.
-const LATE_TIMEOUT: Duration = Duration::from_secs(2);
+const EXCESS_TIMEOUT: Duration = Duration::from_secs(2);
 /// Content type of `/metrics`.
 const METRICS_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
@@ -52,8 +58,8 @@ const SCRAPE_COST: u32 = 5;
 
 /// The cost of requesting one of the explorer's files, in units of the rate limit.
 const PAGE_COST: u32 = 5;
-/// The maximum length of a request's head, in bytes. Every connection may use this much memory
-/// without being charged.
+/// The maximum length of a request line with its headers, in bytes. Every connection can use this
+/// much memory without being charged.
 const HEAD_BYTES_MAX: usize = 16 << 10;
 /// An oversized body is still read and discarded, up to this multiple of the size limit. That way
 /// the client receives the error instead of a connection reset.
@@ -90,10 +96,10 @@ pub struct Listener {
     admin: Option<Admin>,
 }
 
-/// Opens a port; 0 for any free one.
+/// Opens a TCP port for an endpoint. Port 0 selects any free port.
 ///
 /// # Errors
-/// [`BindError::PortInUse`] if another process uses it, so that the caller can try the next one.
+/// [`BindError::PortInUse`] if another process uses the port, so that the caller can try another.
 pub fn bind(addr: SocketAddr) -> Result<Listener, BindError> {
     let refused = |source: io::Error| match source.kind() {
         io::ErrorKind::AddrInUse => BindError::PortInUse { ip: addr.ip(), port: addr.port() },
@@ -112,7 +118,7 @@ impl Listener {
         self.addr
     }
 
-    /// Accepts `admin_*` calls with this token. Without one, none are accepted.
+    /// Enables `admin_*` calls that carry the token of `admin`. By default they are all refused.
     #[must_use]
     pub fn with_admin(self, admin: Admin) -> Listener {
         Listener { admin: Some(admin), ..self }
@@ -149,8 +155,11 @@ impl Listener {
 #[derive(Debug)]
 pub struct Server {
     addr: SocketAddr,
+    /// Cancelled to begin a graceful shutdown.
     stop: CancellationToken,
+    /// Cancelled to drop the remaining connections.
     abort: CancellationToken,
+    /// Closes once the accept loop and all connections have dropped their senders.
     ended: mpsc::Receiver<Infallible>,
 }
 
@@ -179,11 +188,14 @@ impl Drop for Server {
     }
 }
 
+/// The state that the accept loop and all connections share.
 struct Shared {
     /// The number of connections.
     open: AtomicUsize,
     places: Arc<Places>,
+    /// The addresses of trusted reverse proxies.
     proxies: Networks,
+    /// The addresses that are exempt from the per-address limits on CPU time and memory.
     exempt: Networks,
     dispatcher: Arc<Dispatcher>,
     admin: Option<Admin>,
@@ -202,11 +214,12 @@ struct Peer {
     local: IpAddr,
     /// The memory account of the connection alone.
     memory: Share,
-    /// Cancelled when the connection has to make room for another client's.
+    /// Cancelled when the endpoint is full and closes this connection to admit another client.
     evicted: CancellationToken,
     /// The connection's place. A proxy has none, because each of its requests takes a place of the
     /// client behind it.
     _place: Option<Place>,
+    /// Keeps `Server::shutdown` waiting until this connection has ended.
     _alive: mpsc::Sender<Infallible>,
 }
 
@@ -222,7 +235,7 @@ async fn accept(
     shared: Arc<Shared>,
     alive: mpsc::Sender<Infallible>,
 ) {
-    let mut late: VecDeque<AbortHandle> = VecDeque::new();
+    let mut excess: VecDeque<AbortHandle> = VecDeque::new();
     loop {
         let (stream, peer) = tokio::select! {
             () = shared.stop.cancelled() => {
@@ -234,8 +247,8 @@ async fn accept(
             accepted = listener.accept() => match accepted {
                 Ok(accepted) => accepted,
                 Err(error) => {
-                    // Too many open files, or a connection that ended while waiting. The endpoint
-                    // continues.
+                    // The process has too many open files, or the client disconnected before it was
+                    // accepted. Neither is a reason to stop the endpoint.
                     tracing::warn!(%error, "cannot accept a JSON-RPC connection");
                     tokio::time::sleep(Duration::from_millis(50)).await;
                     continue;
@@ -272,12 +285,12 @@ async fn accept(
                 ))));
             }
             Err(error) => {
-                if late.len() >= LATE_MAX
-                    && let Some(oldest) = late.pop_front()
+                if excess.len() >= EXCESS_CONNECTIONS_MAX
+                    && let Some(oldest) = excess.pop_front()
                 {
                     oldest.abort();
                 }
-                late.push_back(
+                excess.push_back(
                     tokio::spawn(answer_excess(stream, shared.clone(), payer, error))
                         .abort_handle(),
                 );
@@ -287,8 +300,8 @@ async fn accept(
 }
 
 impl Shared {
-    /// Admits a connection from `client`, or from a proxy if that is `None`. If the endpoint is
-    /// full, tries to evict a connection of the network that has the most.
+    /// Admits a connection from `client`, or from a proxy if `client` is `None`. If the endpoint is
+    /// full, tries to evict a connection of the IP network that has the most connections.
     fn admit(
         &self,
         client: Option<IpAddr>,
@@ -308,6 +321,8 @@ impl Shared {
         Ok(place)
     }
 
+    /// Counts one more connection of `ip`, or fails if that address or its network is at its limit.
+    /// `evicted` is cancelled if the connection is later chosen for eviction.
     fn place_for(&self, ip: IpAddr, evicted: &CancellationToken) -> Result<Place, RpcError> {
         self.places.enter(ip, evicted.clone()).map_err(|(network, max)| {
             self.dispatcher.traffic.failed(ErrorKind::TooManyConnections);
@@ -321,7 +336,8 @@ impl Shared {
     }
 }
 
-fn http(header_timeout_ms: u32) -> hyper::server::conn::http1::Builder {
+/// Returns hyper's HTTP/1 settings, with limits on the size of headers and the time to send them.
+fn http_builder(header_timeout_ms: u32) -> hyper::server::conn::http1::Builder {
     let mut builder = hyper::server::conn::http1::Builder::new();
     builder
         .timer(TokioTimer::new())
@@ -330,7 +346,8 @@ fn http(header_timeout_ms: u32) -> hyper::server::conn::http1::Builder {
     builder
 }
 
-/// Answers one request of a connection beyond the limit.
+/// Answers one request of a connection beyond the limits, and closes the connection. Health checks
+/// are served as usual, and all other requests get `error`.
 async fn answer_excess(stream: TcpStream, shared: Arc<Shared>, payer: Payer, error: RpcError) {
     let service = service_fn(|request: Request<Incoming>| {
         let mut response = match request.uri().path() {
@@ -343,11 +360,14 @@ async fn answer_excess(stream: TcpStream, shared: Arc<Shared>, payer: Payer, err
             .insert(header::CONNECTION, header::HeaderValue::from_static("close"));
         async { Ok::<_, Infallible>(response) }
     });
-    let connection = http(30_000).keep_alive(false).serve_connection(TokioIo::new(stream), service);
+    let connection =
+        http_builder(30_000).keep_alive(false).serve_connection(TokioIo::new(stream), service);
     // Ignore the result, because it does not matter whether the client receives the response.
-    drop(tokio::time::timeout(LATE_TIMEOUT, payer.meter(pin!(connection))).await);
+    drop(tokio::time::timeout(EXCESS_TIMEOUT, payer.meter(pin!(connection))).await);
 }
 
+/// Serves HTTP on an admitted connection, and charges the CPU time to `payer`. When the server
+/// stops, the current request can finish until the shutdown's deadline.
 async fn connection(stream: TcpStream, peer: Arc<Peer>, payer: Payer) {
     if let Err(error) = stream.set_nodelay(true) {
         tracing::debug!(%error, "cannot set TCP_NODELAY");
@@ -358,7 +378,7 @@ async fn connection(stream: TcpStream, peer: Arc<Peer>, payer: Payer) {
     });
     let (shared, config) = (&peer.shared, &peer.shared.dispatcher.config);
     let stream = StallLimit::new(stream, Duration::from_millis(u64::from(config.write_timeout_ms)));
-    let connection = http(config.header_timeout_ms)
+    let connection = http_builder(config.header_timeout_ms)
         .serve_connection(TokioIo::new(stream), service)
         .with_upgrades();
     let mut connection = pin!(connection);
@@ -429,6 +449,8 @@ async fn handle(
     response
 }
 
+/// Passes a request to the handler for its path and HTTP method. `place` is set for a request from
+/// a proxy, and is held until the request or its WebSocket has ended.
 async fn route(
     request: Request<Incoming>,
     peer: &Arc<Peer>,
@@ -439,7 +461,7 @@ async fn route(
     let path = request.uri().path().to_owned();
     let get = is_get_or_head(&request);
     match path.as_str() {
-        "/" if request.method() == Method::POST => call(request, &client, peer).await,
+        "/" if request.method() == Method::POST => serve_rpc(request, &client, peer).await,
         "/" | "/ws"
             if request.method() == Method::GET
                 && request.headers().contains_key(header::UPGRADE) =>
@@ -471,18 +493,20 @@ async fn route(
     }
 }
 
-/// Whether a request is GET or HEAD. Both get the same response, and hyper leaves out the body for
-/// HEAD.
+/// Returns whether a request is GET or HEAD. Both get the same response, and hyper leaves out the
+/// body for HEAD.
 fn is_get_or_head(request: &Request<Incoming>) -> bool {
     matches!(*request.method(), Method::GET | Method::HEAD)
 }
 
+/// Serves the liveness probe `/livez`.
 fn live(shared: &Shared) -> Response<Body> {
     let live = shared.dispatcher.health().live;
     let status = if live { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     json_response(status, json!({ "live": live }).to_string())
 }
 
+/// Serves the readiness probe `/readyz`, with the reasons if the node is not ready.
 fn ready(shared: &Shared) -> Response<Body> {
     let health = shared.dispatcher.health();
     let ready = health.readiness == Readiness::Ready;
@@ -508,7 +532,9 @@ async fn serve_metrics(client: &Client, shared: &Shared) -> Response<Body> {
     response
 }
 
-async fn call(request: Request<Incoming>, client: &Client, peer: &Peer) -> Response<Body> {
+/// Serves `POST /`: reads the body within the limits on size, memory and time, and runs its
+/// JSON-RPC calls. A request that contains only notifications gets `204 No Content`.
+async fn serve_rpc(request: Request<Incoming>, client: &Client, peer: &Peer) -> Response<Body> {
     let (shared, config) = (&peer.shared, &peer.shared.dispatcher.config);
     let admin = shared
         .admin
@@ -555,12 +581,13 @@ async fn call(request: Request<Incoming>, client: &Client, peer: &Peer) -> Respo
     }
 }
 
-/// The token of `Authorization: Bearer TOKEN`.
+/// Returns the token from the header `Authorization: Bearer TOKEN`.
 fn token(headers: &HeaderMap) -> Option<&[u8]> {
     headers.get(header::AUTHORIZATION)?.as_bytes().strip_prefix(b"Bearer ")
 }
 
-/// Reads at most `max` bytes. Reads and discards some more if the body is longer.
+/// Reads a request's body into a buffer of `expected` bytes. Fails if the body is longer than
+/// `max`, after discarding the excess as described at `DRAIN_FACTOR`.
 async fn read_body(
     request: Request<Incoming>,
     expected: usize,
@@ -615,6 +642,7 @@ fn upgrade(
     response
 }
 
+/// Builds a JSON response that must not be cached.
 fn json_response(status: StatusCode, body: impl Into<Body>) -> Response<Body> {
     let mut response = Response::new(body.into());
     *response.status_mut() = status;

@@ -1,11 +1,11 @@
-//! A WebSocket connection: concurrent calls, subscriptions, pings.
+//! Serves one client's WebSocket connection, with its concurrent calls, subscriptions and pings.
 //!
 //! One task reads the socket, runs the calls, and writes everything that is ready in one system
 //! call. So a call that need not wait costs one read and one write, and an event costs one write.
 //!
-//! If the client stops reading, its replies pile up until the task stops reading calls. Then its
-//! subscriptions overflow, and finally it is disconnected. Nothing else waits for such a client,
-//! and it is charged for the memory.
+//! If the client stops reading, its replies pile up until the task stops reading new calls. Then
+//! the queues of its subscriptions overflow, and finally the client is disconnected. No other task
+//! waits for such a client, and the unsent data counts against that client's memory limit.
 
 use super::dispatch::{Answer, Caller, Dispatcher};
 use super::frames::{self, CloseCode, Control, Data, Decoder, OpCode, Received};
@@ -33,17 +33,20 @@ const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 /// The buffer size in bytes, both for reading ahead of the current message and for collecting
 /// output into one write.
 const BUFFER_BYTES: usize = 8 << 10;
-/// Most bytes of a long message that are read at once.
+/// The maximum number of bytes of a long message that are read at once.
 const READ_BYTES_MAX: usize = 32 << 10;
-/// The number of rounds after which a connection yields to other tasks. A round handles at most one
-/// request and one reply.
+/// The number of loop iterations after which a connection yields to other tasks. An iteration
+/// handles at most one request and one reply.
 const ROUNDS_MAX: usize = 64;
 /// Once all WebSockets together have this many open calls, each connection is limited to
 /// [`CALLS_GUARANTEED`].
 const CALLS_SHARED: usize = 32_768;
+/// The number of open calls that a connection can have however busy the endpoint is.
 const CALLS_GUARANTEED: usize = 2;
 
-/// Serves a connection until it closes, is silent for too long, or one of the tokens is cancelled.
+/// Serves a connection until it closes or is silent for too long, the server stops (`stop`), or the
+/// server needs room for another client (`evicted`). `local` is the address that the client has
+/// connected to.
 ///
 /// Then submits the connection's wills: the operations that the client deposited for this moment.
 /// The connection still counts as open meanwhile, which bounds the number of wills being submitted.
@@ -87,6 +90,7 @@ pub(crate) async fn run(
     futures::future::join(dispatcher.submit_wills(&wills, client), closing).await.1.ok();
 }
 
+/// The state of one WebSocket connection.
 struct Connection<'a, S> {
     stream: S,
     dispatcher: &'a Dispatcher,
@@ -100,6 +104,7 @@ struct Connection<'a, S> {
     /// The payload of the client's newest ping, if we have not answered it yet.
     pong: Option<Vec<u8>>,
     pings: Interval,
+    /// When the client last sent a complete message, ping or pong.
     last_message: Instant,
 }
 
@@ -108,6 +113,7 @@ struct Connection<'a, S> {
 struct Output {
     bytes: Vec<u8>,
     written: usize,
+    /// The memory reservations of the messages in `bytes`, released once all bytes are written.
     charges: Vec<Charge>,
 }
 
@@ -116,10 +122,12 @@ impl Output {
         self.bytes.len() < BUFFER_BYTES
     }
 
+    /// Appends a control frame.
     fn control(&mut self, kind: Control, payload: &[u8]) {
         frames::encode(OpCode::Control(kind), payload, &mut self.bytes);
     }
 
+    /// Appends a message, and keeps its memory reserved until it is written.
     fn message(&mut self, kind: Data, payload: &[u8], charges: impl IntoIterator<Item = Charge>) {
         frames::encode(OpCode::Data(kind), payload, &mut self.bytes);
         self.charges.extend(charges);
@@ -127,6 +135,7 @@ impl Output {
 }
 
 impl<S> Connection<'_, S> {
+    /// Returns the number of requests that are running, or whose replies are not in the output yet.
     fn open_calls(&self) -> usize {
         self.calls.len().saturating_add(self.answers.len())
     }
@@ -136,12 +145,12 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
     /// Makes all the progress that is possible now. Returns `Ready` with the close code when the
     /// connection must end.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<CloseCode> {
-        self.turn(context).err().map_or(Poll::Pending, Poll::Ready)
+        self.make_progress(context).err().map_or(Poll::Pending, Poll::Ready)
     }
 
     /// Sends due pings, reads requests, polls the running calls and writes the output, until
     /// nothing makes progress. Returns the close code as an error if the connection must end.
-    fn turn(&mut self, context: &mut Context<'_>) -> Result<(), CloseCode> {
+    fn make_progress(&mut self, context: &mut Context<'_>) -> Result<(), CloseCode> {
         self.subscriptions.register(context.waker());
         while self.pings.poll_tick(context).is_ready() {
             if self.may_read()
@@ -160,7 +169,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
                 self.answers.push_back(answer);
                 is_busy = true;
             }
-            is_busy |= self.fill();
+            is_busy |= self.fill_output();
             if !self.output.has_room() {
                 is_busy |= self.poll_write(context)?.is_ready();
             }
@@ -181,8 +190,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         Ok(())
     }
 
-    /// Whether the socket may be read. Reading pauses while too many calls are open, which slows
-    /// the client down.
+    /// Returns whether to read more from the socket. Reading pauses while too many calls are open,
+    /// which slows the client down.
     fn may_read(&self) -> bool {
         let (own, all) = (self.open_calls(), self.dispatcher.socket_calls.load(Ordering::Relaxed));
         own < self.dispatcher.config.socket_calls_max
@@ -229,7 +238,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
     /// Moves at most one item of each kind to the output, so that no kind starves the others: a
     /// pong, a reply, and either an event or a group of changed getter answers. Returns whether
     /// more may be waiting.
-    fn fill(&mut self) -> bool {
+    fn fill_output(&mut self) -> bool {
         if !self.output.has_room() {
             return false;
         }
@@ -245,7 +254,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         has_replied || has_notified
     }
 
-    /// Moves the oldest reply to the output. Returns whether there was one.
+    /// Moves the oldest waiting reply to the output, and starts the subscriptions that it
+    /// announces. Returns `false` if no answer was waiting.
     fn reply(&mut self) -> bool {
         if !self.may_read() {
             // While we are not reading the socket, the client must not time out as silent.
@@ -275,6 +285,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         Poll::Ready(Ok(()))
     }
 
+    /// Sends the replies that are ready, a closing notification for each subscription, and the
+    /// close frame. Calls that are still running get no reply.
     async fn close(mut self, code: CloseCode) -> Result<(), CloseCode> {
         while self.reply() {}
         for Outgoing { kind, payload, charge } in self.subscriptions.end() {

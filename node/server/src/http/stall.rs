@@ -1,8 +1,8 @@
-//! Disconnects clients that do not read.
+//! Disconnects clients that do not read their responses.
 //!
-//! A client that sends a request and never reads the answer would keep its connection forever,
-//! because the kernel has no time limit for that. Here a write without progress fails after a
-//! while.
+//! A client that sends a request and never reads the response would keep its connection forever,
+//! because the kernel has no time limit for that. So the server wraps each socket in a
+//! `StallLimit`, which fails a write that makes no progress for too long.
 
 use std::future::Future;
 use std::io;
@@ -18,6 +18,7 @@ use tokio::time::{Sleep, sleep};
 pub(crate) struct StallLimit<T> {
     inner: T,
     limit: Duration,
+    /// The timer that runs while a write is blocked.
     stalled: Option<Pin<Box<Sleep>>>,
 }
 
@@ -28,7 +29,7 @@ impl<T> StallLimit<T> {
 
     /// Returns `progress` unchanged, unless writes have been pending for longer than the limit. The
     /// first pending write starts the timer, and any completed write clears it.
-    fn watch<R>(
+    fn enforce_limit<R>(
         &mut self,
         context: &mut Context<'_>,
         progress: Poll<io::Result<R>>,
@@ -66,7 +67,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for StallLimit<T> {
     ) -> Poll<io::Result<usize>> {
         let this = self.get_mut();
         let progress = Pin::new(&mut this.inner).poll_write(context, bytes);
-        this.watch(context, progress)
+        this.enforce_limit(context, progress)
     }
 
     fn poll_write_vectored(
@@ -76,7 +77,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for StallLimit<T> {
     ) -> Poll<io::Result<usize>> {
         let this = self.get_mut();
         let progress = Pin::new(&mut this.inner).poll_write_vectored(context, parts);
-        this.watch(context, progress)
+        this.enforce_limit(context, progress)
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -86,7 +87,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for StallLimit<T> {
     fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let this = self.get_mut();
         let progress = Pin::new(&mut this.inner).poll_flush(context);
-        this.watch(context, progress)
+        this.enforce_limit(context, progress)
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {

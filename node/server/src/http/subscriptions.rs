@@ -1,7 +1,12 @@
 //! The subscriptions of one WebSocket connection, and the encoding of their messages.
 //!
-//! A subscription delivers either events, or the changing *answer* of a watched getter. Answers
-//! that change together are sent as one group of messages.
+//! A subscription delivers either events, or the changing *answer* of a watched getter. The node's
+//! services put these *deliveries* into the subscription's queue (its `EventSource`), and the
+//! connection's task takes them out here. Answers that change together are sent as one group of
+//! messages, so that the client can apply them at once.
+//!
+//! Subscriptions and unsent messages count against the client's memory limit (a `Share`). A
+//! `Charge` is a reservation of that memory.
 
 use super::frames::Data;
 use crate::lock;
@@ -19,7 +24,7 @@ use std::task::{Wake, Waker};
 
 /// The length in bytes up to which a single answer is sent without a memory charge. The memory
 /// charged for the subscription itself covers one such answer.
-const SHORT: usize = 1 << 10;
+const UNCHARGED_BYTES_MAX: usize = 1 << 10;
 
 /// The approximate memory of an idle subscription, in bytes.
 const SUBSCRIPTION_BYTES: usize = 2 << 10;
@@ -40,9 +45,11 @@ pub(super) struct Outgoing {
     pub(super) charge: Option<Charge>,
 }
 
+/// A subscription that has started.
 #[derive(Debug)]
 struct Active {
     start: Start,
+    /// Puts this subscription on the ready list when its queue gets a delivery.
     waker: Waker,
     /// The version number of the last answer that was sent.
     sent: Option<u64>,
@@ -64,7 +71,7 @@ impl Active {
             }),
             Delivery::Answer(ordinal, version) => {
                 let mut message = self.answer(ordinal, &version, has_more);
-                if has_more || message.payload.len() > SHORT {
+                if has_more || message.payload.len() > UNCHARGED_BYTES_MAX {
                     message.charge =
                         Some(memory.take(message.payload.len()).map_err(|_| "slow_reader")?);
                 }
@@ -74,9 +81,11 @@ impl Active {
         }
     }
 
-    /// Encodes a getter's answer. A client that wants patches gets a binary frame, which has only
-    /// the difference from its previous answer if such a patch exists. Other clients, and all
-    /// errors, get a JSON notification.
+    /// Encodes a getter's answer in the state at `ordinal`.
+    ///
+    /// A client that wants patches gets a binary frame. The frame has a patch if `version` offers
+    /// one against the answer last sent, and otherwise the whole answer. Other clients get a JSON
+    /// notification. A getter's error is always sent as JSON.
     fn answer(&mut self, ordinal: u64, version: &Version, has_more: bool) -> Outgoing {
         let previous = self.sent.replace(version.number);
         let (answer, error) = match &version.outcome {
@@ -99,6 +108,8 @@ impl Active {
         self.notification(Some(event), None, has_more)
     }
 
+    /// Builds an `smt_subscription` notification. It carries either an `event`, or in `closed` the
+    /// reason why the subscription has ended.
     fn notification(&self, event: Option<Event>, closed: Option<&str>, has_more: bool) -> Outgoing {
         let Start { id, topic, .. } = self.start;
         let (closed, more) = (closed.map(ToOwned::to_owned), has_more.then_some(true));
@@ -134,12 +145,15 @@ impl Wake for Signal {
 pub(crate) struct Subscriptions {
     table: Mutex<Table>,
     ready: Arc<Ready>,
+    /// A lock that a producer holds while it queues a group of answers, so that `take` never sees
+    /// only part of the group.
     pub(super) outlet: Outlet,
 }
 
+/// The subscriptions of a connection, and the counter for their ids.
 #[derive(Debug, Default)]
 struct Table {
-    issued: u64,
+    last_id: u64,
     /// The subscriptions by id, each with its memory charge. A subscription is `None` until the
     /// reply that announces its id has been written.
     active: BTreeMap<u64, (Option<Active>, Charge)>,
@@ -160,8 +174,8 @@ impl Subscriptions {
             )));
         }
         let charge = memory.take(SUBSCRIPTION_BYTES).map_err(|error| too_many(error.message))?;
-        table.issued = table.issued.wrapping_add(1);
-        let id = table.issued;
+        table.last_id = table.last_id.wrapping_add(1);
+        let id = table.last_id;
         table.active.insert(id, (None, charge));
         Ok(id)
     }
@@ -188,7 +202,7 @@ impl Subscriptions {
         }
     }
 
-    /// Wakes `task` when there is more to [take](Self::take).
+    /// Registers `task` to be woken when there is more to [take](Self::take).
     pub(super) fn register(&self, task: &Waker) {
         self.ready.task.register(task);
     }
@@ -230,7 +244,7 @@ impl Subscriptions {
         messages
     }
 
-    /// Ends all subscriptions and returns their last messages.
+    /// Ends all subscriptions, and returns a closing notification for each that had started.
     pub(super) fn end(&self) -> Vec<Outgoing> {
         let mut table = lock(&self.table);
         let all = std::mem::take(&mut table.active).into_values().filter_map(|(active, _)| active);

@@ -14,17 +14,17 @@ use std::time::Duration;
 use tokio::runtime::{Builder, Handle, Runtime};
 
 /// How long the shutdown waits for store reads that are still running.
-const LAST_READS: Duration = Duration::from_secs(1);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The maximum number of blocking threads besides the workers. During a long read of the store, a
 /// worker hands its other tasks to such a thread. If none is free, those tasks wait.
 const READERS_MAX: usize = 8;
 
-/// One runtime for all endpoints of the process. It starts with the first one and ends with the
-/// process.
+/// The runtime that all endpoints of the process share. It is created on first use, and runs until
+/// `end` is called.
 static RUNTIME: Mutex<Option<Runtime>> = Mutex::new(None);
 
-/// The runtime for clients.
+/// Returns a handle to the clients' runtime, and starts the runtime if necessary.
 ///
 /// # Errors
 /// The threads cannot be started.
@@ -48,6 +48,6 @@ pub(crate) fn handle() -> io::Result<Handle> {
 /// subscription is still reading from it.
 pub fn end() {
     if let Some(runtime) = lock(&RUNTIME).take() {
-        runtime.shutdown_timeout(LAST_READS);
+        runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
     }
 }

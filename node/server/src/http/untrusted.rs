@@ -1,4 +1,5 @@
-//! Decodes bodies from untrusted clients, for the fuzz targets (`node/fuzz`).
+//! Lets the fuzz targets (`node/fuzz`) decode arbitrary request bodies as the endpoint would,
+//! without running the calls.
 
 use super::dispatch::unknown_method;
 use super::request::{self, Request};
@@ -8,6 +9,7 @@ use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::{for_each_method, schema};
 
+/// Generates `read_params` from the table of RPC methods.
 macro_rules! readers {
     (
         backend {
@@ -30,20 +32,20 @@ macro_rules! readers {
 }
 for_each_method!(readers);
 
-/// Decodes a body with the parameters of its calls. Returns the number of valid calls.
+/// Decodes a request body and the parameters of all its calls. Returns the number of calls.
 ///
 /// # Errors
-/// The first error.
+/// The body or one of its calls is invalid.
 pub fn body(body: &[u8]) -> Result<usize, RpcError> {
-    let strange = |text: String| RpcError::new(ErrorKind::InvalidRequest, text);
+    let invalid = |text: String| RpcError::new(ErrorKind::InvalidRequest, text);
     let calls = match request::parse(body, RpcConfig::default().batch_calls_max) {
         Ok(Request::One(call)) => vec![call],
         Ok(Request::Many { calls, .. }) => calls,
-        Err(error) => return Err(strange(error.to_string())),
+        Err(error) => return Err(invalid(error.to_string())),
     };
     for call in &calls {
-        let call = call.as_ref().ok_or_else(|| strange("no call".to_owned()))?;
-        let method = request::string(call.method).ok_or_else(|| strange("no method".to_owned()))?;
+        let call = call.as_ref().ok_or_else(|| invalid("no call".to_owned()))?;
+        let method = request::string(call.method).ok_or_else(|| invalid("no method".to_owned()))?;
         read_params(&method, call.params.map_or("{}", RawValue::get))?;
     }
     Ok(calls.len())

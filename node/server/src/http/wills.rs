@@ -1,5 +1,6 @@
-//! Wills: signed operations that a client deposits on its WebSocket, and that the node submits when
-//! that connection ends. The term comes from MQTT.
+//! Stores a WebSocket connection's *wills*: signed operations that the client deposits, and that
+//! the node submits when the connection ends. For example, a will can mark a user as offline. The
+//! term comes from MQTT.
 
 use crate::lock;
 use smt_api::backend::Realm;
@@ -15,7 +16,8 @@ use std::sync::Mutex;
 /// The approximate memory of a will besides its operation, in bytes.
 const ENTRY_BYTES: usize = 256;
 
-/// The wills of a connection, by name.
+/// The wills of a connection, by the names that the client has given them. Each has its operation's
+/// bytes, and a reservation against the client's memory limit.
 #[derive(Default)]
 pub(crate) struct Wills(Mutex<BTreeMap<String, (HexBytes, Charge)>>);
 
@@ -49,8 +51,9 @@ impl Wills {
     }
 }
 
-/// Rejects a will that could never run. This is checked at deposit time, because the client will be
-/// gone when the will is submitted.
+/// Rejects a will with the wrong network, an unacceptable expiry or an invalid signature. This is
+/// checked at deposit time, because the client will be gone when the will is submitted. `realm` has
+/// this node's network, shard and current time.
 fn check(
     SignedOperation { operation, signature }: &SignedOperation,
     realm: &Realm,

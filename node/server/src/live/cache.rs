@@ -1,4 +1,5 @@
-//! A cache of recent answers of getters.
+//! Caches recent answers of getters, so that reads and subscriptions need not rerun a getter whose
+//! inputs are unchanged.
 //!
 //! Writes never invalidate the cache. Instead, the code that looks an answer up passes in a
 //! *journal*, which lists the keys that recent log entries have changed. A cached answer is used
@@ -21,18 +22,23 @@ const GENERATION_BYTES: usize = 8 << 20;
 /// The approximate memory of an entry besides its arguments, answer and keys, in bytes.
 const ENTRY_BYTES: usize = 384;
 
+/// The cached answers, by object, method, arguments and caller.
 #[derive(Default)]
 pub(crate) struct Cache(Mutex<Generations>);
 
+/// The cache's contents, behind its lock.
 #[derive(Default)]
 struct Generations {
     young: HashMap<Arc<Query>, Arc<Entry>>,
     young_bytes: usize,
+    /// The number of getter runs so far, for the metrics.
     runs: usize,
     old: HashMap<Arc<Query>, Arc<Entry>>,
 }
 
+/// A cached answer.
 struct Entry {
+    /// The getter's result, and the keys that the getter has read.
     queried: Arc<Queried>,
     /// The newest position of the log at which the answer is known to be valid.
     position: AtomicU64,
@@ -40,8 +46,11 @@ struct Entry {
 }
 
 impl Cache {
-    /// Returns the cached answer if it is still valid at the end of `journal`. Gives up if that
-    /// would mean checking more than `keys_max` changed keys.
+    /// Returns the cached answer if it is still valid at the end of `journal`. Returns `None` if
+    /// validating it would mean checking more than `keys_max` changed keys.
+    ///
+    /// A logged-in caller can also use the answer cached for the same query without a caller,
+    /// unless the getter has read its caller's address.
     pub(crate) fn get(
         &self,
         query: &Query,
@@ -55,6 +64,8 @@ impl Cache {
         })
     }
 
+    /// Looks up exactly `query`, and validates its answer as `get` describes. Records how far the
+    /// answer is valid, so that the next lookup checks only newer changes.
     fn find(&self, query: &Query, journal: &Journal, keys_max: usize) -> Option<Arc<Queried>> {
         let entry = {
             let generations = lock(&self.0);
@@ -75,12 +86,14 @@ impl Cache {
         lock(&self.0).runs
     }
 
-    /// Caches the answer of a getter that ran at `position` of the log, and counts the run.
+    /// Caches the answer of a getter that ran at `position` of the log, and counts the run. If the
+    /// getter has not read its caller's address, the answer is cached for all callers.
     pub(crate) fn insert(&self, query: Arc<Query>, position: u64, queried: Arc<Queried>) {
         let is_shared = query.caller.is_some() && !queried.has_read_caller;
         let query = if is_shared { Arc::new(query.anonymous()) } else { query };
         let Generations { young, young_bytes, old, runs } = &mut *lock(&self.0);
         *runs = runs.wrapping_add(1);
+        // Do not cache an answer that can change while no key does, such as one that uses the time.
         if queried.reads.is_volatile() {
             return;
         }

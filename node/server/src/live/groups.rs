@@ -1,9 +1,11 @@
 //! Groups the subscriptions of one connection to the getters of one object, so that their answers
 //! are sent together and come from the same state.
 //!
-//! Each subscription is a *member* of its group. It gets its answers from a *watch*, which reruns
-//! the getter for all subscribers of the same query. An *ordinal* identifies a state by the last
-//! operation that has run.
+//! Each subscription is a *member* of its group. A member gets its answers from a *watch*, which
+//! reruns the getter for all subscribers of the same query. Each group has a task that collects its
+//! members' answers and sends them to the client.
+//!
+//! A state is identified by the ordinal of the last operation that has run.
 
 use super::Query;
 use super::wakeups::Probe;
@@ -22,11 +24,12 @@ use tokio_util::sync::CancellationToken;
 #[derive(Default)]
 pub(crate) struct Groups(Mutex<HashMap<(usize, Address), Arc<Group>>>);
 
+/// One connection's subscriptions to one object, and the signals for the task that serves them.
 #[derive(Default)]
 pub(crate) struct Group {
     pub(crate) members: Mutex<Vec<Arc<Member>>>,
     /// Notified when a member has an answer that has not been sent to its client.
-    pub(crate) news: Notify,
+    pub(crate) has_unsent: Notify,
     /// Notified when a member's getter has run, even if its answer is unchanged, and when a member
     /// leaves.
     pub(crate) ran: Notify,
@@ -37,34 +40,37 @@ pub(crate) struct Group {
 /// A subscription to a getter.
 pub(crate) struct Member {
     pub(crate) query: Arc<Query>,
+    /// The queue through which answers reach the client's connection.
     pub(crate) sink: EventSink,
     pub(crate) group: Arc<Group>,
     pub(crate) state: Mutex<MemberState>,
 }
 
+/// A member's newest answer, and the answer that its client has.
 #[derive(Default)]
 pub(crate) struct MemberState {
-    /// The newest run of the member's watch. `None` before the first, and after the member has
+    /// The newest run of the member's getter. `None` before the first run, and after the member has
     /// left.
     pub(crate) run: Option<Arc<Run>>,
     /// The answer that was last handed to the connection.
     pub(crate) sent: Option<Arc<Version>>,
-    /// The memory charged for this member's outdated answers. The group sends its answers together,
-    /// so they stay in memory while it waits for another member's getter.
+    /// The reservation that counts this member's outdated answers against the client's memory
+    /// limit. Such answers stay in memory while the group waits for another member's getter.
     pub(crate) charge: Option<Charge>,
 }
 
 /// The result of running a watched getter on the state at `ordinal`.
 pub(crate) struct Run {
     pub(crate) ordinal: u64,
+    /// The getter's answer, with a number that identifies it.
     pub(crate) version: Arc<Version>,
     /// Tells whether any key that this run has read has changed since.
     pub(crate) probe: Probe,
 }
 
 impl Run {
-    /// Whether this run's answer is known to be still valid at `ordinal`, which must not be before
-    /// the run's own ordinal.
+    /// Returns whether this run's answer is known to be still valid at `ordinal`, which must not be
+    /// before the run's own ordinal. Waits until the changes up to `ordinal` are known.
     pub(crate) async fn holds_at(&self, ordinal: u64) -> bool {
         self.ordinal == ordinal || self.probe.waits_at(position_of(ordinal).0).await
     }
@@ -105,18 +111,19 @@ impl Member {
         lock(&self.state).run = Some(run.clone());
         self.group.ran.notify_one();
         if self.lacks(&run.version) {
-            self.group.news.notify_one();
+            self.group.has_unsent.notify_one();
         }
     }
 
-    /// Whether `version` differs from the answer that was last sent to the client, or none was sent
-    /// yet.
+    /// Returns whether the client still needs `version`, because the last answer sent was different
+    /// or no answer was sent yet.
     pub(crate) fn lacks(&self, version: &Version) -> bool {
         lock(&self.state).sent.as_ref().is_none_or(|sent| sent.number != version.number)
     }
 }
 
 impl Drop for Membership<'_> {
+    /// Removes the member from its group, and removes the group if it is now empty.
     fn drop(&mut self) {
         let Member { query, sink, group, state } = &*self.1;
         // End the subscription first, so that the client learns of the end before it gets further

@@ -1,4 +1,5 @@
-//! Wakes the tasks that wait for a change of certain keys in one shard.
+//! Wakes the tasks that wait for a change of certain keys in one shard. Subscriptions use this to
+//! rerun a getter only when its answer may have changed.
 //!
 //! A *waiter* registers the keys and key ranges that a getter has read. A *feed* is the task that
 //! reports changes. It passes in the shard's *journal*, which lists the keys that recent log
@@ -21,19 +22,23 @@ use tokio::sync::{Notify, oneshot};
 /// why changes can no longer be followed.
 type Woken = Result<u64, RpcError>;
 
+/// A shared handle to the waiters of one shard.
 #[derive(Clone, Default)]
 pub(crate) struct Wakeups(Arc<Mutex<Table>>);
 
+/// The waiters and their index, behind the lock of `Wakeups`.
 #[derive(Default)]
 struct Table {
     /// The newest journal from the feed. Up to its end, none of the current waiters' keys have
     /// changed.
     journal: Journal,
+    /// The waiters by id, each with the keys that it has read and the channel that wakes it.
     waiters: BTreeMap<u64, (ReadSet, oneshot::Sender<Woken>)>,
     /// Pairs of the hash of a key or object, and the id of a waiter that has read it.
     index: BTreeSet<(u64, u64)>,
     hasher: RandomState,
-    issued: u64,
+    last_id: u64,
+    /// Whether a feed task is running.
     has_feed: bool,
     /// Signals that the journal has grown.
     advanced: Arc<Notify>,
@@ -43,13 +48,16 @@ struct Table {
 pub(crate) struct Waiter {
     wakeups: Wakeups,
     id: u64,
+    /// The log position after which changes count.
     since: u64,
     woken: oneshot::Receiver<Woken>,
 }
 
-/// A handle with which other tasks can check whether a [`Waiter`] is still waiting.
+/// A handle with which other tasks can check whether a [`Waiter`] is still waiting. The number is
+/// the waiter's id.
 pub(crate) struct Probe(Wakeups, u64);
 
+/// Returns the address of the object that owns `key`, which is the key's prefix.
 fn object_of(key: &[u8]) -> &[u8] {
     key.get(..size_of::<Address>()).unwrap_or(key)
 }
@@ -64,6 +72,7 @@ fn anchors(reads: &ReadSet) -> impl Iterator<Item = &[u8]> {
 }
 
 impl Table {
+    /// Removes the waiter `id` from the table and the index, and sends it `woken`.
     fn wake(&mut self, id: u64, woken: Woken) {
         let Some((reads, waiter)) = self.waiters.remove(&id) else { return };
         for anchor in anchors(&reads) {
@@ -73,6 +82,7 @@ impl Table {
         drop(waiter.send(woken));
     }
 
+    /// Removes all waiters, and sends `woken` to each.
     fn wake_all(&mut self, woken: &Woken) {
         self.index.clear();
         std::mem::take(&mut self.waiters)
@@ -84,7 +94,7 @@ impl Table {
     fn readers(&self, keys: &BTreeSet<&[u8]>) -> BTreeSet<u64> {
         let anchors: BTreeSet<&[u8]> = keys.iter().flat_map(|key| [*key, object_of(key)]).collect();
         let hashes = anchors.into_iter().map(|anchor| self.hasher.hash_one(anchor));
-        let mut near: BTreeSet<u64> = hashes
+        let mut candidates: BTreeSet<u64> = hashes
             .flat_map(|hash| self.index.range((hash, 0)..=(hash, u64::MAX)))
             .map(|(_, id)| *id)
             .collect();
@@ -101,8 +111,8 @@ impl Table {
                     .is_some_and(|key| *key <= last.as_slice())
             })
         };
-        near.retain(|id| self.waiters.get(id).is_some_and(|(reads, _)| has_read(reads)));
-        near
+        candidates.retain(|id| self.waiters.get(id).is_some_and(|(reads, _)| has_read(reads)));
+        candidates
     }
 }
 
@@ -114,8 +124,8 @@ impl Wakeups {
     pub(crate) fn wait(&self, since: u64, reads: &ReadSet, start_feed: impl FnOnce()) -> Waiter {
         let (mut guard, (sender, woken)) = (lock(&self.0), oneshot::channel());
         let table = &mut *guard;
-        table.issued = table.issued.wrapping_add(1);
-        let id = table.issued;
+        table.last_id = table.last_id.wrapping_add(1);
+        let id = table.last_id;
         if table.journal.is_unchanged(since, reads) {
             table.index.extend(anchors(reads).map(|anchor| (table.hasher.hash_one(anchor), id)));
             table.waiters.insert(id, (reads.clone(), sender));
@@ -152,7 +162,8 @@ impl Wakeups {
         table.readers(&keys.collect()).into_iter().for_each(|id| table.wake(id, Ok(known)));
     }
 
-    /// Fails all waiters, and forgets the journal, which a faulty replica may have invented.
+    /// Fails all waiters when the feed has failed. Also forgets the journal, because the journal of
+    /// another shard comes from a remote replica, which may be faulty.
     pub(crate) fn fail(&self, error: RpcError) {
         let mut table = lock(&self.0);
         table.journal = Journal::default();

@@ -1,6 +1,9 @@
 //! Lets all subscribers (*watchers*) of the same getter and arguments share one [`Watch`], so that
-//! the getter runs once for all of them. The watch's memory and CPU time are charged to the oldest
-//! watcher that can afford them.
+//! the getter runs once for all of them. A `Member` is a watcher's subscription, and a `Run` is one
+//! result of the getter.
+//!
+//! The watch's memory and CPU time are *charged* to one watcher, which means that they count
+//! against that client's limits. This *payer* is the oldest watcher whose limits allow it.
 //!
 //! A watcher that has logged in first joins the *anonymous* watch, which runs the getter without a
 //! caller. If the getter turns out to read its caller's address, its answer may differ between
@@ -17,6 +20,7 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::{Notify, oneshot};
 use tokio_util::sync::CancellationToken;
 
+/// All watches of this node, by query.
 #[derive(Default)]
 pub(crate) struct Watches(Mutex<HashMap<Arc<Query>, Arc<Watch>>>);
 
@@ -25,18 +29,21 @@ pub(crate) struct Watch {
     pub(crate) query: Arc<Query>,
     /// Signals a new watcher.
     pub(crate) joined: Notify,
-    /// Cancelled when the last watcher has left, or the getter can no longer be followed.
+    /// Cancelled when the last watcher has left, or when the watch has failed.
     pub(crate) ended: CancellationToken,
     watchers: Mutex<Watchers>,
 }
 
+/// The watchers of one watch.
 #[derive(Default)]
 struct Watchers {
     /// The watchers, numbered in the order in which they joined.
     members: BTreeMap<u64, (Arc<Member>, Payer)>,
     /// For each watcher with a login, the channel that tells it to move to a watch of its own.
     logged_in: BTreeMap<u64, oneshot::Sender<()>>,
+    /// The number that the next watcher gets.
     issued: u64,
+    /// The number of the watcher that pays for the watch's memory, and its reservation.
     payer: Option<(u64, Charge)>,
 }
 
@@ -79,6 +86,8 @@ impl Watches {
 }
 
 impl Watchers {
+    /// Sets the watch's memory reservation to `bytes`. If the current reservation is too small, the
+    /// watchers are tried from the oldest on, until one has enough memory.
     fn charge(&mut self, bytes: usize) {
         // Shrink the existing charge if it is large enough. If it were released first, another task
         // could take the memory before we reserve it again.
@@ -95,13 +104,14 @@ impl Watchers {
 }
 
 impl Watch {
-    /// The number that the next watcher gets.
+    /// Returns the number that the next watcher gets. All current watchers have lower numbers.
     pub(crate) fn issued(&self) -> u64 {
         lock(&self.watchers).issued
     }
 
-    /// Chooses the payer for the next run of the getter: the oldest watcher that has not overdrawn
-    /// its budget, and does not share its limits with a payer in `refused`.
+    /// Chooses who pays the CPU time of the getter's next run: the oldest watcher that is within
+    /// its rate limit. `refused` lists payers for which the run has already been refused. Watchers
+    /// in the same IP network as such a payer are skipped, because they share its limits.
     pub(crate) fn payer(&self, refused: &[Payer]) -> Option<Payer> {
         let can_pay = |payer: &&Payer| {
             payer.overdraft().is_none()
@@ -134,13 +144,16 @@ impl Watch {
 }
 
 impl Watcher<'_> {
-    /// Whether this watcher created the watch, and so has to start the task that runs the getter.
+    /// Returns whether this watcher created the watch, and so has to start the task that runs the
+    /// getter.
     pub(crate) fn is_first(&self) -> bool {
         self.number == 0
     }
 }
 
 impl Drop for Watcher<'_> {
+    /// Leaves the watch, and passes the memory charge to another watcher if this watcher was
+    /// paying. The last watcher to leave ends the watch.
     fn drop(&mut self) {
         let (mut table, mut watchers) = (lock(&self.watches.0), lock(&self.watch.watchers));
         watchers.members.remove(&self.number);

@@ -1,22 +1,25 @@
 //! Passes clients' operations to the core, and keeps guests from wasting a sponsor's gas.
 //!
-//! A *guest* is a caller whose gas an object's *sponsor* pays although it is not one of the
-//! object's members. Anybody can be a guest, and the sponsor pays even if the call fails.
+//! A guest is a caller whom the object does not list as a member, but whose gas the object's
+//! sponsor pays. All guests of a sponsor share one *allowance* of gas, which refills at a fixed
+//! rate. Anybody can be a guest, and the sponsor pays even if the call fails.
 //!
 //! So the gateway first runs a *trial* of a guest's call on a copy of its state, and charges the
 //! CPU time to the client. It *admits* the call only if the trial succeeds. The copy includes the
 //! writes of the calls that were admitted earlier and have not run yet. Otherwise many copies of a
 //! call that can succeed only once would all pass.
 //!
-//! A guest's call reaches the core without a trial only if the core already holds it, or can never
-//! accept it again. Any other invalid call is refused here. Leaving that to the core would be
-//! unsafe: the reason for the refusal could disappear before the core sees the call, which would
-//! then run without a trial.
+//! A guest's call skips the trial only if it cannot cause a new run: it is already admitted, has
+//! expired, or repeats a used seq. The core then reports the outcome.
+//!
+//! Any other invalid call is refused here. Leaving the refusal to the core would be unsafe, because
+//! its reason could disappear before the core sees the call. The call would then run without a
+//! trial.
 
 use super::errors::{Rejected, paused, retry_later};
 use super::usage::Usage;
 use crate::clients::Party;
-use crate::getters::{self, Turn};
+use crate::getters::{self, LineId};
 use crate::node::Node;
 use crate::{context, lock};
 use smt_api::error::{ErrorKind, RpcError};
@@ -41,8 +44,8 @@ const WRITES_MAX: usize = 128;
 struct Guest {
     id: OperationId,
     operation: Operation,
-    /// The submitting client and the networks that contain it, by which [`Usage`] shares out the
-    /// sponsor's rate.
+    /// The ids of the submitting client and of the IP networks that contain it, each with its
+    /// weight. [`Usage`] divides the allowance among them.
     parties: Vec<(Party, u32)>,
 }
 
@@ -56,7 +59,7 @@ enum Step {
     /// The trial succeeds on the current state alone, but fails on top of the writes of the
     /// admitted calls. Those calls may turn out differently when they really run, so this call is
     /// tried again later.
-    Yield,
+    RetryLater,
     /// The call goes to the core. It has a ticket if it has just been admitted.
     Submit(Option<Ticket>),
 }
@@ -64,7 +67,9 @@ enum Step {
 /// A guest's call that has passed its trial, and has not run yet.
 struct Admitted {
     id: OperationId,
+    /// The gas that the trial has used.
     gas: u64,
+    /// The changes that the trial has made to the state.
     writes: Writes,
 }
 
@@ -74,6 +79,7 @@ struct Guests {
     /// The admitted calls of each sponsor, oldest first. A call stays here even if its client
     /// disconnects. The core's mempool bounds their number.
     admitted: HashMap<Address, Vec<Admitted>>,
+    /// The gas that each client has recently cost each sponsor.
     usage: Usage,
 }
 
@@ -119,7 +125,7 @@ impl Admission {
         let handle = self.node.handle.clone();
         let has_prices = self.node.view.genesis.limits.prices.is_some();
         if !has_prices || self.guests_funds(&handle.live_objects()?, &signed.operation).is_none() {
-            return Ok((done(handle.operate(signed).await)?, false));
+            return Ok((into_result(handle.operate(signed).await)?, false));
         }
         let ticket = self.admit(&signed).await?;
         // Hold the ticket in a separate task, because it must last until the call has run, even if
@@ -128,10 +134,11 @@ impl Admission {
             let _ticket = ticket;
             handle.operate(signed).await
         });
-        Ok((done(outcome.await.ok().flatten())?, true))
+        Ok((into_result(outcome.await.ok().flatten())?, true))
     }
 
-    /// Waits until a guest's call may go to the core.
+    /// Checks a guest's call and runs its trial, waiting and retrying until the call can go to the
+    /// core. Returns the call's ticket, or `None` if the call needs no trial.
     async fn admit(&self, signed: &SignedOperation) -> Result<Option<Ticket>, Rejected> {
         let operation = signed.operation.clone();
         let guest = Guest { id: operation.id(), operation, parties: context::payer().parties() };
@@ -145,12 +152,12 @@ impl Admission {
             let mut step = self.next_step(&guest, None)?;
             if let Step::Try(sponsor) = step {
                 let (admission, guest) = (self.clone(), guest.clone());
-                step = getters::run(Turn::trials(), move || admission.try_call(&guest, &sponsor))
+                step = getters::run(LineId::trials(), move || admission.try_call(&guest, &sponsor))
                     .await??;
             }
             match step {
                 Step::Submit(ticket) => return Ok(ticket),
-                Step::Try(_) | Step::Yield => tokio::time::sleep(PAUSE_MAX).await,
+                Step::Try(_) | Step::RetryLater => tokio::time::sleep(PAUSE_MAX).await,
                 Step::Wait => {
                     self.node.check_fresh()?;
                     // Back off before waiting for the next log entry. Otherwise every entry would
@@ -198,9 +205,10 @@ impl Admission {
             // The seq is already used. This may be a resubmission of the call that used it, and
             // then the core knows the outcome.
             //
-            // A lane expires no earlier than any call that has run in it. So a call that expires
-            // later than its lane cannot be a resubmission. Refuse such a call here, because once
-            // the lane has expired, the core could run it without a trial.
+            // The ledger forgets a lane at `until_us`, which is no earlier than the expiry of any
+            // call that has run in the lane. So a call that expires later cannot be a resubmission.
+            // Refuse it here, because once the lane is forgotten, the core could run the call
+            // without a trial.
             let used = Unordered::SeqUsed { got: operation.seq, next: lane.next };
             return if operation.expires_us <= lane.until_us {
                 Ok(Step::Submit(None))
@@ -209,12 +217,15 @@ impl Admission {
             };
         }
 
+        // The allowance must cover this call and all admitted calls. Otherwise tell the client how
+        // long the missing gas takes to refill.
         let promised = admitted.iter().map(|call| call.gas).fold(0, u64::saturating_add);
         let gas = tried.as_ref().filter(|tried| tried.outcome.is_ok()).map_or(0, |tried| tried.gas);
-        if let Some(lack @ 1..) = gas.max(CALL_GAS).saturating_add(promised).checked_sub(allowance)
+        if let Some(shortfall @ 1..) =
+            gas.max(CALL_GAS).saturating_add(promised).checked_sub(allowance)
         {
             let wait_us =
-                lack.saturating_mul(1_000_000).checked_div(live.gas(&sponsor).rates.guests);
+                shortfall.saturating_mul(1_000_000).checked_div(live.gas(&sponsor).rates.guests);
             return Err(Rejected::Core(Unordered::Unpaid(Unpaid { shortage, wait_us })));
         }
         if operation.seq > lane.next || !lane.is_open {
@@ -267,7 +278,7 @@ impl Admission {
         } else if !ahead.is_empty() {
             let alone = try_on(&live)?;
             return if alone.outcome.is_ok() {
-                Ok(Step::Yield)
+                Ok(Step::RetryLater)
             } else {
                 self.next_step(guest, Some(alone))
             };
@@ -290,7 +301,9 @@ fn check_fuel(declared: u64, used: u64) -> Result<(), RpcError> {
     Ok(())
 }
 
-fn done(outcome: Option<Outcome>) -> Result<Done, Rejected> {
+/// Converts the replica's response to a submitted operation into a `Result`. `None` means that the
+/// replica is not processing operations.
+fn into_result(outcome: Option<Outcome>) -> Result<Done, Rejected> {
     match outcome.ok_or_else(paused)? {
         Outcome::Core(answer) => answer.map_err(Rejected::Core),
         Outcome::Signature => Err(Rejected::Signature),

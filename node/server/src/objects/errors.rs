@@ -1,4 +1,8 @@
 //! Turns what the core and the programs report about operations into errors for clients.
+//!
+//! An operation can fail in three places. The core can refuse to put it into the log (`Unordered`).
+//! Its program can fail when it runs (`Failure`). And a guest's call can fail its *trial*, a dry
+//! run with which the gateway protects the sponsor's gas.
 
 use smt_api::error::{ErrorKind, RpcError};
 use smt_consensus::Unordered;
@@ -7,18 +11,21 @@ use smt_ledger::objects::Queried;
 use smt_types::operation::{Cause, Failure};
 use smt_types::{Address, Seq};
 
-/// The shortest `retry_after_ms` for a rate that is used up. Rates recover only when the log's time
-/// advances, so an earlier retry would be in vain.
+/// The minimum `retry_after_ms` for a caller who has exceeded the rate at which an object sponsors
+/// gas. That allowance refills only when the log's time advances, so an earlier retry would fail
+/// again.
 const RETRY_MS_MIN: u64 = 100;
 
-/// The detail that marks the failure of a trial.
+/// The key in an error's `details` that marks the error as the failure of a trial.
 const TRIED: &str = "tried";
 
 /// Why an operation has no outcome at this replica.
 pub(super) enum Rejected {
+    /// The core has not put the operation into the log.
     Core(Unordered),
     /// A guest's call has failed its trial.
     Trial(Failure),
+    /// The caller's signature is invalid.
     Signature,
     Other(RpcError),
 }
@@ -30,13 +37,14 @@ impl<E: Into<RpcError>> From<E> for Rejected {
 }
 
 impl Rejected {
-    /// Whether the replica must confirm with a quorum that its state is current before it returns
-    /// this refusal. There are two reasons for that:
+    /// Returns whether the replica must confirm with a quorum that its state is current before it
+    /// returns this refusal. That is needed in two cases:
     ///
-    /// - An operation has expired for good only once the log's time has passed its expiry. That
-    ///   time stands still while the log is idle, and the confirmation advances it.
-    /// - A replica that is behind must not refuse for good an operation that the others would
-    ///   accept.
+    /// - The operation is past its expiry (`Overdue`). The expiry is final only once a log entry
+    ///   has a later timestamp. An idle log has no new entries, and the confirmation adds one.
+    /// - Gas is lacking, or the trial has failed. The cause could be an outdated state, and other
+    ///   replicas might accept the operation. A used-up gas rate needs no confirmation, because the
+    ///   client is told to retry.
     pub(super) fn needs_confirmation(&self) -> bool {
         match self {
             Rejected::Core(Unordered::Unpaid(unpaid)) => !unpaid.shortage.is_rate(),
@@ -44,6 +52,7 @@ impl Rejected {
         }
     }
 
+    /// Converts the refusal to the error that the client receives.
     pub(super) fn into_error(self) -> RpcError {
         match self {
             Rejected::Core(why) => unordered(&why),
@@ -56,7 +65,8 @@ impl Rejected {
     }
 }
 
-/// Whether an error means that one replica has not accepted an operation, although another one may.
+/// Returns whether `error` is a refusal by one replica only, so that another replica might still
+/// accept the same operation.
 pub(crate) fn is_unaccepted(error: &RpcError) -> bool {
     matches!(error.kind, ErrorKind::NoGas | ErrorKind::RateUsedUp)
         || error.details.contains_key(TRIED)
@@ -81,6 +91,7 @@ pub(super) fn late(seq: Seq, next: Seq) -> RpcError {
     RpcError::new(ErrorKind::Timeout, text)
 }
 
+/// Returns the error for a replica that is not processing operations at the moment.
 pub(super) fn paused() -> RpcError {
     RpcError::new(
         ErrorKind::ShardUnavailable,
@@ -88,8 +99,9 @@ pub(super) fn paused() -> RpcError {
     )
 }
 
-/// Returns a getter's answer, or converts its failure to an error. If the getter demands a login
-/// and there is no `viewer`, the error is `login_required`.
+/// Returns a getter's answer, or converts its failure to an error. `viewer` is the address that the
+/// client has logged in with. If there is none and the getter demands a login, the error is
+/// `login_required`.
 pub(crate) fn answer_of(
     queried: &Queried,
     ordinal: u64,
@@ -109,7 +121,8 @@ pub(super) fn failed(failure: &Failure, ordinal: u64) -> RpcError {
     of_failure(failure).with("ordinal", ordinal)
 }
 
-/// The error for a call that has failed, in the log or outside it.
+/// Returns the error for a failed call of a program, whether the call ran as an operation, a getter
+/// or a dry run.
 pub(super) fn of_failure(failure: &Failure) -> RpcError {
     let kind = match failure.cause {
         // Only a call from another program can hit an object that is being upgraded, and that
@@ -129,7 +142,8 @@ pub(super) fn of_failure(failure: &Failure) -> RpcError {
     }
 }
 
-/// The error for an operation that is not in the log.
+/// Returns the error for an operation that the core has not put into the log, with details that
+/// help the client to recover.
 pub(super) fn unordered(why: &Unordered) -> RpcError {
     let text = why.to_string();
     match why {

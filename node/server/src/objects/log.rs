@@ -1,4 +1,5 @@
-//! Reads the operations of objects from the stored log.
+//! Reads objects' past operations from the stored log, and converts them to the records that RPC
+//! methods such as `smt_getOperations` return.
 //!
 //! An entry of the log has a *position* and contains *items*, such as signed operations and
 //! scheduled calls. Each item has an *ordinal*, from which its entry's position can be derived.
@@ -28,9 +29,10 @@ pub(super) const PAGE_BYTES: usize = 1 << 20;
 /// users control the length of entries.
 const SCAN_BYTES: u64 = 4 << 20;
 
-/// The stored log.
+/// A reader for the shard's log in the store.
 pub(super) struct Log {
     pub(super) handle: Arc<ReplicaHandle>,
+    /// The network's address prefix.
     pub(super) hrp: Hrp,
     /// The log's current term, to which the entries after the newest cut belong.
     pub(super) newest: Epoch,
@@ -41,7 +43,7 @@ impl Log {
         Committed(self.handle.store())
     }
 
-    /// The entry at a position, and the epoch of its cut if it is in one.
+    /// Returns the entry at `position`, and the epoch of the cut that contains the entry, if any.
     pub(super) fn entry(&self, position: u64) -> Option<(Entry, Option<Epoch>)> {
         let cut = stored::log_cut(&self.reader(), position);
         let term = cut.map_or(self.newest, |(_, _, _, term)| term);
@@ -98,8 +100,9 @@ impl Log {
         Some(schema::Operations { operations, next: Decimal(next) })
     }
 
-    /// Returns the last `limit` operations of an object among `ordinals`, newest first. It uses the
-    /// index to read only the entries that contain such an operation.
+    /// Returns the last `limit` operations of an object among `ordinals`, newest first. The store's
+    /// index by object tells which entries to read. `next` in the result is the exclusive upper
+    /// bound for the next page, or 0 if there is no further page.
     pub(super) fn page_back(
         &self,
         object: Address,
@@ -161,7 +164,7 @@ impl Log {
             .collect())
     }
 
-    /// The items of an entry that have called an object, with their ordinals.
+    /// Returns the items of an entry that have called `object`, with their ordinals.
     fn items_of<'a>(
         &self,
         object: Address,
@@ -188,6 +191,8 @@ impl Log {
             stored::notes(&reader, &id);
         let (mut lane, mut credit, mut payer) = (None, None, None);
         let (origin, caller, seq, method, arguments) = match (item, &due) {
+            // The item ran at another object, which then called `object`. Show only that nested
+            // call, with the events and credits of `object`.
             _ if item.object() != Some(object) => {
                 let NestedCall { caller, method, .. } =
                     calls.into_iter().find(|call| call.object == object)?;
@@ -207,6 +212,8 @@ impl Log {
                     &*operation.arguments,
                 )
             }
+            // The call came from the object's queue. An incoming credit caused it, or else the
+            // object had scheduled it.
             (Item::Due { call, .. }, Some(DueCall { method, arguments, credit: cause })) => {
                 credit = cause.as_ref();
                 let origin = match credit {
@@ -239,6 +246,7 @@ impl Log {
             method: credit.call().map(|(method, _)| method),
             reply: credit.is_reply().then_some(true),
         };
+        // The cause of a reply is the message that this object had sent.
         let cause = |credit: &Credit| {
             if credit.is_reply() {
                 PaymentId::of_message(&object, credit.seq)
@@ -282,6 +290,7 @@ fn bytes_of(entry: &Entry) -> u64 {
         .fold(ENTRY_BYTES, u64::saturating_add)
 }
 
+/// Splits an outcome into the `answer` and `error` fields of a record. Exactly one is `Some`.
 fn answer_or_error(
     outcome: smt_types::operation::Outcome,
     ordinal: u64,

@@ -16,9 +16,9 @@ use smt_types::gas::BURST_SECONDS;
 use std::collections::HashMap;
 use std::time::Instant;
 
-/// The number of rows at which the table is cleared. Clearing gives a greedy client one more burst,
-/// whereas a table that stayed full would lock new clients out.
-const ROWS_MAX: usize = 100_000;
+/// The number of entries at which the `Usage` map is cleared. Clearing gives a greedy client one
+/// more burst, whereas a map that stayed full would lock new clients out.
+const ENTRIES_MAX: usize = 100_000;
 
 /// The gas that each party (a client or a network of clients) has recently cost each sponsor, and
 /// when that value was computed.
@@ -26,9 +26,9 @@ const ROWS_MAX: usize = 100_000;
 pub(super) struct Usage(HashMap<(Address, Party), (f64, Instant)>);
 
 impl Usage {
-    /// Whether a client may make another call. `parties` lists the client and the IP networks that
-    /// contain it, each with a multiplier. Each party's recent gas must be at most `headroom` times
-    /// its multiplier.
+    /// Returns whether a client is allowed another call. `parties` lists the client and the IP
+    /// networks that contain it, each with a multiplier. Each party's recent gas must be at most
+    /// `headroom` times its multiplier.
     pub(super) fn admits(
         &self,
         sponsor: Address,
@@ -41,7 +41,7 @@ impl Usage {
         })
     }
 
-    /// Counts a call that has been admitted.
+    /// Adds the `gas` of an admitted call to the recent usage of each of `parties`.
     pub(super) fn add(
         &mut self,
         sponsor: Address,
@@ -49,7 +49,7 @@ impl Usage {
         gas: u64,
         now: Instant,
     ) {
-        if self.0.len() >= ROWS_MAX {
+        if self.0.len() >= ENTRIES_MAX {
             self.0.clear();
         }
         for (party, _) in parties {
@@ -115,9 +115,9 @@ mod tests {
     #[test]
     fn the_table_is_bounded_and_a_new_client_needs_no_headroom() {
         let (mut usage, now) = (Usage::default(), Instant::now());
-        (0..=ROWS_MAX as u64).for_each(|party| usage.add(SPONSOR, &[(party, 1)], CALL, now));
-        assert!(usage.0.len() <= ROWS_MAX);
-        let last = [(ROWS_MAX as u64, 1)];
+        (0..=ENTRIES_MAX as u64).for_each(|party| usage.add(SPONSOR, &[(party, 1)], CALL, now));
+        assert!(usage.0.len() <= ENTRIES_MAX);
+        let last = [(ENTRIES_MAX as u64, 1)];
         assert!(
             !usage.admits(SPONSOR, &last, 0, now) && usage.admits(Address([2; 32]), &last, 0, now)
         );

@@ -1,5 +1,9 @@
-//! Answers questions about the accounts of this shard: their balances, their histories, and the
+//! Answers queries about the accounts of this shard: their balances, their histories, and the
 //! payments that were credited to them.
+//!
+//! An account's *history* is an index in the store with one *row* for each payment that the account
+//! has made or received. Rows are sorted by epoch, and within an epoch the outgoing payments come
+//! first, by seq. The index thread writes the rows shortly after each cut.
 
 use crate::context;
 use crate::node::{Node, reading};
@@ -23,8 +27,7 @@ use std::time::Duration;
 /// Maximum number of incoming payments in an answer.
 const INCOMING_MAX: usize = 100;
 
-/// The maximum number of rows that one call may read to find out which payments have used the seqs
-/// that it asks about.
+/// The maximum number of store reads that one RPC call can spend on finding payments by their seqs.
 pub(super) const HISTORY_READS_MAX: usize = 32_768;
 
 /// The accounts of this shard.
@@ -34,6 +37,9 @@ pub(crate) struct Accounts {
 }
 
 impl Accounts {
+    /// Serves `smt_getAccount`: returns an account's balance and next seq, both in the live state
+    /// and at the newest cut. Also lists incoming payments from other shards that are not credited
+    /// yet.
     pub(crate) async fn get_account(
         &self,
         params: schema::ByAddress,
@@ -100,8 +106,9 @@ impl Accounts {
         self.node.first_in_store().max(stored::histories_since(&self.node.committed()))
     }
 
-    /// Looks up the payment that used `slot` in the payer's history. Returns `None` if that part of
-    /// the history was deleted, or if the budget `reads` runs out.
+    /// Looks up the payment that used `slot` in the payer's history. Each store read of the search
+    /// consumes one item of `reads`. Returns `None` if the history has no such payment, or if
+    /// `reads` runs out.
     pub(crate) fn paid_at(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<PaymentId> {
         let key = stored::paid_key(&slot.payer, self.last_paid_in(slot, reads)?, slot.seq);
         let reader = self.node.committed();
@@ -158,8 +165,8 @@ impl Accounts {
         Ok(indexed)
     }
 
-    /// The epoch whose cut credited a payment from another shard, if any. It also searches the
-    /// archive.
+    /// Returns the epoch whose cut credited a payment from another shard, if any. Unlike
+    /// `credited_epochs`, it also searches the archive.
     pub(crate) async fn credited_epoch(&self, id: &PaymentId) -> Option<Epoch> {
         if let Some(epoch) = self.credited_epochs(BTreeSet::from([*id])).await.remove(id) {
             return Some(epoch);
@@ -168,8 +175,8 @@ impl Accounts {
         matches!(record, Record::Credit(_)).then_some(epoch)
     }
 
-    /// The epochs whose cuts credited payments from other shards. Payments without a credit are
-    /// left out.
+    /// Returns the epochs whose cuts credited the given payments from other shards. Payments that
+    /// are not credited are left out.
     pub(crate) async fn credited_epochs(
         &self,
         ids: BTreeSet<PaymentId>,
@@ -186,9 +193,10 @@ impl Accounts {
         // If the core is too busy to answer, the store still has all but the newest credits.
         let mut found: BTreeMap<_, _> = asked.await.unwrap_or_default();
         let reader = self.node.committed();
-        let open: Vec<PaymentId> = ids.into_iter().filter(|id| !found.contains_key(id)).collect();
-        let stored = open.iter().filter_map(|id| Some((*id, stored::credited(&reader, id)?)));
-        reading(open.len(), || found.extend(stored));
+        let missing: Vec<PaymentId> =
+            ids.into_iter().filter(|id| !found.contains_key(id)).collect();
+        let stored = missing.iter().filter_map(|id| Some((*id, stored::credited(&reader, id)?)));
+        reading(missing.len(), || found.extend(stored));
         found
     }
 
@@ -197,7 +205,9 @@ impl Accounts {
     pub(crate) async fn wait_credited(&self, ids: &[PaymentId]) -> Vec<Option<Decimal<u64>>> {
         let (watch, ticket) =
             self.node.handle.events.watches.open(ids.iter().copied(), Stage::Credited);
-        // The watch is open, so a credit is either found here or reported to it later.
+        // We have subscribed to the payments' progress before this lookup, so no credit is missed:
+        // either the lookup finds it, or `watch` receives it later. `ticket.start` passes the
+        // lookup's results to `watch` as its initial state.
         let found = self.credited_epochs(ids.iter().copied().collect()).await;
         let credited =
             |epoch: &Epoch| Reached { stage: Stage::Credited, epoch: Some(*epoch), final_at: None };

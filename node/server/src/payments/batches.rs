@@ -13,8 +13,8 @@ use smt_types::{Bounded, Digest, Epoch, SignedPayment};
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-/// The number of batches cached in [`Fresh`]. Each takes at most about 300 KiB.
-const FRESH_MAX: usize = 16;
+/// The number of batches cached in [`RecentBatches`]. Each takes at most about 300 KiB.
+const RECENT_BATCHES_MAX: usize = 16;
 
 /// A stored batch with its applied records.
 pub(crate) struct BatchRecord {
@@ -25,6 +25,8 @@ pub(crate) struct BatchRecord {
 }
 
 impl BatchRecord {
+    /// Reads the batch `digest` and its applied records, or returns `None` if the batch is not
+    /// stored.
     fn read(reader: &dyn Reader, digest: &Digest) -> Option<BatchRecord> {
         // Applied records are deleted together with their batch.
         let applied = stored::applied(reader, digest);
@@ -34,7 +36,7 @@ impl BatchRecord {
 
     /// Selects a quorum of applied records for the payment at `index`, preferring those with the
     /// earliest open epochs. Returns them sorted by replica, or `None` if there is no quorum.
-    fn parts(&self, index: u16, quorum: usize) -> Option<Vec<&Applied>> {
+    fn select_quorum(&self, index: u16, quorum: usize) -> Option<Vec<&Applied>> {
         let mut parts: Vec<&Applied> =
             self.applied.iter().filter(|applied| applied.bits.get(index)).collect();
         // With more signatures than needed, use those with the earliest epochs.
@@ -47,9 +49,10 @@ impl BatchRecord {
         Some(parts)
     }
 
-    /// The epoch in which the payment at `index` is final.
+    /// Returns the latest open epoch in the receipt of the payment at `index`, or `None` if there
+    /// is no quorum of applied records yet.
     pub(crate) fn final_epoch(&self, index: u16, quorum: usize) -> Option<Epoch> {
-        self.parts(index, quorum)?.iter().map(|part| part.open_epoch).max()
+        self.select_quorum(index, quorum)?.iter().map(|part| part.open_epoch).max()
     }
 
     /// Builds the receipt of the payment at `index`. The caller still has to add the committee
@@ -60,7 +63,7 @@ impl BatchRecord {
             BatchTree::of(self.batch.payments.iter().map(SignedPayment::leaf).collect())
         });
         let path = tree.as_ref()?.path(index)?;
-        let parts = self.parts(index, quorum)?.into_iter().map(|applied| AppliedPart {
+        let parts = self.select_quorum(index, quorum)?.into_iter().map(|applied| AppliedPart {
             replica: applied.replica,
             bits: applied.bits.clone(),
             open_epoch: applied.open_epoch,
@@ -82,7 +85,7 @@ impl BatchRecord {
 pub(crate) struct Batches(BTreeMap<Digest, Option<BatchRecord>>);
 
 impl Batches {
-    /// A stored batch, if this replica has it.
+    /// Returns the batch `digest` if this replica has it, and reads it from the store on first use.
     pub(crate) fn get(&mut self, reader: &dyn Reader, digest: &Digest) -> Option<&BatchRecord> {
         self.0.entry(*digest).or_insert_with(|| BatchRecord::read(reader, digest)).as_ref()
     }
@@ -90,11 +93,11 @@ impl Batches {
 
 /// A cache of batches that have just become final, so that all calls waiting for the same batch
 /// share one read of it.
-pub(crate) struct Fresh(Cache<Arc<BatchRecord>>);
+pub(crate) struct RecentBatches(Cache<Arc<BatchRecord>>);
 
-impl Fresh {
-    pub(crate) fn new() -> Fresh {
-        Fresh(Cache::new(FRESH_MAX))
+impl RecentBatches {
+    pub(crate) fn new() -> RecentBatches {
+        RecentBatches(Cache::new(RECENT_BATCHES_MAX))
     }
 
     /// Builds the receipt of the payment at `index` in the batch `digest`. If the cached batch has

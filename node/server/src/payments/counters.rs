@@ -13,6 +13,7 @@ pub(crate) type Outcome = Result<Submitted, RpcError>;
 #[derive(Debug, Default)]
 pub(crate) struct Tally(Mutex<Totals>);
 
+/// The counts since the node started. `received` includes the refused payments.
 #[derive(Debug, Default)]
 struct Totals {
     received: u64,
@@ -25,7 +26,8 @@ impl Tally {
         self.add(payments, std::iter::repeat_n(kind, payments));
     }
 
-    /// Counts the results of a call.
+    /// Counts each payment of an RPC call as received, and also as refused if its outcome is an
+    /// error.
     pub(crate) fn count(&self, outcomes: &[Outcome]) {
         self.add(
             outcomes.len(),
@@ -39,9 +41,9 @@ impl Tally {
         (totals.received, totals.refused.clone())
     }
 
-    /// Adds the payments of a call and the reasons of refusals.
+    /// Adds `received` payments to the totals, and one refusal for each error kind in `refused`.
     fn add(&self, received: usize, refused: impl Iterator<Item = ErrorKind>) {
-        // The totals are valid even after a panic.
+        // `lock` ignores poisoning, which is safe because a panic cannot leave the totals invalid.
         let mut totals = lock(&self.0);
         totals.received =
             totals.received.saturating_add(u64::try_from(received).unwrap_or(u64::MAX));

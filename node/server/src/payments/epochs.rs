@@ -1,7 +1,12 @@
-//! Serves indexers everything that the shard has decided, page by page.
+//! Serves `smt_getEpochs`, with which external indexers read everything that the shard has decided,
+//! page by page.
+//!
+//! Each epoch is a list of *rows*, one for each payment, credit, void slot, operation and event. A
+//! page can end within an epoch. So its *cursor* has the next epoch to read (`next_epoch`), and the
+//! number of that epoch's rows to skip (`next_skip`).
 
 use crate::context;
-use crate::getters::{self, Turn};
+use crate::getters::{self, LineId};
 use crate::node::{self, Node};
 use smt_api::error::RpcError;
 use smt_api::schema::{EpochRows, EpochsQuery};
@@ -20,7 +25,8 @@ const ROW_BYTES: usize = 400;
 /// The maximum number of epochs in a page. This bounds the work when the epochs are empty.
 const EPOCHS_MAX: usize = 256;
 
-/// Answers `smt_getEpochs` from this node's store and archive.
+/// Answers `smt_getEpochs` from this node's store and archive. Waits until the requested epoch is
+/// certified, and returns an empty page if the request's deadline passes first.
 pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<EpochRows, RpcError> {
     let first = params.epoch.0;
     let empty = EpochRows {
@@ -33,7 +39,7 @@ pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<Epoch
         return node.check_fresh().map(|()| empty);
     };
     let (handle, genesis) = (node.handle.clone(), node.view.genesis.clone());
-    let page = getters::run(Turn::Epochs, move || {
+    let page = getters::run(LineId::Epochs, move || {
         read(&handle.past, &genesis, Span { first, last }, empty)
     })
     .await?;
@@ -91,6 +97,7 @@ fn read(
             if bytes >= PAGE_BYTES {
                 return Ok(page);
             }
+            // Variable-length fields count twice, because JSON has them in hex.
             bytes = bytes
                 .saturating_add(ROW_BYTES)
                 .saturating_add(add(&mut page, row).saturating_mul(2));
@@ -101,7 +108,8 @@ fn read(
     Ok(page)
 }
 
-/// Adds a row to its list. Returns the bytes of its fields of variable length.
+/// Adds a row to the page's list for its kind. Returns the size of the row's variable-length
+/// fields, in bytes.
 fn add(page: &mut EpochRows, row: Row) -> usize {
     match row {
         Row::Payment(row) => page.payments.push_mut(row).memo.0.len(),

@@ -1,8 +1,12 @@
-//! Pages through the history of an account. Recent epochs come from the store, and older ones from
-//! the archive.
+//! Pages through an account's *history*, the list of payments that it has made and received. Recent
+//! epochs come from the store, and older epochs from the archive's files.
+//!
+//! Each *entry* of a history is one payment. Its key consists of the account's address, the epoch,
+//! the direction (outgoing first) and a number, so keys sort by time. The *cursor* with which a
+//! client requests the next page is such a key in hex.
 
 use super::accounts::Accounts;
-use crate::getters::{self, Turn};
+use crate::getters::{self, LineId};
 use crate::node::{self, store_error};
 use smt_api::convert::address_text;
 use smt_api::error::{ErrorKind, RpcError};
@@ -42,7 +46,8 @@ struct Page {
 }
 
 impl Page {
-    /// Continues this page with the entries of `rest`, which come after its own.
+    /// Appends the entries of `rest`, unless this page has already stopped early. The result has at
+    /// most `limit` entries.
     fn followed_by(mut self, rest: Page, limit: usize) -> Page {
         if self.stop.is_none() {
             self.entries.extend(rest.entries);
@@ -56,16 +61,17 @@ impl Page {
     }
 }
 
+/// Returns the epoch in a history key, or 0 if `key` is not a complete key.
 fn epoch_of(key: &[u8]) -> u64 {
     stored::read_history_key(key).map_or(0, |(epoch, ..)| epoch.0)
 }
 
-/// The first key that an account can have in an epoch.
+/// Returns the lowest key that an account can have in an epoch.
 fn first_key(address: &Address, epoch: u64) -> Vec<u8> {
     stored::paid_key(address, Epoch(epoch), Seq(0))
 }
 
-/// The last key that an account can have in an epoch.
+/// Returns the highest key that an account can have in an epoch.
 fn last_key(address: &Address, epoch: u64) -> Vec<u8> {
     stored::received_key(address, Epoch(epoch), u64::MAX)
 }
@@ -76,9 +82,10 @@ impl Query {
         let span = span.within(Span { first: epoch_of(&self.after), last: epoch_of(&self.before) });
         // Ask for one more epoch than the limit, because the cursor's own epoch may have no entries
         // left.
-        let (mut page, mut records, most) = (Page::default(), 0u64, self.limit.saturating_add(1));
+        let (mut page, mut records, epochs_max) =
+            (Page::default(), 0u64, self.limit.saturating_add(1));
         for (epoch, count) in
-            past.epochs_of(&self.address, span, self.order, most).into_iter().zip(1..)
+            past.epochs_of(&self.address, span, self.order, epochs_max).into_iter().zip(1..)
         {
             let decided = past.read(epoch).map_err(node::archive_error)?;
             let mut entries = history::archived(&decided, &self.address);
@@ -92,7 +99,7 @@ impl Query {
             };
             records = records.saturating_add(decided.transactions.root().count.into());
             let is_enough =
-                (records >= ARCHIVE_RECORDS_MAX && !entries.is_empty()) || count == most;
+                (records >= ARCHIVE_RECORDS_MAX && !entries.is_empty()) || count == epochs_max;
             page = page.followed_by(Page { entries, stop: is_enough.then_some(end) }, self.limit);
             if page.stop.is_some() {
                 break;
@@ -103,20 +110,23 @@ impl Query {
 }
 
 impl Accounts {
+    /// Serves `smt_getAccountHistory`. The page is oldest first if the request has the cursor
+    /// `after` (empty for the beginning), and otherwise newest first. Fails with `pruned` if a
+    /// cursor points into epochs that this node no longer has.
     pub(crate) async fn get_account_history(
         &self,
         params: schema::AccountHistory,
     ) -> Result<schema::History, RpcError> {
         let address = self.node.address(&params.address)?;
         self.check_histories()?;
-        // Serve only fully indexed epochs. A later epoch's rows may be partly written, and a client
-        // that follows the account would then skip the missing ones.
+        // Serve only epochs that the index thread has finished. A later epoch's entries may be
+        // partly written, and a polling client would move its cursor past the missing entries.
         let indexed = self.until_indexed().await?.0;
         let before =
             params.before.as_deref().map(|text| cursor(&address, "before", text)).transpose()?;
         let after = params.after.as_deref().filter(|text| !text.is_empty());
         let after = after.map(|text| cursor(&address, "after", text)).transpose()?;
-        self.check_lead(after.as_deref().map_or(0, epoch_of), indexed)?;
+        self.check_cursor_epoch(after.as_deref().map_or(0, epoch_of), indexed)?;
         let later = first_key(&address, indexed.saturating_add(1));
         let query = Query {
             address,
@@ -158,10 +168,10 @@ impl Accounts {
         })
     }
 
-    /// Rejects a cursor whose epoch is far beyond the newest indexed epoch. This node is known to
-    /// be up to date, so no honest node can have issued such a cursor. Without an error, the client
-    /// would get empty pages forever.
-    fn check_lead(&self, cursor: u64, indexed: u64) -> Result<(), RpcError> {
+    /// Rejects a cursor whose epoch is more than ten epochs and a minute beyond the newest indexed
+    /// epoch. The router has checked that this node is up to date, so no honest node can have
+    /// issued such a cursor. Without an error, the client would keep getting empty pages.
+    fn check_cursor_epoch(&self, cursor: u64, indexed: u64) -> Result<(), RpcError> {
         let lead = cursor.saturating_sub(indexed);
         if lead > 10 && lead.saturating_mul(self.node.view.genesis.epoch_ms.into()) > 60_000 {
             return Err(RpcError::new(
@@ -223,7 +233,7 @@ impl Accounts {
             self.node.handle.clone(),
         );
         let old =
-            getters::run(Turn::Archive, move || rest.read_archive(&handle.past, older)).await??;
+            getters::run(LineId::Archive, move || rest.read_archive(&handle.past, older)).await??;
         Ok(if is_descending {
             recent.followed_by(old, query.limit)
         } else {
@@ -231,6 +241,9 @@ impl Accounts {
         })
     }
 
+    /// Converts an entry to its API type. Adds the fee, the cursor, and the payment's stage:
+    /// `proven` if a global proof covers its epoch, and otherwise `snapshotted` (in a cut) for an
+    /// outgoing payment or `credited` for an incoming payment.
     fn for_client(&self, key: &[u8], entry: HistoryEntry) -> schema::HistoryEntry {
         let fee = self.node.view.genesis.limits.prices.map(|prices| Decimal(prices.fee.0));
         let stage = match entry.out {

@@ -1,11 +1,13 @@
-//! Looks up payments by id.
+//! Looks up payments by id, for `smt_getTransaction` and related methods. The API calls a payment a
+//! *transaction*, and its progress its *stage*. A payment's stage is `snapshotted` once its cut has
+//! a certified header, and `proven` once a global proof covers that cut.
 //!
 //! Payments of this shard take one query to the core and one read per batch. For any other payment,
 //! the node searches the other shards, because an id does not reveal its shard.
 //!
-//! A *slot* is a payer and a seq. A cut decides each slot once: it either *joins* (includes) a
-//! payment, or *voids* the slot because the payer has signed two payments for it. A batch is *live*
-//! until a cut has settled it.
+//! A cut decides each slot once: it either *joins* (includes) a payment, or *voids* the slot
+//! because the payer has signed two payments for it. A batch is *live* while the core keeps it in
+//! memory, waiting for cuts to decide its payments.
 
 use super::accounts::Accounts;
 use crate::convert::{self, hex32};
@@ -32,9 +34,10 @@ enum Known {
     /// The payment is in a decided cut. The values are its batch's digest, its index in the batch,
     /// and the cut's epoch.
     Joined((Digest, u16, Epoch)),
-    /// A cut has voided the payment's slot.
+    /// A cut has voided the payment's slot. The values are as in `Joined`.
     Void((Digest, u16, Epoch)),
-    /// The payment is in the mempool or in a live batch.
+    /// The payment is in the mempool or in a live batch. In the second case, the pair has the
+    /// batch's digest and the payment's index in it.
     Live(Box<SignedPayment>, Option<(Digest, u16)>, Stage),
     /// This replica has stopped retrying the payment, and knows no batch that contains it.
     GivenUp(Box<SignedPayment>, Reject),
@@ -45,16 +48,17 @@ enum Known {
 pub(crate) enum Search {
     /// One replica of each shard. That finds all recent payments, and is cheap enough to repeat.
     EachShard,
-    /// One replica of each shard, and then every connected replica if the first ones have pruned
-    /// old payments or never had them.
+    /// One replica of each shard. If that search ends with the error `pruned`, every connected
+    /// replica is asked too, because some may keep more old epochs.
     EveryReplica,
 }
 
+/// Returns the error for a slot whose proof needs data that this node has deleted.
 fn no_seq_proof() -> RpcError {
     RpcError::new(ErrorKind::Pruned, "this node has deleted data needed to prove what took the seq")
 }
 
-/// Finds payments.
+/// The service that finds payments by id, in this shard and in others.
 pub(crate) struct Lookup {
     pub(crate) node: Node,
     pub(crate) forwarder: Arc<Forwarder>,
@@ -150,6 +154,8 @@ impl Lookup {
         Ok(found)
     }
 
+    /// Serves `smt_getTransactions`: looks up several payments of this shard, without searching the
+    /// archive or other nodes.
     pub(crate) async fn get_transactions(
         &self,
         params: schema::ByIds,
@@ -211,8 +217,8 @@ impl Lookup {
                 parts,
                 slot: self.paths.transactions_of(taken)?.1.prove(&slot, &history).ok()?,
             };
-            // Verify the proof before returning it, because rows may be missing if this node has
-            // not executed the epoch itself.
+            // Verify the proof before returning it, because the store may lack some of the data if
+            // this node has not executed the epoch itself.
             proof.verify(header, &slot).is_ok().then_some(proof)
         };
         let proof = tokio::task::block_in_place(prove).ok_or_else(no_seq_proof)?;
@@ -225,14 +231,15 @@ impl Lookup {
         })
     }
 
+    /// Answers `smt_getTransaction` from this node's own data.
     pub(crate) async fn get_transaction(
         &self,
         params: schema::ById,
     ) -> Result<schema::Transaction, RpcError> {
         let found = self.transaction(&params.id.into()).await?;
-        // A node that is behind may report a payment that is final, because that cannot change. For
-        // any other payment it must be up to date, because the payment may have become final at
-        // other replicas in the meantime.
+        // A node that lags behind its shard can safely report a final payment, because finality
+        // cannot change. For any other payment the node must be up to date, because the payment may
+        // have become final at other replicas in the meantime.
         if rank(found.stage) < rank(Stage::Final) || found.stage == Stage::Expired {
             self.node.check_fresh()?;
         }
@@ -284,8 +291,9 @@ impl Lookup {
         }
     }
 
-    /// Looks up payments of this shard. Returns them in the order of `ids`, `None` for unknown
-    /// ones.
+    /// Looks up payments of this shard: first in the store, then in the core's memory, and then
+    /// among the payments that this replica has stopped retrying. Returns them in the order of
+    /// `ids`, with `None` for an unknown payment.
     async fn transactions(
         &self,
         ids: &[PaymentId],
@@ -296,12 +304,12 @@ impl Lookup {
             Some((*id, joined.or_else(|| stored::void(&reader, id).map(Known::Void))?))
         });
         let mut known: BTreeMap<PaymentId, Known> = node::reading(ids.len(), || stored.collect());
-        let open: BTreeSet<PaymentId> =
+        let missing: BTreeSet<PaymentId> =
             ids.iter().filter(|id| !known.contains_key(id)).copied().collect();
-        if !open.is_empty() {
+        if !missing.is_empty() {
             let found = self.node.ask(move |replica, disk| {
-                let mut live = replica.find_payments(&open);
-                let each = open.into_iter().filter_map(|id| {
+                let mut live = replica.find_payments(&missing);
+                let each = missing.into_iter().filter_map(|id| {
                     // First check the cuts that are decided but not indexed yet. A payment in such
                     // a cut may also still be in a live batch, which would give an outdated stage.
                     if let Some(position) = replica.joined_unindexed(&id) {
@@ -319,18 +327,20 @@ impl Lookup {
                 each.collect::<Vec<_>>()
             });
             known.extend(found.await?);
-            let open = ids.iter().filter(|id| !known.contains_key(id));
+            let missing = ids.iter().filter(|id| !known.contains_key(id));
             let given_up = |id: &PaymentId| {
                 let (signed, reject) = self.node.handle.events.given_up(id)?;
                 Some((*id, Known::GivenUp(Box::new(signed), reject)))
             };
-            known.extend(open.filter_map(given_up).collect::<Vec<_>>());
+            known.extend(missing.filter_map(given_up).collect::<Vec<_>>());
         }
         let (mut batches, mut certified) = (Batches::default(), BTreeMap::new());
         let each =
             ids.iter().map(|id| self.record(id, known.get(id)?, &mut batches, &mut certified));
         let mut found: Vec<Option<schema::Transaction>> =
             tokio::task::block_in_place(|| each.collect());
+        // Pruning runs concurrently, so discard results from epochs that may have been partly
+        // deleted during the reads above.
         let first = self.node.pruned();
         for (id, found) in ids.iter().zip(&mut found) {
             let is_old =

@@ -9,7 +9,7 @@
 use crate::context::{self, after};
 use crate::forwarder::{Forwarder, Request};
 use crate::node::{self, Node};
-use crate::payments::batches::{Batches, Fresh};
+use crate::payments::batches::{Batches, RecentBatches};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{ById, ByIds, ReceiptReply};
 use smt_api::wire::HexBytes;
@@ -24,24 +24,25 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// Longest wait for receipts of payments that are already in a cut.
+/// The maximum time to wait for the missing applied records of payments that are already in a cut.
 const RECEIPT_WAIT: Duration = Duration::from_secs(1);
 
 /// Maximum number of ids per request to another replica, so that the receipts fit into one answer.
-const NEAR_MAX: usize = 256;
+const IDS_PER_REQUEST_MAX: usize = 256;
 
 /// The maximum total size of the hand-overs in the receipts of one call, in bytes, so that the
 /// answer can be forwarded between replicas. The first receipt is exempt.
 pub(crate) const HAND_OVER_BYTES_MAX: usize = 2 << 20;
 
-/// A payment whose receipt is wanted. If its slot is known, it can be found without searching all
-/// live batches.
+/// A payment whose receipt is wanted. If its slot is known, the core can find the payment without
+/// searching all batches in memory.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wanted {
     pub(crate) id: PaymentId,
     pub(crate) slot: Option<Slot>,
 }
 
+/// Returns the error for a known payment whose receipt cannot be built yet.
 fn not_yet(id: &PaymentId) -> RpcError {
     let text = format!(
         "payment {id} is not final yet, or no replica that is connected here has its receipt"
@@ -53,16 +54,17 @@ fn not_yet(id: &PaymentId) -> RpcError {
 pub(crate) struct Receipts {
     node: Node,
     forwarder: Arc<Forwarder>,
-    fresh: Fresh,
+    recent_batches: RecentBatches,
 }
 
 impl Receipts {
     pub(crate) fn new(node: Node, forwarder: Arc<Forwarder>) -> Receipts {
-        Receipts { node, forwarder, fresh: Fresh::new() }
+        Receipts { node, forwarder, recent_batches: RecentBatches::new() }
     }
 
-    /// Finds the batch and index of each payment, in a cut or in a live batch. An item is `None`
-    /// for an unknown payment, and `Some(None)` for a known one that is not in a batch yet.
+    /// Returns the digest of each payment's batch, and the payment's index in that batch. Searches
+    /// the store first, and then the core's memory. An item is `None` for an unknown payment, and
+    /// `Some(None)` for a known payment that is not in a batch yet.
     async fn positions_of(
         &self,
         wanted: &[Wanted],
@@ -73,16 +75,19 @@ impl Receipts {
         });
         let mut positions: Vec<Option<Option<(Digest, u16)>>> =
             node::reading(wanted.len(), || stored.collect());
-        let open: Vec<Wanted> =
+        let not_in_store: Vec<Wanted> =
             positions.iter().zip(wanted).filter(|(p, _)| p.is_none()).map(|(_, w)| *w).collect();
-        if open.is_empty() {
+        if not_in_store.is_empty() {
             return Ok(positions);
         }
         let found = self.node.ask(move |replica, disk| {
-            let blind: BTreeSet<PaymentId> =
-                open.iter().filter(|w| w.slot.is_none()).map(|w| w.id).collect();
-            let mut seen =
-                if blind.is_empty() { BTreeMap::new() } else { replica.find_payments(&blind) };
+            let without_slot: BTreeSet<PaymentId> =
+                not_in_store.iter().filter(|w| w.slot.is_none()).map(|w| w.id).collect();
+            let mut seen = if without_slot.is_empty() {
+                BTreeMap::new()
+            } else {
+                replica.find_payments(&without_slot)
+            };
             let position = |payment: &Wanted| {
                 let live = match &payment.slot {
                     Some(slot) => replica.payment_position(&payment.id, slot).map(Some),
@@ -97,7 +102,7 @@ impl Receipts {
                 };
                 live.or_else(joined)
             };
-            open.iter().map(position).collect::<Vec<_>>()
+            not_in_store.iter().map(position).collect::<Vec<_>>()
         });
         let mut found = found.await?.into_iter();
         for position in positions.iter_mut().filter(|position| position.is_none()) {
@@ -106,7 +111,8 @@ impl Receipts {
         Ok(positions)
     }
 
-    /// Receipts of this shard's payments from this replica's own records.
+    /// Builds the receipts of this shard's payments from the local store alone, in the order of
+    /// `wanted`.
     async fn receipts(&self, wanted: &[Wanted]) -> Vec<Result<Receipt, RpcError>> {
         let positions = match self.positions_of(wanted).await {
             Ok(positions) => positions,
@@ -130,10 +136,7 @@ impl Receipts {
 
     /// Returns the receipts of final payments. If this replica lacks signatures, for example
     /// because it was offline, it requests those receipts from the other replicas of the shard.
-    pub(super) async fn receipts_here_or_near(
-        &self,
-        wanted: &[Wanted],
-    ) -> Vec<Result<Receipt, RpcError>> {
+    pub(super) async fn build_or_fetch(&self, wanted: &[Wanted]) -> Vec<Result<Receipt, RpcError>> {
         let mut receipts = self.receipts(wanted).await;
         for (node, _) in self.node.view.peer_book.of_shard(self.node.id().shard) {
             let is_lacking = |receipt: &Result<Receipt, RpcError>| {
@@ -147,7 +150,7 @@ impl Receipts {
             if lacking.is_empty() {
                 break;
             }
-            for part in lacking.chunks(NEAR_MAX) {
+            for part in lacking.chunks(IDS_PER_REQUEST_MAX) {
                 let ids = part
                     .iter()
                     .filter_map(|at| wanted.get(*at))
@@ -160,8 +163,8 @@ impl Receipts {
                 for (at, bytes) in part.iter().zip(found) {
                     let receipt = bytes
                         .and_then(|bytes| Receipt::from_bytes(&bytes.0, MAX_RECEIPT_BYTES).ok());
-                    // Even a replica of our committee may be faulty: check that it is the requested
-                    // payment.
+                    // Even a replica of our committee may be faulty, so check that the receipt is
+                    // for the requested payment.
                     let asked = wanted.get(*at).map(|payment| payment.id);
                     let receipt =
                         receipt.filter(|receipt| Some(receipt.payment.payment.id()) == asked);
@@ -174,8 +177,9 @@ impl Receipts {
         receipts
     }
 
-    /// Adds to a receipt the hand-overs that lead to its committee, and the one that closed that
-    /// committee, if any. Returns `None` if this node does not know the committee yet.
+    /// Adds to a receipt the hand-overs that lead from the genesis to the committee that signed it.
+    /// If that committee has since been replaced, the hand-over that closed it is added too.
+    /// Returns `None` if this node does not know the committee yet.
     pub(crate) fn for_client(&self, receipt: &Receipt) -> Option<Receipt> {
         let succession = self.node.view.roster.of(receipt.header.shard)?;
         let before = succession
@@ -202,14 +206,15 @@ impl Receipts {
         {
             return Ok(ReceiptReply { receipt: HexBytes(receipt.to_bytes()) });
         }
-        let receipts = self.receipts_here_or_near(&[Wanted { id, slot: None }]).await;
+        let receipts = self.build_or_fetch(&[Wanted { id, slot: None }]).await;
         let receipt = receipts.into_iter().next().unwrap_or_else(|| Err(self.node.unknown(&id)))?;
         Ok(ReceiptReply {
             receipt: HexBytes(self.for_client(&receipt).ok_or_else(|| not_yet(&id))?.to_bytes()),
         })
     }
 
-    /// Answers another replica's [`RECEIPTS`].
+    /// Serves [`RECEIPTS`], the request of another replica that lacks applied records. Returns each
+    /// encoded receipt, or `None` where this replica cannot build it either.
     pub(crate) async fn for_replica(&self, params: ByIds) -> Vec<Option<HexBytes>> {
         let wanted: Vec<_> =
             params.ids.into_iter().map(|id| Wanted { id: id.into(), slot: None }).collect();
@@ -231,7 +236,11 @@ impl Receipts {
         node::reading(finals.len(), || {
             for (payment, position) in finals {
                 match position.and_then(|position| {
-                    self.fresh.receipt(&self.node.committed(), position, self.node.quorum())
+                    self.recent_batches.receipt(
+                        &self.node.committed(),
+                        position,
+                        self.node.quorum(),
+                    )
                 }) {
                     Some(receipt) => drop(receipts.insert(payment.id, receipt)),
                     None => lacking.push(payment),
@@ -240,10 +249,10 @@ impl Receipts {
         });
         // A cut may be decided before the last signature of a receipt has arrived, so wait briefly
         // for late applied records.
-        let (mut records, enough) =
+        let (mut records, deadline) =
             (self.node.handle.events.late_records(), context::deadline().min(after(RECEIPT_WAIT)));
         while !lacking.is_empty() {
-            let found = self.receipts_here_or_near(&lacking).await;
+            let found = self.build_or_fetch(&lacking).await;
             for (payment, receipt) in std::mem::take(&mut lacking).into_iter().zip(found) {
                 match receipt {
                     Ok(receipt) => drop(receipts.insert(payment.id, receipt)),
@@ -251,8 +260,8 @@ impl Receipts {
                     Err(_) => {}
                 }
             }
-            let is_over = lacking.is_empty() || Instant::now() >= enough;
-            if is_over || !matches!(timeout_at(enough, records.changed()).await, Ok(Ok(()))) {
+            let is_over = lacking.is_empty() || Instant::now() >= deadline;
+            if is_over || !matches!(timeout_at(deadline, records.changed()).await, Ok(Ok(()))) {
                 break;
             }
         }

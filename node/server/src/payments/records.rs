@@ -6,7 +6,7 @@
 
 use super::accounts::Accounts;
 use crate::context;
-use crate::getters::{self, Turn};
+use crate::getters::{self, LineId};
 use crate::node::{self, Node};
 use crate::proofs::paths::Paths;
 use smt_api::error::{ErrorKind, RpcError};
@@ -28,7 +28,9 @@ pub(crate) struct Records {
 }
 
 impl Records {
-    /// Waits until a cut has recorded the reply to a payment, and proves it.
+    /// Serves `smt_getOutcome`. A payment to an object can call a method, and the object replies
+    /// with an answer or a refusal. This waits until a cut has recorded that reply, and returns it
+    /// with its history receipt.
     pub(crate) async fn get_outcome(
         &self,
         params: schema::OutcomeQuery,
@@ -37,8 +39,8 @@ impl Records {
         let Ok(epoch) =
             tokio::time::timeout_at(context::deadline(), self.until_recorded(&id)).await
         else {
-            // If this replica is behind, report that instead of a timeout, because another replica
-            // may know the outcome.
+            // If this replica lags behind its shard, report that instead of a timeout, because
+            // another replica may know the outcome.
             self.node.check_fresh()?;
             return Err(RpcError::new(
                 ErrorKind::Timeout,
@@ -62,14 +64,17 @@ impl Records {
         Ok(schema::MessageOutcome { answer, refusal, receipt: HexBytes(receipt.to_bytes()) })
     }
 
+    /// Serves `smt_getHistoryReceipt`: proves the credit with the given id or, if there is no such
+    /// credit, the outcome of the operation with that id.
     pub(crate) async fn get_history_receipt(
         &self,
         params: schema::RecordQuery,
     ) -> Result<schema::ReceiptReply, RpcError> {
         let receipt = match self.accounts.credited_epoch(&params.id.into()).await {
             Some(epoch) => self.prove_credit(params.id.into(), epoch).await?,
-            // A closed network gives no receipts for operations, because they would reveal the
-            // events of other owners' objects.
+            // On a closed network, an object's data is private to its owner. Such a network gives
+            // no receipts for operations, because they would reveal the events of other owners'
+            // objects.
             None if self.node.view.genesis.is_closed() => {
                 let text = "no cut has a credit with this id, and a closed network gives no \
                             receipts for operations";
@@ -108,7 +113,8 @@ impl Records {
         }
     }
 
-    /// The record of an operation that is in a cut, and the epoch of that cut.
+    /// Returns the epoch of the cut that contains an operation, and the operation's record. Returns
+    /// `None` if the store has no such cut.
     fn operation(&self, id: OperationId) -> Option<(Epoch, Record)> {
         let reader = self.node.committed();
         let (ordinal, outcome) = stored::outcome(&reader, &id)?;
@@ -119,6 +125,8 @@ impl Records {
         ))
     }
 
+    /// Builds the history receipt for the outcome of the operation `id`, from the archive or the
+    /// store.
     async fn prove_operation(&self, id: Digest) -> Result<HistoryReceipt, RpcError> {
         if let Some(archived) =
             self.node.archived_receipt(id, |record| matches!(record, Record::Operation(_))).await?
@@ -135,6 +143,8 @@ impl Records {
         self.prove(epoch, |_| Some(record)).await
     }
 
+    /// Builds the history receipt for the credit `id` in the cut of `epoch`, from the archive or
+    /// the store.
     async fn prove_credit(&self, id: PaymentId, epoch: Epoch) -> Result<HistoryReceipt, RpcError> {
         if let Some(archived) =
             self.node.archived_receipt(id.0, |record| matches!(record, Record::Credit(_))).await?
@@ -148,7 +158,7 @@ impl Records {
     }
 
     /// Proves a record of `epoch` against the newest certified header. `find` selects the record
-    /// from the epoch's body.
+    /// from the epoch's `Body`, which lists the contents of its cut.
     async fn prove(
         &self,
         epoch: Epoch,
@@ -175,8 +185,8 @@ impl Records {
                 .ok()?;
             let (mark, proof) = (HistoryReceipt::MARK, SeqProof { parts, slot });
             let receipt = HistoryReceipt { mark, header, signatures, hand_overs, proof, record };
-            // Verify the proof before returning it, because rows may be missing if this node has
-            // not executed the epoch itself.
+            // Verify the proof before returning it, because the store may lack some of the data if
+            // this node has not executed the epoch itself.
             receipt.check_path().is_ok().then_some(receipt)
         };
         let missing = || {
@@ -185,6 +195,6 @@ impl Records {
                 self.node.first_kept(),
             )
         };
-        getters::run(Turn::Receipts, prove).await?.ok_or_else(missing)
+        getters::run(LineId::Receipts, prove).await?.ok_or_else(missing)
     }
 }

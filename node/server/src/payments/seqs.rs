@@ -17,8 +17,9 @@ use smt_types::{Canonical as _, Epoch, Seq, Slot};
 const PAGE_BYTES: usize = 128 << 10;
 
 impl Lookup {
-    /// Returns the receipts of a payer's seqs in descending order, up to the first one that this
-    /// node lacks. If the very first seq is void, returns a proof of that instead.
+    /// Serves `smt_getPayerReceipts`: returns the receipts of a payer's seqs, counting down from
+    /// `before - 1`. The page ends at the first seq for which no receipt is available. If the seq
+    /// `before - 1` is itself void, the reply has a proof of that instead.
     pub(crate) async fn get_payer_receipts(
         &self,
         receipts: &Receipts,
@@ -44,7 +45,7 @@ impl Lookup {
         });
         let wanted: Vec<Wanted> = tokio::task::block_in_place(|| wanted.collect());
         let (mut page, mut bytes) = (PayerReceipts::default(), 0);
-        for found in receipts.receipts_here_or_near(&wanted).await {
+        for found in receipts.build_or_fetch(&wanted).await {
             let found = found
                 .ok()
                 .filter(|_| bytes < PAGE_BYTES)
@@ -56,6 +57,7 @@ impl Lookup {
         if !page.receipts.is_empty() {
             return Ok(page);
         }
+        // Not even the first seq has a receipt. Find out whether it is undecided, void or pruned.
         let text = format!("this node cannot prove what became of seq {}", first.seq);
         if first.seq >= cut_seq {
             return Err(RpcError::new(ErrorKind::NotYet, text));

@@ -1,8 +1,9 @@
 //! Submits payments to the local replica, which acts as their gateway, and waits until they reach
-//! the requested stage.
+//! the *stage* that the client has requested. The stages are `received`, `certified`, `final` and
+//! `snapshotted` (included in a cut), in this order.
 //!
-//! All payments of one call are handled together: they share one submission to the core, one watch
-//! on their progress, and one read of their receipts.
+//! All payments of one RPC call are handled together: they share one submission to the core, one
+//! subscription to their progress, and one read of their receipts.
 
 use super::accounts::{Accounts, HISTORY_READS_MAX};
 use crate::context;
@@ -27,6 +28,7 @@ pub(crate) struct Gateway {
     node: Node,
     accounts: Arc<Accounts>,
     receipts: Arc<Receipts>,
+    /// Counts the received and the refused payments.
     pub(crate) tally: Tally,
 }
 
@@ -35,9 +37,9 @@ impl Gateway {
         Gateway { node, accounts, receipts, tally: Tally::default() }
     }
 
-    /// Refuses a whole call of `payments` payments early if none of them would be accepted. A
-    /// refusal must cost less than a payment, or an overloaded replica would spend all its time
-    /// refusing.
+    /// Refuses a whole RPC call early if this replica has no room for any payment. `payments` is
+    /// the number of payments in the call. Refusing must be cheaper than processing, or an
+    /// overloaded replica would spend all its time refusing.
     ///
     /// # Errors
     /// [`ErrorKind::Overloaded`], or [`ErrorKind::ShardUnavailable`] if the disk is full.
@@ -89,32 +91,38 @@ impl Gateway {
     }
 
     /// Submits payments whose payers live in this shard, in the given order, and waits until they
-    /// reach `wait` or the deadline comes. This shard cannot see the stage `credited`, so the
-    /// caller asks the payees' shards for it.
+    /// reach `wait` or the deadline passes. Only the payee's shard knows when a payment is
+    /// `credited`, so the caller must ask that shard about this stage.
     pub(super) async fn submit(&self, payments: Vec<Submission>, wait: WaitFor) -> Vec<Outcome> {
-        let named: Vec<(PaymentId, Slot)> = payments.iter().map(|p| (p.id(), p.slot())).collect();
+        let ids_and_slots: Vec<(PaymentId, Slot)> =
+            payments.iter().map(|p| (p.id(), p.slot())).collect();
         let wanted = if wait == WaitFor::Credited { Stage::Snapshotted } else { stage_of(wait) };
         let mut reached = match self.node.handle.submit(payments, wanted, context::deadline()).await
         {
-            Ok(progress) => self.explain(progress, wanted),
-            Err(stopped) => vec![Err(stopped.into()); named.len()],
+            Ok(progress) => self.require_stage(progress, wanted),
+            Err(stopped) => vec![Err(stopped.into()); ids_and_slots.len()],
         };
-        self.explain_used_seqs(&named, &mut reached).await;
-        // A node that is behind can still accept payments, because certifying them does not depend
-        // on cuts. But its refusals may be wrong, because it may have missed changes to the payer's
-        // balance or seq.
+        self.explain_used_seqs(&ids_and_slots, &mut reached).await;
+        // A node that lacks the newest cuts can still accept payments, because certifying them does
+        // not depend on cuts. But its refusals may be wrong, because it may have missed changes to
+        // the payer's balance or seq.
         for refusal in reached.iter_mut().filter_map(|reached| reached.as_mut().err()) {
             self.node.replace_error_if_behind(refusal);
         }
         // Receipts cost a read of the store, so only calls that wait for `final` or a later stage
         // get them.
-        let outcomes = self.submitted(&named, reached, rank(wanted) >= rank(Stage::Final)).await;
+        let outcomes =
+            self.build_replies(&ids_and_slots, reached, rank(wanted) >= rank(Stage::Final)).await;
         self.tally.count(&outcomes);
         outcomes
     }
 
     /// Turns the progress of payments that have not reached `wanted` into errors.
-    fn explain(&self, progress: Vec<Progress>, wanted: Stage) -> Vec<Result<Reached, RpcError>> {
+    fn require_stage(
+        &self,
+        progress: Vec<Progress>,
+        wanted: Stage,
+    ) -> Vec<Result<Reached, RpcError>> {
         let too_late =
             LazyCell::new(|| if self.has_quorum() { too_late() } else { self.no_quorum() });
         let each = progress.into_iter().map(|progress| match progress {
@@ -126,6 +134,8 @@ impl Gateway {
         each.collect()
     }
 
+    /// Returns the error for a payment that the core had accepted, but has stopped retrying. If the
+    /// payment timed out and too few replicas are connected, the error names that cause.
     fn gave_up(&self, refused: &Reject) -> RpcError {
         if matches!(refused, Reject::Expired { .. }) && !self.has_quorum() {
             return self.no_quorum();
@@ -133,11 +143,12 @@ impl Gateway {
         reject(refused)
     }
 
-    /// Whether enough replicas of the shard are connected to make a quorum with this one.
+    /// Returns whether the connected replicas of the shard, including this replica, form a quorum.
     fn has_quorum(&self) -> bool {
         self.node.connected_replicas().len() >= self.node.quorum()
     }
 
+    /// Returns the error that tells the client that too few replicas are reachable.
     fn no_quorum(&self) -> RpcError {
         let (have, want) = (self.node.connected_replicas().len(), self.node.quorum());
         let shard = self.node.id().shard;
@@ -148,18 +159,21 @@ impl Gateway {
         RpcError::new(ErrorKind::ShardUnavailable, text)
     }
 
-    /// For each payment that was refused because its seq is already used, looks up the payment that
-    /// used it. The error becomes `seq_used` if that is another payment, and otherwise stays
-    /// `pruned`.
+    /// Refines the errors of payments that were refused because their seqs are already used.
+    ///
+    /// Such a refusal arrives here as `pruned`, because this very payment might have used the seq
+    /// in an epoch that is now deleted. If the core or the payer's history shows that another
+    /// payment used the seq, the error becomes `seq_used`.
     async fn explain_used_seqs(
         &self,
-        named: &[(PaymentId, Slot)],
+        ids_and_slots: &[(PaymentId, Slot)],
         reached: &mut [Result<Reached, RpcError>],
     ) {
         let is_used = |reached: &Result<Reached, RpcError>| {
             reached.as_ref().is_err_and(|error| error.kind == ErrorKind::Pruned)
         };
-        let open = named.iter().zip(reached.iter_mut()).filter(|(_, reached)| is_used(reached));
+        let open =
+            ids_and_slots.iter().zip(reached.iter_mut()).filter(|(_, reached)| is_used(reached));
         let open: Vec<_> = open.map(|((id, slot), reached)| (id, *slot, reached)).collect();
         if open.is_empty() {
             return;
@@ -195,9 +209,9 @@ impl Gateway {
 
     /// Builds the reply for each payment. If `with_receipts` is set, final payments get their
     /// receipts.
-    async fn submitted(
+    async fn build_replies(
         &self,
-        named: &[(PaymentId, Slot)],
+        ids_and_slots: &[(PaymentId, Slot)],
         reached: Vec<Result<Reached, RpcError>>,
         with_receipts: bool,
     ) -> Vec<Outcome> {
@@ -206,7 +220,7 @@ impl Gateway {
                 && rank(reached.stage) >= rank(Stage::Final)
                 && reached.stage != Stage::Void
         };
-        let finals = named.iter().zip(&reached).filter_map(|(&(id, slot), reached)| {
+        let finals = ids_and_slots.iter().zip(&reached).filter_map(|(&(id, slot), reached)| {
             Some((
                 Wanted { id, slot: Some(slot) },
                 reached.as_ref().ok().filter(is_final)?.final_at,
@@ -214,8 +228,8 @@ impl Gateway {
         });
         let receipts = self.receipts.of_final(finals.collect()).await;
         let level = self.node.level();
-        let mut spent = 0usize;
-        let each = named.iter().zip(reached).map(|((id, slot), reached)| {
+        let mut hand_over_bytes = 0usize;
+        let each = ids_and_slots.iter().zip(reached).map(|((id, slot), reached)| {
             let Reached { stage, epoch, .. } = reached?;
             if stage == Stage::Void {
                 let text = format!(
@@ -238,10 +252,13 @@ impl Gateway {
                 let of_cut = epoch.filter(|_| rank(stage) >= rank(Stage::Snapshotted));
                 let latest = receipt.applied.iter().map(|part| part.open_epoch).max();
                 reply.epoch = of_cut.or(latest).map(|epoch| Decimal(epoch.0));
-                if spent <= HAND_OVER_BYTES_MAX
+                // Hand-overs can make receipts long, so omit further receipts once the reply is
+                // large.
+                if hand_over_bytes <= HAND_OVER_BYTES_MAX
                     && let Some(complete) = self.receipts.for_client(receipt)
                 {
-                    spent = spent.saturating_add(complete.hand_overs.to_bytes().len());
+                    hand_over_bytes =
+                        hand_over_bytes.saturating_add(complete.hand_overs.to_bytes().len());
                     reply.receipt = Some(HexBytes(complete.to_bytes()));
                 }
             }
@@ -282,7 +299,7 @@ impl Gateway {
     }
 }
 
-/// The error for a payment that is still on its way at the deadline.
+/// Returns the error for a payment that is still in progress at the deadline.
 pub(super) fn too_late() -> RpcError {
     RpcError::new(ErrorKind::Timeout, "the time is over, but the payment continues")
 }

@@ -1,12 +1,15 @@
 //! Runs the calls that other nodes have forwarded, and keeps the answers until those nodes collect
-//! them. [`forwarded`] describes the protocol.
+//! them.
 //!
-//! Each calling node has a *mailbox*, which is served by a single task, like a client's WebSocket.
-//! So a node with many calls is scheduled no more often than one with few.
+//! A network request brings any number of new calls. This node keeps the newest request open, and
+//! responds to it with whichever answers are ready. [`forwarded`] describes the protocol.
 //!
-//! A *guest* here is a calling node that is not a replica, such as a follower. The memory of calls
-//! and answers is charged to the calling replica, or to a guest's IP address. The calling node
-//! divides that memory among its own clients.
+//! Each calling node has a *mailbox*, which is served by a single task. So a node with many calls
+//! is scheduled no more often than a node with few.
+//!
+//! A *guest* here is a calling node that is not a replica, such as a follower. Each replica, and
+//! each guest's IP address, has a memory limit (a `Share`) for its calls and answers. A `Charge`
+//! reserves part of that memory. The calling node divides its limit among its own clients.
 
 use crate::clients::{Party, Payer, Remote, Stopwatch, party};
 use crate::context::{Context, after};
@@ -32,8 +35,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// The memory for the calls of all replicas together, in bytes. All guests together get the same
-/// amount again, and one node may use a tenth of it.
+/// The memory for the calls of all replicas together, in bytes. All guests together have a separate
+/// pool of the same size. One node can use about a tenth of its pool.
 const CALLS_BYTES: usize = 256 << 20;
 
 /// The memory for the answers to all replicas together, and again for those to all guests, in
@@ -54,17 +57,17 @@ const ANSWER_BYTES_MAX: usize = RESPONSE_BYTES_MAX - CALL_BYTES;
 /// The time without a request after which a node counts as gone, and its calls are dropped.
 const IDLE: Duration = Duration::from_secs(10);
 
-/// How long a call may run past its deadline, so that it can still report the stage that it has
-/// reached.
+/// How long a call can run past its deadline, so that it can still report how far a payment has
+/// progressed.
 const GRACE: Duration = Duration::from_secs(1);
 
 /// The maximum number of answers that a task collects before it yields to other tasks.
-const TURN_ANSWERS: usize = 64;
+const ANSWERS_PER_YIELD: usize = 64;
 
 /// A node, and whether it calls as a guest.
 type Caller = (PeerId, bool);
 
-/// New calls, and the slot for a response.
+/// A network request: its new calls, and the handle through which to respond.
 type Request = (Vec<Call>, ReplySlot);
 
 /// The mailboxes of all nodes.
@@ -101,6 +104,7 @@ impl Mailboxes {
         }
     }
 
+    /// Returns the bytes of memory that are reserved for all nodes' calls and answers.
     pub(super) fn held_bytes(&self) -> usize {
         self.for_replicas.used().saturating_add(self.for_guests.used())
     }
@@ -132,9 +136,10 @@ impl Mailboxes {
         drop(mailbox.try_send((calls, request.reply)));
     }
 
-    /// The task of one node's mailbox. It runs that node's calls, and holds its newest request open
-    /// until there are answers to return or `HOLD` has passed. It ends once the node has been idle
-    /// for `IDLE`.
+    /// Runs the task of one node's mailbox. The task runs that node's calls, and keeps the newest
+    /// request open until there are answers to return or `HOLD` has passed. It exits once the node
+    /// has sent no request for `IDLE`. `node` is the id under which limits apply to the calling
+    /// node.
     async fn serve(
         self: Arc<Self>,
         caller: Caller,
@@ -163,7 +168,7 @@ impl Mailboxes {
                     }
                 }
                 Some(first) = running.next() => {
-                    let ready = std::iter::from_fn(|| running.next().now_or_never()?).take(TURN_ANSWERS);
+                    let ready = std::iter::from_fn(|| running.next().now_or_never()?).take(ANSWERS_PER_YIELD);
                     [first].into_iter().chain(ready).for_each(|(answer, load, charge)| outbox.push(answer, load, charge));
                 }
                 () = &mut timer => {
@@ -185,7 +190,9 @@ impl Mailboxes {
         }
     }
 
-    /// Runs one forwarded call. Any failure, even a panic or a timeout, becomes its answer.
+    /// Runs one forwarded call. Any failure, even a panic or a timeout, becomes its answer. The
+    /// answer also reports the CPU time used, which the calling node counts against its client's
+    /// rate limit.
     async fn run(&self, call: Call, node: Party, is_guest: bool) -> Answer {
         let timeout = Duration::from_millis(call.timeout_ms.min(TIMEOUT_MS_MAX).into());
         let remote = Arc::new(Remote {
@@ -271,6 +278,7 @@ impl Outbox {
         self.answers.push(answer.outcome.len(), (answer, None));
     }
 
+    /// Responds to a request with as many queued answers as fit into one response, possibly none.
     fn send(&mut self, reply: ReplySlot) {
         let answers: Vec<Answer> = self
             .answers

@@ -1,7 +1,8 @@
 //! Serves other nodes' requests for the shard's state, its cuts and its archive.
 //!
 //! The state is sent in *chunks*, and the archive in *segments*. A *guest* here is a peer that is
-//! not a replica, such as a follower. Anybody can be one, so guests have tighter limits.
+//! not a replica, such as a follower. Anybody can connect as a guest, so guests have tighter
+//! limits.
 
 use smt_base::clock::Clock;
 use smt_consensus::{follow, stored};
@@ -22,12 +23,12 @@ use tracing::debug;
 /// are large. A replica that is refused retries.
 const FOR_REPLICAS_MAX: usize = 16;
 
-/// The maximum number of requests of guests that are served at once, not counting one chunk and one
-/// segment.
+/// The maximum number of guests' requests that are served at once. Chunks and segments do not
+/// count, because they have their own limits of one at a time.
 const FOR_GUESTS_MAX: usize = 4;
 
-/// The maximum number of open requests of guests. It exceeds what the swarm allows all guests
-/// together.
+/// The maximum number of guests' requests that are waiting or being served. It is only a backstop,
+/// because the network layer admits fewer requests from all guests together.
 const GUESTS_WAITING_MAX: usize = 1024;
 
 /// The shortest pause after serving a chunk or a segment to a guest. The pause also lasts at least
@@ -35,30 +36,34 @@ const GUESTS_WAITING_MAX: usize = 1024;
 /// payments nor occupy a whole processor.
 const GUEST_CHUNK_REST: Duration = Duration::from_millis(8);
 
-/// The semaphores that limit how many requests are served at once. Requests of guests wait in line
-/// instead of being refused, so that an attacker can slow a follower down but not lock it out.
-pub(crate) struct Turns {
+/// Serves the requests, with semaphores that limit how many run at once. Guests' requests are
+/// queued instead of refused, so that an attacker can slow a follower down but not lock it out.
+pub(crate) struct StateServer {
+    /// Enforces `FOR_REPLICAS_MAX`.
     replicas: Arc<Semaphore>,
+    /// Enforces `GUESTS_WAITING_MAX`.
     waiting: Arc<Semaphore>,
+    /// Enforces `FOR_GUESTS_MAX`.
     guests: Arc<Semaphore>,
+    /// Allows one chunk at a time to be served to guests.
     guest_chunks: Arc<Semaphore>,
     /// Allows one segment at a time to be served to replicas.
     segments: Arc<Semaphore>,
-    /// Allows one segment at a time to be served to guests. They have a separate line, so that they
-    /// cannot keep a replica from filling its archive.
+    /// Allows one segment at a time to be served to guests. They have a separate queue, so that
+    /// they cannot keep a replica from filling its archive.
     guest_segments: Arc<Semaphore>,
 }
 
-impl Default for Turns {
-    fn default() -> Turns {
+impl Default for StateServer {
+    fn default() -> StateServer {
         let [replicas, waiting, guests, guest_chunks, segments, guest_segments] =
             [FOR_REPLICAS_MAX, GUESTS_WAITING_MAX, FOR_GUESTS_MAX, 1, 1, 1]
                 .map(|permits| Arc::new(Semaphore::new(permits)));
-        Turns { replicas, waiting, guests, guest_chunks, segments, guest_segments }
+        StateServer { replicas, waiting, guests, guest_chunks, segments, guest_segments }
     }
 }
 
-impl Turns {
+impl StateServer {
     /// Answers another node's request once the limits allow it. If too many requests are open, the
     /// request is dropped, which tells the sender that there will be no answer.
     pub(crate) fn answer(
@@ -69,7 +74,10 @@ impl Turns {
         request: Forwarded,
     ) {
         let Forwarded { reply, is_guest, .. } = request;
-        let (places, line, rest) = match (is_guest, &ask) {
+        // A request needs a permit from `admission` at once, and then waits for a permit from
+        // `queue`. It keeps the second permit during the pause `rest`, which delays the next
+        // request.
+        let (admission, queue, rest) = match (is_guest, &ask) {
             (false, Ask::Segment(..)) => (&self.replicas, Some(self.segments.clone()), None),
             (false, _) => (&self.replicas, None, None),
             (true, Ask::Segment(..)) => {
@@ -80,15 +88,15 @@ impl Turns {
             }
             (true, _) => (&self.waiting, Some(self.guests.clone()), None),
         };
-        let Ok(place) = places.clone().try_acquire_owned() else { return };
+        let Ok(admitted) = admission.clone().try_acquire_owned() else { return };
         tokio::spawn(async move {
             if let Ask::Cuts((epoch, _)) = ask {
-                // Long-poll for the cut before joining a line, so that a request which only waits
-                // blocks nobody.
+                // Wait for the requested cut before joining a queue, so that a long poll blocks no
+                // other request.
                 drop(tokio::time::timeout(stream::HOLD, until_certified(&handle, epoch)).await);
             }
-            let _turn = match line {
-                Some(line) => line.acquire_owned().await.ok(),
+            let _permit = match queue {
+                Some(queue) => queue.acquire_owned().await.ok(),
                 None => None,
             };
             let began = Instant::now();
@@ -97,7 +105,7 @@ impl Turns {
             {
                 debug!(%error, "cannot send part of the state");
             }
-            drop((place, handle));
+            drop((admitted, handle));
             if let Some(rest) = rest {
                 tokio::time::sleep(rest.max(began.elapsed())).await;
             }

@@ -1,7 +1,10 @@
-//! Moves proofs between provers and nodes.
+//! Moves recursive proofs between the prover processes that make them and the nodes that serve
+//! them.
 //!
 //! Proofs follow the hierarchy of triangles. A `Step` proves the headers of a small triangle in one
-//! *round* of the global cut. A `Join` combines the proofs of a larger triangle's three *parts*.
+//! round of the global cut. A `Join` combines the proofs of a larger triangle's three *parts*. A
+//! proof is identified by its *root*, the Merkle root over the headers that it proves. If a
+//! triangle has not changed, the same proof serves for several rounds.
 //!
 //! A prover may use any endpoint, which forwards its requests to a node inside the triangle. From
 //! there a proof spreads to the triangle's other nodes by polling. Each node lies in one triangle
@@ -34,17 +37,16 @@ use tokio::task::block_in_place;
 use tracing::debug;
 
 /// The interval at which a node polls other replicas for new proofs.
-const ASK: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The time limit for a prover's request. The request may have to skip unreachable shards, each of
 /// which takes seconds to dial.
-const PROVER: Duration = Duration::from_secs(12);
+const PROVER_TIMEOUT: Duration = Duration::from_secs(12);
 /// Time limit for fetching all that one replica offers.
-const PULL: Duration = Duration::from_secs(20);
-/// The number of a triangle's shards that a node contacts. If none of them answers, the triangle
-/// counts as silent.
+const PULL_TIMEOUT: Duration = Duration::from_secs(20);
+/// The maximum number of a triangle's shards that a node contacts. If none of them answers, the
+/// triangle counts as unreachable.
 const CONTACTS: usize = 9;
-/// The number of shards inside a part of a `Join` that must confirm that they hold the part's
-/// proof. If fewer shards confirm it, several replicas of one shard can do so instead.
+/// The number of shards that `is_confirmed` normally needs to confirm that they hold a proof.
 const CONFIRMING_SHARDS: usize = 2;
 
 /// The roots of a triangle's proofs, each with its rounds, oldest first.
@@ -57,7 +59,7 @@ pub(crate) struct ProofExchange {
     store: Arc<ProofStore>,
     /// The lock held while a proof is verified or stored. Anybody can submit proofs, so this limits
     /// all submissions together to one thread.
-    turn: tokio::sync::Mutex<()>,
+    verify_lock: tokio::sync::Mutex<()>,
 }
 
 impl ProofExchange {
@@ -66,10 +68,11 @@ impl ProofExchange {
         forwarder: Arc<Forwarder>,
         store: Arc<ProofStore>,
     ) -> ProofExchange {
-        ProofExchange { node, forwarder, store, turn: tokio::sync::Mutex::default() }
+        ProofExchange { node, forwarder, store, verify_lock: tokio::sync::Mutex::default() }
     }
 
-    /// Answers a prover, from this node's proofs or those of a replica in the triangle.
+    /// Serves a prover's `smt_getTriangleProof`: from this node's proofs if the node is inside the
+    /// triangle, and otherwise from a replica that is.
     pub(crate) async fn serve_prover(
         &self,
         params: TriangleProofQuery,
@@ -89,22 +92,30 @@ impl ProofExchange {
                 || RoundProof::from_wire(&wire, tiling, triangle, Some(origin)).is_ok())
             .then_some(wire)
         };
-        context::within(PROVER, self.forward_into::<GetTriangleProof>(triangle, &params, check))
-            .await
+        context::within(
+            PROVER_TIMEOUT,
+            self.forward_into::<GetTriangleProof>(triangle, &params, check),
+        )
+        .await
     }
 
-    /// Accepts a prover's proof, or forwards it into its triangle, and counts it if it is accepted.
-    /// A follower always forwards it, because other nodes never fetch proofs from followers.
+    /// Serves a prover's `smt_submitTriangleProof`, and counts the accepted proofs. A replica
+    /// inside the proof's triangle handles the proof itself, and any other node forwards it. Even a
+    /// follower inside the triangle forwards it, because other nodes never fetch proofs from
+    /// followers.
     pub(crate) async fn take_from_prover(
         &self,
         wire: schema::TriangleProof,
     ) -> Result<SubmittedProof, RpcError> {
         let (node, triangle) = (self.node.id(), self.store.provable(&wire.triangle)?);
         let reply = if is_in(&node.shard, &triangle) && !node.is_follower() {
-            context::within(PROVER, self.submit_triangle_proof(wire)).await?
+            context::within(PROVER_TIMEOUT, self.submit_triangle_proof(wire)).await?
         } else {
-            context::within(PROVER, self.forward_into::<SubmitTriangleProof>(triangle, &wire, Some))
-                .await?
+            context::within(
+                PROVER_TIMEOUT,
+                self.forward_into::<SubmitTriangleProof>(triangle, &wire, Some),
+            )
+            .await?
         };
         if reply.accepted {
             self.store.count_submitted();
@@ -112,6 +123,8 @@ impl ProofExchange {
         Ok(reply)
     }
 
+    /// Returns this node's newest proof of a triangle. If the request names a round, returns the
+    /// newest proof up to that round or, failing that, the earliest later proof.
     pub(crate) async fn get_triangle_proof(
         &self,
         params: TriangleProofQuery,
@@ -131,6 +144,8 @@ impl ProofExchange {
         Ok(found.ok_or_else(none)?.to_wire())
     }
 
+    /// Verifies a proof from a prover or another node, and stores it here. The reply has
+    /// `accepted: false` if this node does not need the proof.
     pub(crate) async fn submit_triangle_proof(
         &self,
         wire: schema::TriangleProof,
@@ -142,7 +157,7 @@ impl ProofExchange {
         Ok(SubmittedProof { accepted })
     }
 
-    /// Answers another node's [`PROVEN`].
+    /// Lists this node's proofs of `triangle`, in answer to another node's [`PROVEN`] request.
     pub(crate) fn list_proofs(&self, triangle: &ShardWord) -> Result<Listing, RpcError> {
         let (triangle, mut listing) = (self.store.provable(triangle)?, Listing::new());
         for held in self.store.held()?.all(triangle) {
@@ -156,13 +171,14 @@ impl ProofExchange {
         Ok(listing)
     }
 
+    /// Runs the blocking `work` under the lock for verifying and storing proofs.
     async fn one_at_a_time<T>(&self, work: impl FnOnce() -> T) -> T {
-        let _turn = self.turn.lock().await;
+        let _guard = self.verify_lock.lock().await;
         block_in_place(work)
     }
 
-    /// Stores a verified proof, once each of its parts that does not contain this node has been
-    /// confirmed by that part's replicas. Returns whether the proof was stored.
+    /// Stores a verified proof, and returns whether it was stored. A `Join` has two parts that do
+    /// not contain this node. Their replicas must first confirm that they hold the joined proofs.
     async fn confirm_and_keep(&self, checked: &RoundProof) -> Result<bool, RpcError> {
         let own = self.node.id().shard;
         let others: Vec<&TriangleProof> =
@@ -183,7 +199,8 @@ impl ProofExchange {
         self.one_at_a_time(|| self.store.keep_proof(checked)).await
     }
 
-    /// Whether the replicas inside `part`, one part of `join`, hold that part's proof.
+    /// Asks the replicas inside one part of `join` whether they hold `part`, the proof that was
+    /// joined.
     ///
     /// Without this check, an attacker could build a `Join` on a proof that those replicas have
     /// never seen or have refused. They would then be unable to accept any proof of a larger
@@ -193,9 +210,10 @@ impl ProofExchange {
         join: &RoundProof,
         part: &TriangleProof,
     ) -> Result<bool, RpcError> {
-        let (round, word) = (self.store.held()?.round_of(join), ShardWord::from(part.triangle));
-        let request = || Request::query(PROVEN, &word);
-        let has_it = |listing: Listing| {
+        let (round, triangle_text) =
+            (self.store.held()?.round_of(join), ShardWord::from(part.triangle));
+        let request = || Request::query(PROVEN, &triangle_text);
+        let lists_part = |listing: Listing| {
             listing.iter().any(|(root, rounds)| {
                 root.0 == *part.claim.root.as_bytes() && rounds.contains(&round)
             })
@@ -204,10 +222,12 @@ impl ProofExchange {
             (self.contacts(part.triangle), Vec::new(), false);
         for shard in self.connected_first(contacts.clone()) {
             let Ok(listing) = self.forwarder.ask_shard::<Listing>(shard, &request()).await else {
+                // This shard is unreachable. Dial all contacts at once, so that further unreachable
+                // shards do not each add a delay.
                 self.forwarder.reach_all(&contacts).await;
                 continue;
             };
-            if has_it(listing) {
+            if lists_part(listing) {
                 confirming.push(shard);
             } else {
                 is_denied = true;
@@ -230,7 +250,7 @@ impl ProofExchange {
         // At most one shard has confirmed, and the others may be down or Byzantine. A single
         // replica is not enough, so ask so many replicas of that shard that one of them is honest.
         let Some(&shard) = confirming.first() else { return Ok(false) };
-        let check = |listing: Listing| has_it(listing).then_some(());
+        let check = |listing: Listing| lists_part(listing).then_some(());
         Ok(self
             .forwarder
             .quorum_read(shard, &request(), Enough::OneHonest, check)
@@ -345,7 +365,7 @@ impl ProofExchange {
 
     /// Polls other replicas for newer proofs until the task is aborted.
     pub(crate) async fn keep_up(self: Arc<Self>) {
-        tokio::time::sleep(ASK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         let Ok(triangles) = block_in_place(|| self.store.held().map(|held| held.triangles()))
         else {
             return;
@@ -354,12 +374,12 @@ impl ProofExchange {
             for &triangle in &triangles {
                 if let Some(other) = self.neighbour(triangle)
                     && let Ok(Err(error)) =
-                        tokio::time::timeout(PULL, self.pull(other, triangle)).await
+                        tokio::time::timeout(PULL_TIMEOUT, self.pull(other, triangle)).await
                 {
                     debug!(%other, %triangle, %error, "cannot get a proof");
                 }
             }
-            tokio::time::sleep(ASK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 }

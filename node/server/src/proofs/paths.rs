@@ -1,9 +1,13 @@
-//! Proves accounts, object state and payments of this shard.
+//! Builds the Merkle proofs with which clients verify an account, a value in an object's state, or
+//! a payment of this shard. The RPC methods that return such proofs use it.
 //!
-//! A reply can carry two proofs. One is against the shard's newest certified header. The other, the
-//! *light* proof, is for light clients: it is the newest recursive proof of the whole network,
-//! followed by a Merkle path from its root to the item. The *proven cut* is this shard's cut in
-//! that recursive proof.
+//! A reply can carry two proofs. The ordinary proof is a Merkle path from the shard's newest
+//! certified header to the item.
+//!
+//! The *light proof* is for light clients. It starts with the newest *global proof*, which is the
+//! recursive proof of the whole network, and continues with a Merkle path from that proof's root to
+//! the item. Proving takes time, so the global proof covers an earlier cut of this shard, called
+//! the *proven cut*.
 
 use super::store::ProofStore;
 use crate::convert;
@@ -20,6 +24,8 @@ use smt_types::header::CertifiedHeader;
 use smt_types::{Address, Canonical as _, Epoch, PaymentId};
 use std::sync::{Arc, Mutex};
 
+/// Builds the RPC reply from a certified header, the encoded Merkle path under that header, and the
+/// light proof if there is one.
 fn proof_reply(
     address: AddressText,
     certified: &CertifiedHeader,
@@ -37,7 +43,8 @@ fn proof_reply(
     }
 }
 
-fn place(top: &Top) -> light::Place {
+/// Returns this shard's header in the global proof `top`, with its Merkle path to the global root.
+fn proven_header_path(top: &Top) -> light::Place {
     light::Place { header: top.header.clone(), siblings: top.siblings.clone() }
 }
 
@@ -47,6 +54,7 @@ pub(crate) struct Paths {
     store: Arc<ProofStore>,
     /// The shard's accounts in the proven cut, with its epoch.
     accounts: Mutex<Option<(Epoch, Arc<CutTrie>)>>,
+    /// The last result of `transactions_of`.
     transactions: Mutex<Option<Arc<(Body, Transactions)>>>,
 }
 
@@ -55,7 +63,7 @@ impl Paths {
         Paths { node, store, accounts: Mutex::default(), transactions: Mutex::default() }
     }
 
-    /// An account with its proof in the newest cut that has a certified header.
+    /// Serves `smt_getProof`: proves an account in the newest cut that has a certified header.
     pub(crate) async fn get_proof(
         &self,
         params: schema::ByAddress,
@@ -63,10 +71,15 @@ impl Paths {
         let address = self.node.address(&params.address)?;
         let (certified, proof) =
             self.node.at_certified(move |replica| replica.ledger().account_proof(&address)).await?;
-        Ok(proof_reply(params.address, &certified, proof.to_bytes(), self.light(address).await))
+        Ok(proof_reply(
+            params.address,
+            &certified,
+            proof.to_bytes(),
+            self.light_account(address).await,
+        ))
     }
 
-    /// A value of an object's state with its proof in the newest cut that has a certified header.
+    /// Proves a value of an object's state in the newest cut that has a certified header.
     pub(crate) async fn object_proof(
         &self,
         params: schema::ObjectProofQuery,
@@ -84,6 +97,8 @@ impl Paths {
         ))
     }
 
+    /// Serves `smt_getStateParts`: returns the values whose hash is the shard's state root in an
+    /// epoch, such as the roots of its tries. The reply is empty if that cut is not in memory.
     pub(crate) async fn get_state_parts(
         &self,
         params: schema::StatePartsQuery,
@@ -95,10 +110,10 @@ impl Paths {
 
     /// Builds the light proof of an account. Returns `None` if nothing is proven yet, or the proven
     /// cut is no longer in memory.
-    async fn light(&self, address: Address) -> Option<Vec<u8>> {
+    async fn light_account(&self, address: Address) -> Option<Vec<u8>> {
         let top = self.store.top().ok()?;
         let (file, place, epoch) =
-            (self.store.proof_file(&top).ok()?, place(&top), top.header.epoch);
+            (self.store.proof_file(&top).ok()?, proven_header_path(&top), top.header.epoch);
         let trie = self.accounts_at(epoch).await?;
         let path =
             light::account(&place, &address, &trie.account_proof(&address), &trie.sums(&address))?;
@@ -110,7 +125,7 @@ impl Paths {
     async fn light_object(&self, object: Address, key: Vec<u8>) -> Option<Vec<u8>> {
         let top = self.store.top().ok()?;
         let (file, place, epoch) =
-            (self.store.proof_file(&top).ok()?, place(&top), top.header.epoch);
+            (self.store.proof_file(&top).ok()?, proven_header_path(&top), top.header.epoch);
         let asked = key.clone();
         let proof =
             self.node.ask(move |replica, _| replica.ledger().object_proof(epoch, &object, &asked));
@@ -137,7 +152,8 @@ impl Paths {
         }
         let not_yet = |text: &str| RpcError::new(ErrorKind::NotYet, text);
         let top = self.store.top()?;
-        let (file, place, proven) = (self.store.proof_file(&top)?, place(&top), top.header.epoch);
+        let (file, place, proven) =
+            (self.store.proof_file(&top)?, proven_header_path(&top), top.header.epoch);
         let asked = self.node.ask(move |replica, disk| {
             (replica.joined(disk, &id), replica.ledger().parts_at(proven))
         });
@@ -164,8 +180,8 @@ impl Paths {
                 .prove(&payment.payment.slot(), &StoredHistory::new(&reader, proven))
                 .ok()?;
             let path = light::payment(&place, &parts, payment, &proof)?;
-            // Verify the path before returning it, because rows may be missing if this node has not
-            // executed the epoch itself.
+            // Verify the path before returning it, because the store may lack some of the epoch's
+            // records if this node has not executed the epoch itself.
             smt_verify::verify_path(&path, top.global.root().as_bytes()).is_ok().then_some(path)
         };
         let missing = || {
@@ -178,9 +194,11 @@ impl Paths {
         Ok(schema::PaymentProof { epoch: Decimal(epoch.0), light: HexBytes([file, path].concat()) })
     }
 
-    /// The body of an epoch with its transaction trie. The last result is cached, since a caller
-    /// may ask for several payments of an epoch. One epoch is read at a time, because that takes up
-    /// to a tenth of a second.
+    /// Reads what the cut of `epoch` has decided (its `Body`), and builds the Merkle trie over
+    /// those transactions. Returns `None` if the store lacks the data.
+    ///
+    /// The last result is cached, since a caller may ask for several payments of an epoch. Reading
+    /// an epoch takes up to a tenth of a second, so the lock allows only one such read at a time.
     pub(crate) fn transactions_of(&self, epoch: Epoch) -> Option<Arc<(Body, Transactions)>> {
         let mut last = lock(&self.transactions);
         if let Some(kept) = last.as_ref().filter(|kept| kept.1.epoch() == epoch) {

@@ -1,14 +1,18 @@
-//! Serves global cuts, triangle by triangle, and the shard headers that they are made of. It also
-//! serves *hand-overs*, which prove a change of committee, and *links*, which prove that one header
-//! of a shard descends from another.
+//! Serves the RPC methods for snapshot headers, global cuts, hand-overs and *links*. A link proves
+//! that one header of a shard descends from an earlier one.
 //!
-//! The global cut is computed in *rounds*. In each round, a replica *folds* (combines) the
-//! summaries of a triangle's three parts into the triangle's summary, for every triangle that
-//! contains it.
+//! Each method has two functions. The function whose name begins with `get_` answers from this
+//! node's own data. Its counterpart without that prefix serves clients, and asks other nodes if
+//! necessary.
 //!
-//! To reach any other triangle, the node walks down from a known one. It requests the three parts
-//! of the next triangle from replicas inside it, and accepts them once two replicas agree and the
-//! parts fold to the known summary. An accepted result never changes, so it is cached.
+//! In each round, a replica computes only the summaries of the triangles that contain it. It does
+//! so by *folding* (combining) the summaries of a triangle's three parts. A `Fold` is a triangle's
+//! summary together with those of its parts.
+//!
+//! To serve any other triangle, the node walks down from a larger triangle that it knows. On each
+//! level it requests the three parts of the next triangle from replicas inside that triangle. It
+//! accepts the parts once two replicas agree and the parts fold to the known summary. An accepted
+//! result never changes, so it is cached.
 
 use crate::convert;
 use crate::forwarder::{Enough, Forwarder, Request, shuffled};
@@ -35,13 +39,14 @@ use std::time::Duration;
 /// The maximum length of an encoded summary, in bytes. It suffices for nine levels.
 const SUMMARY_BYTES_MAX: usize = 1024;
 
-/// The time after its end, in microseconds, from which a round counts as *old*. A replica that has
-/// synced its state since then may lack that round's headers.
+/// A round counts as *old* this many microseconds after its end. A replica may lack the headers of
+/// an old round, because it may have skipped them by state sync.
 const OLD_ROUND_US: u64 = 30_000_000;
 
 /// The number of a triangle's shards that are asked for its parts.
 const ASKED_MAX: usize = 3;
 
+/// Converts the summary of one of a triangle's parts to its RPC type.
 fn part(summary: &Summary) -> schema::Part {
     schema::Part {
         triangle: summary.triangle.into(),
@@ -57,8 +62,12 @@ fn part(summary: &Summary) -> schema::Part {
     }
 }
 
-/// The triangle that a request names; by default the whole network.
-fn triangle(params: &schema::GlobalCutQuery, level: u8) -> Result<ShardAddress, RpcError> {
+/// Returns the triangle that a request names, by default the whole network. `level` is the number
+/// of trits in a shard's address. A single shard is refused, unless it is the whole network.
+fn requested_triangle(
+    params: &schema::GlobalCutQuery,
+    level: u8,
+) -> Result<ShardAddress, RpcError> {
     let Some(word) = &params.triangle else { return Ok(ShardAddress::ROOT) };
     let parsed = word.0.parse::<ShardAddress>();
     let triangle =
@@ -96,6 +105,7 @@ pub(crate) struct Snapshots {
 }
 
 impl Snapshots {
+    /// Converts a triangle's summary and parts to the reply of `smt_getGlobalCut`.
     fn cut_reply(&self, (summary, parts): &Fold) -> schema::GlobalCut {
         schema::GlobalCut {
             round: Decimal(summary.round),
@@ -110,7 +120,9 @@ impl Snapshots {
         }
     }
 
-    fn known(
+    /// Looks up a triangle's summary and parts in this replica's memory. The round is the requested
+    /// one, or by default that of the newest global cut.
+    fn local_fold(
         &self,
         params: &schema::GlobalCutQuery,
         triangle: ShardAddress,
@@ -123,21 +135,21 @@ impl Snapshots {
         })
     }
 
-    /// Returns a triangle's summary and parts in a round, if this replica has folded them itself.
+    /// Returns a triangle's summary and parts in a round, if this replica has them in memory.
     pub(crate) async fn get_global_cut(
         &self,
         params: schema::GlobalCutQuery,
     ) -> Result<schema::GlobalCut, RpcError> {
-        let triangle = triangle(&params, self.node.level())?;
-        Ok(self.cut_reply(&self.known(&params, triangle)?))
+        let triangle = requested_triangle(&params, self.node.level())?;
+        Ok(self.cut_reply(&self.local_fold(&params, triangle)?))
     }
 
     /// Returns the header that represents `shard` in `round`. Normally that is the newest certified
     /// header known here whose stamp is not after the round's end. So a shard that has stopped is
     /// represented by its last header.
     ///
-    /// If a shard's time is ahead, its stamps do not tell the round. The result is then the header
-    /// that this replica has itself used for the round's summary.
+    /// If a shard's stamps run far ahead of real time, they cannot be matched to rounds. The result
+    /// is then the header that this replica has itself used for the round's summary.
     ///
     /// For this node's own shard, returns `None` while a later header of the round may still
     /// arrive, or this node may have missed one.
@@ -179,12 +191,12 @@ impl Snapshots {
             self.node.view.clock.now() > end_us.saturating_add(patience_us)
                 && self.node.behind().is_none()
         };
-        let is_followed = || {
+        let has_later_header = || {
             from(first).is_some_and(|next| {
                 !is_ahead(next.header.dense.time_us, self.node.view.clock.now())
             })
         };
-        let is_settled = !is_own || is_followed() || has_waited();
+        let is_settled = !is_own || has_later_header() || has_waited();
         found.filter(|_| is_settled)
     }
 
@@ -195,7 +207,7 @@ impl Snapshots {
         params: schema::GlobalCutQuery,
     ) -> Result<schema::GlobalCut, RpcError> {
         let own = self.node.id();
-        let wanted = triangle(&params, self.node.level())?;
+        let wanted = requested_triangle(&params, self.node.level())?;
         let above = (0..=wanted.level()).rev().filter_map(|level| wanted.prefix(level));
         let start =
             above.into_iter().find(|above| is_in(&own.shard, above)).unwrap_or(ShardAddress::ROOT);
@@ -212,7 +224,7 @@ impl Snapshots {
             // Refuse if this replica is behind. A replica that has lost contact with its shard
             // still computes a summary for each round, but from an outdated header.
             self.node.check_fresh()?;
-            self.known(&params, start)?
+            self.local_fold(&params, start)?
         };
         while fold.0.triangle != wanted {
             let next = fold.1.iter().find(|part| is_in(&wanted, &part.triangle));
@@ -274,7 +286,7 @@ impl Snapshots {
         params: schema::SnapshotQuery,
     ) -> Result<schema::Snapshot, RpcError> {
         let shard = self.node.shard(&params.shard)?;
-        if let Some(found) = self.of_old_round(shard, &params).await {
+        if let Some(found) = self.snapshot_of_old_round(shard, &params).await {
             return Ok(found);
         }
         // Answer locally if we can. A follower finds a round's header only by its stamp, because it
@@ -336,9 +348,9 @@ impl Snapshots {
         })
     }
 
-    /// Whether a reply's header is certified, and was not stamped after the requested round. A
-    /// stamp that is far ahead of our clock is accepted too. It means that the shard's time is
-    /// ahead, and then the stamp tells nothing about the round.
+    /// Returns whether a reply's header is certified, and was not stamped after the requested
+    /// round. A stamp that is far ahead of our clock is accepted too, because the stamps of a shard
+    /// whose time runs ahead cannot be matched to rounds.
     fn is_valid(
         &self,
         shard: ShardAddress,
@@ -353,9 +365,10 @@ impl Snapshots {
         })
     }
 
-    /// If the request names an old round, as a prover's does, asks all replicas of the shard and
-    /// returns the newest valid header. Returns `None` for any other request.
-    async fn of_old_round(
+    /// Asks all replicas of the shard for the header of an old round (see `OLD_ROUND_US`), and
+    /// returns the newest valid one. Provers request such rounds. Returns `None` if the request is
+    /// not for an old round, or no replica has a valid header.
+    async fn snapshot_of_old_round(
         &self,
         shard: ShardAddress,
         params: &schema::SnapshotQuery,
@@ -391,7 +404,7 @@ impl Snapshots {
         if self.node.is_in(shard) {
             return Ok(known);
         }
-        let check = |served: schema::HandOvers| self.continued(shard, &served);
+        let check = |served: schema::HandOvers| self.extend_hand_overs(shard, &served);
         Ok(self
             .forwarder
             .forward_checked::<GetHandOvers, _>(shard, &params, check)
@@ -401,7 +414,7 @@ impl Snapshots {
 
     /// Extends the known hand-overs of `shard` with the later ones in `served`. Returns `None` if
     /// one of those is invalid.
-    fn continued(
+    fn extend_hand_overs(
         &self,
         shard: ShardAddress,
         served: &schema::HandOvers,
@@ -416,6 +429,8 @@ impl Snapshots {
         Some(schema::HandOvers { hand_overs })
     }
 
+    /// Asks the shard `other` for its copy of the requested header, because the header's own shard
+    /// does not answer. The caller must verify the result.
     async fn snapshot_from(
         &self,
         other: ShardAddress,
@@ -432,7 +447,8 @@ impl Snapshots {
         found.ok()
     }
 
-    /// The header of a reply, if the committee of its epoch has signed it.
+    /// Decodes the header in a reply. Returns `None` unless it matches the reply's epoch and
+    /// digest, and a quorum of that epoch's committee has signed it.
     fn certified_header(
         &self,
         shard: ShardAddress,
@@ -447,7 +463,7 @@ impl Snapshots {
         is_signed.then_some(header)
     }
 
-    /// A shard's hand-overs as this node knows them.
+    /// Returns the hand-overs of a shard that this node knows.
     pub(crate) async fn get_hand_overs(
         &self,
         params: schema::HandOversQuery,
@@ -490,8 +506,8 @@ impl Snapshots {
         Ok(convert::snapshot(&certified.ok_or_else(missing)?))
     }
 
-    /// Returns a link from any replica of the shard that can build it. Not every replica can,
-    /// because one that has synced its state lacks the history before that.
+    /// Returns a link from any replica of the shard that can build it. A replica that has joined by
+    /// state sync cannot build links from before the sync, because it lacks that history.
     pub(crate) async fn link(&self, params: schema::LinkQuery) -> Result<schema::Link, RpcError> {
         let shard = self.node.shard(&params.shard)?;
         let mut answer = match self.node.is_in(shard) {
@@ -519,7 +535,7 @@ impl Snapshots {
         answer
     }
 
-    /// A link between two epochs of this node's shard.
+    /// Builds a link between two epochs of this node's shard from the stored history.
     pub(crate) async fn get_link(
         &self,
         params: schema::LinkQuery,

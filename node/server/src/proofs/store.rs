@@ -1,15 +1,18 @@
-//! Verifies and stores the proofs of the triangles that contain this node. The lowest proof, a
-//! `Step`, covers the headers of a small triangle. Each proof above it joins the proofs of a
-//! triangle's three parts, up to the *global* proof of the whole network.
+//! Verifies and stores the recursive proofs that this node receives from provers and peers, so that
+//! it can serve them to clients and other provers.
 //!
-//! [`Held`] decides which proofs are kept. This module adds the checks that need keys or the store:
-//! the proof must verify, and no header in it may contradict what the node knows
-//! ([`ProofStore::check_header`]). The newest global proof is stored in a file, with the proofs
-//! below it.
+//! A node keeps proofs only of the triangles that contain its shard. The lowest proof, a `Step`,
+//! covers the headers of up to 27 shards. Each proof above it joins the proofs of a triangle's
+//! three parts, up to the *global proof* of the whole network. The newest global proof and the
+//! proofs below it are saved in a file, so that they survive a restart.
 //!
-//! A node fetches no headers for this check, and relies on the proof for the headers of distant
-//! shards. Nor does it compare proofs with the summaries of the global cut, because no committee
-//! certifies summaries and a follower has none.
+//! [`Held`] keeps the proofs in memory, and decides which are worth keeping. This module adds the
+//! two checks that need verifying keys or the database: the proof must verify, and no header in it
+//! may contradict what the node knows ([`ProofStore::check_header`]).
+//!
+//! The second check uses only headers that the node already has. For distant shards, the node
+//! therefore relies on the proof. Proofs are not compared with the summaries of the global cut,
+//! because no committee certifies summaries and a follower has none.
 
 use crate::lock;
 use crate::node::Node;
@@ -35,8 +38,9 @@ const FILE: &str = "proven.json";
 /// about 80 KB.
 const FILE_BYTES_MAX: usize = 1 << 20;
 
-/// A shard in this node's smallest triangle counts as silent once its newest header is this many
-/// epochs old, and at least [`SILENCE_US_MIN`] microseconds old.
+/// Another shard in this node's smallest triangle counts as *silent* (no longer sending headers)
+/// once its newest header is this many epochs old, and at least [`SILENCE_US_MIN`] microseconds
+/// old.
 const SILENT_EPOCHS: u64 = 10;
 const SILENCE_US_MIN: u64 = 10_000_000;
 
@@ -46,8 +50,9 @@ pub(crate) struct ProofStore {
     /// The proofs that are kept, or `None` on a network without proofs.
     held: OnceLock<Option<Mutex<Held>>>,
     light_key: OnceLock<Option<LightKey>>,
+    /// The facts about the genesis that `proof_file` needs, computed on first use.
     origin: OnceLock<Origin>,
-    /// How many proofs were accepted from provers, and when the last one was.
+    /// The number of proofs accepted from provers, and the time of the last one in microseconds.
     submitted: Mutex<(u64, Option<u64>)>,
 }
 
@@ -55,10 +60,12 @@ fn without_proofs() -> RpcError {
     RpcError::new(ErrorKind::NotAvailable, "this network runs without proofs")
 }
 
+/// Converts the reason for refusing a proof into an RPC error. The error is `NotYet` if a retry can
+/// succeed: the proof's round has not ended yet, or a proof below it is still missing here.
 fn refused(refusal: Refusal) -> RpcError {
-    let may_pass = matches!(refusal, Refusal::Future(_) | Refusal::Path(_));
+    let is_temporary = matches!(refusal, Refusal::Future(_) | Refusal::Path(_));
     RpcError::new(
-        if may_pass { ErrorKind::NotYet } else { ErrorKind::InvalidParams },
+        if is_temporary { ErrorKind::NotYet } else { ErrorKind::InvalidParams },
         refusal.to_string(),
     )
 }
@@ -76,13 +83,16 @@ impl ProofStore {
     }
 
     /// Returns the light client's verifying key, or `None` on a network without proofs. The key is
-    /// cached, because checking a network's own key takes far too long to repeat for each request.
+    /// cached, because validating a key from the genesis is far too slow to repeat for each
+    /// request.
     pub(crate) fn light_key(&self) -> Option<&LightKey> {
         // The error can be ignored: with an invalid key, the genesis would have no hash and this
         // replica could not have started.
         self.light_key.get_or_init(|| LightKey::of(&self.node.view.genesis).ok().flatten()).as_ref()
     }
 
+    /// Locks the collection of kept proofs, which is created empty on first use. Fails on a network
+    /// without proofs.
     pub(crate) fn held(&self) -> Result<MutexGuard<'_, Held>, RpcError> {
         let empty = || {
             let genesis = &self.node.view.genesis;
@@ -96,6 +106,8 @@ impl ProofStore {
         self.held.get_or_init(empty).as_ref().map(lock).ok_or_else(without_proofs)
     }
 
+    /// Returns the circuits' verifying keys, which are loaded from the genesis on first use. Fails
+    /// on a network without proofs.
     fn keys(&self) -> Result<&Keys, RpcError> {
         let key = self
             .node
@@ -105,7 +117,7 @@ impl ProofStore {
         key.as_ref().map(|key| &key.keys).ok_or_else(without_proofs)
     }
 
-    /// The newest proof of the whole network.
+    /// Returns the newest global proof, with the Merkle path from this shard's header to its root.
     pub(crate) fn top(&self) -> Result<Arc<Top>, RpcError> {
         self.held()?
             .top()
@@ -113,7 +125,7 @@ impl ProofStore {
             .ok_or_else(|| RpcError::new(ErrorKind::NotYet, "nothing is proven yet"))
     }
 
-    /// The newest epoch of this shard that is proven.
+    /// Returns this shard's epoch in the newest global proof, or `None` if nothing is proven.
     pub(crate) fn proven_epoch(&self) -> Option<Epoch> {
         Some(lock(self.held.get()?.as_ref()?).top()?.header.epoch)
     }
@@ -135,6 +147,7 @@ impl ProofStore {
         origin.proof_file(&top.global.proof).ok_or_else(unfit)
     }
 
+    /// Serves `smt_getGlobalProof`: returns the newest global proof, encoded for light clients.
     pub(crate) async fn get_global_proof(
         &self,
         _: schema::Empty,
@@ -146,6 +159,8 @@ impl ProofStore {
         })
     }
 
+    /// Serves `smt_getProofStatus`: reports how recent the global proof is, or why there is none,
+    /// and how many proofs this node has accepted from provers.
     pub(crate) async fn get_proof_status(
         &self,
         _: schema::Empty,
@@ -161,6 +176,7 @@ impl ProofStore {
         })
     }
 
+    /// Explains to the user why this node has no global proof.
     fn why_no_proof(&self) -> String {
         match self.node.view.about.prover.get() {
             Some(Ok(())) => "A prover was started with this network, and has not finished its \
@@ -176,7 +192,8 @@ impl ProofStore {
         }
     }
 
-    /// The triangle that a request names, if it is large enough to have proofs.
+    /// Parses `word`, the address of a triangle in a request. Fails if the triangle has no proof of
+    /// its own, because it is smaller than the triangles that a `Step` proves.
     pub(crate) fn provable(&self, word: &ShardWord) -> Result<ShardAddress, RpcError> {
         let longest = self.held()?.tiling().step_level();
         let unknown = |text: String| RpcError::new(ErrorKind::UnknownShard, text);
@@ -190,9 +207,11 @@ impl ProofStore {
         }
     }
 
-    /// Decodes and verifies a proof. Returns `None` without verifying it if this node has no use
-    /// for it. Verification takes about 3 ms for the proof and for each of its parts, and half a
-    /// millisecond per header.
+    /// Decodes and verifies a proof. Returns `None` without verifying it if this node would not
+    /// keep it, for example because it has a newer proof.
+    ///
+    /// Verification takes about 3 ms for the proof, the same for each proof that it joins, and half
+    /// a millisecond per header.
     ///
     /// # Errors
     /// [`ErrorKind::InvalidParams`] if it is invalid, or contradicts what this node knows;
@@ -208,9 +227,9 @@ impl ProofStore {
         if !self.held()?.wants(&offered, self.node.view.clock.now()).map_err(refused)? {
             return Ok(None);
         }
-        // Verify each proof against the *origin* that it claims, which is the genesis root of its
-        // triangle. These claims can be trusted: the origins of the parts hash to the origin of the
-        // whole triangle, and that was compared with our genesis above.
+        // Verify each proof against the origin that the proof itself names. That is safe: the
+        // origins of the three parts hash to the origin of the whole triangle, and `from_wire` has
+        // compared that origin with our genesis.
         let is_invalid = |proof: &&TriangleProof| !keys.verify(proof, &proof.claim.origin);
         if let Some(invalid) = [&offered.proof].into_iter().chain(offered.parts()).find(is_invalid)
         {
@@ -251,9 +270,10 @@ impl ProofStore {
     /// committee has signed. So an attacker with leaked or dishonest keys could prove a false
     /// header. If we kept that proof, no proof of the shard's real headers could continue from it.
     ///
-    /// A node knows the committees of all shards, but stores only some headers of shards outside
-    /// its smallest triangle. If it has no reason to expect a copy of the header, it relies on the
-    /// proof.
+    /// If this node has the certified header of that epoch, the two must be equal. But it stores
+    /// only some headers of shards outside its smallest triangle. So without a copy, the header
+    /// need only be consistent with the next stored header and with the shard's committees, which
+    /// every node knows. If a copy is expected to arrive, the error is `NotYet`.
     fn check_header(&self, header: &SnapshotHeader) -> Result<(), RpcError> {
         let (shard, epoch) = (header.shard, header.epoch);
         let contradicts = || {
@@ -266,6 +286,7 @@ impl ProofStore {
         if let Some(seen) = self.node.certified(shard, epoch) {
             return if seen.header == *header { Ok(()) } else { contradicts() };
         }
+        // A shard's clocks and counters only grow, so they must not exceed those of a later header.
         match stored::headers(&self.node.committed(), shard, epoch, 1)
             .pop()
             .map(|certified| certified.header)
@@ -287,8 +308,9 @@ impl ProofStore {
         let Some(succession) = self.node.view.roster.of(shard) else { return contradicts() };
         let last = succession.hand_over_after(epoch).map(|hand_over| &hand_over.header);
         let names_known_committee = header.is_of(succession.at(epoch));
-        // If we know a hand-over for this epoch, the header must be that hand-over's closing
-        // header. Otherwise it must not be a closing header.
+        // A *closing* header is the last one of its committee. If we know a hand-over for this
+        // epoch, the header must equal the closing header in that hand-over. Otherwise it must not
+        // be a closing header.
         let agrees_on_closing =
             last.filter(|last| last.epoch == epoch) == header.is_closing().then_some(header);
         if names_known_committee && agrees_on_closing {
@@ -299,8 +321,8 @@ impl ProofStore {
         {
             return contradicts();
         }
-        // Reporting an unknown signer makes the node request the shard's hand-overs from its
-        // replicas.
+        // We may have missed a change of committee. Report an unknown signer, which makes this node
+        // request the shard's hand-overs from the shard's replicas.
         for (node, _) in
             self.node.view.peer_book.all().into_iter().filter(|(node, _)| node.shard == shard)
         {
@@ -312,12 +334,12 @@ impl ProofStore {
         Err(RpcError::new(ErrorKind::NotYet, text))
     }
 
-    /// Whether this node can expect to receive the newest headers of `shard`. That holds for its
-    /// own shard and, on a replica, for the other shards of its smallest triangle.
+    /// Returns whether this node can expect to receive the newest headers of `shard`. That holds
+    /// for its own shard and, on a replica, for the other two shards of its smallest triangle.
     ///
-    /// There are two exceptions among those other shards. A silent shard's last header is never
-    /// resent to a replica that has missed it. And if a shard's time is far ahead, its timestamps
-    /// do not reveal whether it is silent.
+    /// Those two shards count only while their newest header's timestamp is close to our clock. If
+    /// it is much older, the shard is silent, and will not resend a last header that we have
+    /// missed. If it is far in the future, we cannot tell whether the shard is silent.
     fn expects_headers(&self, shard: ShardAddress) -> bool {
         let node = self.node.id();
         if shard == node.shard || node.is_follower() || shard.parent() != node.shard.parent() {

@@ -1,6 +1,7 @@
-//! Enforces the [`Audience`](smt_api::access::Audience) of each method on a closed network, where
-//! only an object's owner may see its state and operations. The *viewer* is the key that the client
-//! has logged in with.
+//! Enforces who may see each RPC method's reply on a *closed* network, where only an object's owner
+//! may see its state and operations. Each method declares its
+//! [`Audience`](smt_api::access::Audience), and the router runs the matching checks from this file.
+//! The *viewer* is the key that the client has logged in with.
 //!
 //! The replica that has the data makes the decision, so a forwarded call passes the same checks as
 //! a direct one. `docs/concepts/privacy.md` states the rules for users.
@@ -21,20 +22,23 @@ use smt_types::Address;
 /// The checks of a method on a closed network.
 pub(super) trait Access: MethodDef {
     /// Returns the object that the viewer must own to call this method, if there is one.
-    fn owned(_: &Self::Params) -> Option<&AddressText> {
+    fn restricted_object(_: &Self::Params) -> Option<&AddressText> {
         None
     }
 
     /// Removes what the viewer may not see from a reply. Fails if nothing is left.
-    fn screen(_: &Node, _: &mut Self::Reply) -> Result<(), RpcError> {
+    fn filter_reply(_: &Node, _: &mut Self::Reply) -> Result<(), RpcError> {
         Ok(())
     }
 }
 
+/// Generates the functions of `Access` for one audience. `Redacted` filters the reply. `Owner` also
+/// requires that the viewer owns the requested object. `SoleOwner` requires that the viewer owns
+/// that object and all others in the shard.
 macro_rules! checks {
     (Anyone) => {};
     (Redacted) => {
-        fn screen(node: &Node, reply: &mut Self::Reply) -> Result<(), RpcError> {
+        fn filter_reply(node: &Node, reply: &mut Self::Reply) -> Result<(), RpcError> {
             reply.redact(node)
         }
     };
@@ -47,17 +51,18 @@ macro_rules! checks {
         // Check that the viewer owns all objects of the shard only after the answer has been built.
         // The answer may come from a newer state, with objects that did not exist when the request
         // arrived.
-        fn screen(node: &Node, _: &mut Self::Reply) -> Result<(), RpcError> {
+        fn filter_reply(node: &Node, _: &mut Self::Reply) -> Result<(), RpcError> {
             check_sole_owner(node)
         }
     };
     (owned) => {
-        fn owned(params: &Self::Params) -> Option<&AddressText> {
+        fn restricted_object(params: &Self::Params) -> Option<&AddressText> {
             Some(&params.object)
         }
     };
 }
 
+/// Implements `Access` for every RPC method, according to its audience in `for_each_method!`.
 macro_rules! access {
     (
         backend {
@@ -71,6 +76,7 @@ macro_rules! access {
 }
 for_each_method!(access);
 
+/// Returns the viewer's address, or an error if the client has not logged in.
 pub(super) fn logged_in() -> Result<Address, RpcError> {
     let text = "this network is closed, so only an object's owner may see this: log in with the \
                 owner's key";
@@ -94,6 +100,9 @@ pub(super) async fn admit_owner(objects: &Objects, object: &Address) -> Result<(
     check_owner(objects.objects_with(object).await?.instance(object).map(|instance| instance.owner))
 }
 
+/// Refuses the viewer unless it owns every deployed object of this shard. This protects Merkle
+/// proofs: they contain hashes of neighbouring state, against which the viewer could test guesses
+/// about another owner's data.
 fn check_sole_owner(node: &Node) -> Result<(), RpcError> {
     let (viewer, live) = (logged_in()?, node.handle.live_objects()?);
     if tokio::task::block_in_place(|| live.instances().all(|(_, found)| found.owner == viewer)) {
@@ -117,6 +126,8 @@ trait Redact {
 }
 
 impl Redact for OperationRecord {
+    /// Shows an operation only to the object's owner and to the operation's caller, and what the
+    /// program has logged only to the owner. Anybody else is told that the operation is unknown.
     fn redact(&mut self, node: &Node) -> Result<(), RpcError> {
         let viewer = logged_in()?;
         if !viewer_owns(node, &self.object) {
@@ -149,8 +160,8 @@ impl Redact for schema::Operations {
 }
 
 impl Redact for schema::Replayed {
-    /// The state entries that the operation has touched need no redaction, because the ledger lists
-    /// only those of the operation's own object.
+    /// Redacts the record of the replayed operation. The state entries that it has touched need no
+    /// redaction, because the ledger lists only those of the operation's own object.
     fn redact(&mut self, node: &Node) -> Result<(), RpcError> {
         // Refuse to replay a nested call. Its fuel is that of the whole operation, which would
         // reveal what other owners' objects have done in it.
@@ -164,8 +175,8 @@ impl Redact for schema::Replayed {
 }
 
 impl Redact for schema::EpochRows {
-    /// Refuses every viewer, because a page without the operations of other owners would wrongly
-    /// look complete.
+    /// Refuses every viewer. This reply lists all transactions of some epochs, and would wrongly
+    /// look complete if the operations of other owners were removed.
     fn redact(&mut self, _: &Node) -> Result<(), RpcError> {
         let text = "this network is closed, so only its operators may see everything: they export \
                     it with `smt-node archive export`";
@@ -174,12 +185,14 @@ impl Redact for schema::EpochRows {
 }
 
 impl Redact for schema::ObjectState {
+    /// Removes nothing, because only the object's owner can request this reply.
     fn redact(&mut self, _: &Node) -> Result<(), RpcError> {
         Ok(())
     }
 }
 
 impl Redact for schema::ScheduledCalls {
+    /// Removes nothing, because only the object's owner can request this reply.
     fn redact(&mut self, _: &Node) -> Result<(), RpcError> {
         Ok(())
     }
@@ -209,6 +222,8 @@ impl Redact for schema::Activity {
 }
 
 impl Redact for schema::ObjectInfo {
+    /// Hides the failures of the object's upgrade, scheduled calls and replies from everybody but
+    /// its owner.
     fn redact(&mut self, node: &Node) -> Result<(), RpcError> {
         // Name every field, so that adding one fails to compile until somebody decides who may see
         // it.

@@ -1,6 +1,8 @@
 //! Serves `smt_getActivity` and `smt_getTiming`, which report recent throughput and latency.
 //!
-//! Activity is collected on three levels, each of which caches its answer for half a second:
+//! An `Activity` has a time series in *steps* of five seconds, and lists of recent payments, recent
+//! operations and busy objects. It is collected on three levels, each of which caches its answer
+//! for half a second:
 //!
 //! 1. The node that the client calls asks one replica of each shard in its district.
 //! 2. That replica knows its shard's rates, operations and objects. It asks the rest of its
@@ -12,7 +14,7 @@ mod merge;
 mod objects;
 
 use super::Status;
-use super::reused::Reused;
+use super::reused::CachedAnswer;
 use crate::forwarder::{Forwarder, Request};
 use crate::node::Node;
 use crate::payments::batches::Batches;
@@ -38,10 +40,10 @@ use std::time::Duration;
 use tokio::task::block_in_place;
 
 /// The time limit for requesting the measured payments from another replica of the committee.
-pub(crate) const GATEWAY: Duration = Duration::from_millis(800);
+pub(crate) const GATEWAY_TIMEOUT: Duration = Duration::from_millis(800);
 
-/// Time limit for a shard, after which it counts as silent.
-const SHARD: Duration = Duration::from_millis(2_500);
+/// The time limit for a shard's answer. A shard that misses it is listed as `silent` in the reply.
+const SHARD_TIMEOUT: Duration = Duration::from_millis(2_500);
 
 /// Collects the activity of this replica, of its shard and of the network, and keeps the last
 /// result of each.
@@ -50,9 +52,9 @@ pub(crate) struct Monitor {
     forwarder: Arc<Forwarder>,
     lookup: Arc<Lookup>,
     status: Arc<Status>,
-    gateway_activity: Reused<Activity>,
-    shard_activity: Reused<Result<Activity, RpcError>>,
-    network_activity: Reused<Activity>,
+    gateway_activity: CachedAnswer<Activity>,
+    shard_activity: CachedAnswer<Result<Activity, RpcError>>,
+    network_activity: CachedAnswer<Activity>,
 }
 
 impl Monitor {
@@ -63,7 +65,7 @@ impl Monitor {
         status: Arc<Status>,
     ) -> Monitor {
         let (gateway_activity, shard_activity, network_activity) =
-            (Reused::new(), Reused::new(), Reused::new());
+            (CachedAnswer::new(), CachedAnswer::new(), CachedAnswer::new());
         Monitor {
             node,
             forwarder,
@@ -75,17 +77,19 @@ impl Monitor {
         }
     }
 
-    /// Returns the activity of this node's district. The result is cached for all clients, so
-    /// `of_shard` must not depend on who is logged in.
+    /// Fetches the activity of each shard in this node's district with `of_shard`, and merges the
+    /// answers. The result is cached for all clients, so `of_shard` must not depend on who is
+    /// logged in.
     pub(crate) async fn network_activity<F>(&self, of_shard: impl Fn(ShardAddress) -> F) -> Activity
     where
         F: Future<Output = Result<Activity, RpcError>>,
     {
         let collect = async {
             let shards: Vec<_> = district(self.node.id().shard).shards(self.node.level()).collect();
-            let answers =
-                join_all(shards.iter().map(|shard| tokio::time::timeout(SHARD, of_shard(*shard))))
-                    .await;
+            let answers = join_all(
+                shards.iter().map(|shard| tokio::time::timeout(SHARD_TIMEOUT, of_shard(*shard))),
+            )
+            .await;
             let (mut parts, mut statuses, mut silent) = (Vec::new(), Vec::new(), Vec::new());
             for (shard, answer) in shards.into_iter().zip(answers) {
                 let Ok(Ok(mut part)) = answer else {
@@ -102,18 +106,20 @@ impl Monitor {
         self.network_activity.get(collect).await
     }
 
-    /// The activity of this replica's shard.
+    /// Returns the activity of this replica's shard, from the cache if that is recent.
     pub(crate) async fn get_activity(&self, _: ActivityQuery) -> Result<Activity, RpcError> {
         self.shard_activity.get(self.collect_activity()).await
     }
 
+    /// Builds the shard's activity from this replica's own figures and from the payments that the
+    /// other replicas have measured as gateways. Replicas that do not answer are left out.
     async fn collect_activity(&self) -> Result<Activity, RpcError> {
         let me = self.node.id();
         let asked =
             self.node.ask(|replica, _| (replica.committee().clone(), replica.misbehaviour()));
         let (committee, evidence) = asked.await?;
         let others = committee.indices().filter(|replica| *replica != me.replica);
-        let request = Request::query(TIMED, &()).within(GATEWAY);
+        let request = Request::query(TIMED, &()).within(GATEWAY_TIMEOUT);
         let answers = join_all(
             others.map(|replica| self.forwarder.ask_replica(NodeId { replica, ..me }, &request)),
         );
@@ -127,7 +133,7 @@ impl Monitor {
         let mut parts: Vec<Activity> = answers.await.into_iter().flatten().map(timed).collect();
         let now_us = self.node.view.clock.now();
         let live = self.node.handle.live_objects()?;
-        parts.extend([self.timed().await, self.rates(now_us)]);
+        parts.extend([self.gateway_activity().await, self.rates(now_us)]);
         parts.push(block_in_place(|| objects::list(&self.node, &live, now_us)));
         Ok(Activity {
             shards: vec![self.shard_status(&live, evidence, now_us)],
@@ -135,6 +141,8 @@ impl Monitor {
         })
     }
 
+    /// Summarises the shard's health, and its load in the last complete step. `evidence` is this
+    /// replica's count of proven misbehaviour in the committee.
     fn shard_status(&self, live: &LiveObjects, evidence: usize, now_us: u64) -> ShardStatus {
         let (recent, last_us) = (&self.node.handle.events.recent, now_us.saturating_sub(STEP_US));
         let operations = recent.operations().step(last_us);
@@ -142,7 +150,7 @@ impl Monitor {
         ShardStatus {
             shard: self.node.id().shard.into(),
             epoch: Decimal(self.node.handle.status().epoch),
-            readiness: self.status.signs().health().readiness,
+            readiness: self.status.health_inputs().health().readiness,
             connected: self
                 .node
                 .connected_replicas()
@@ -180,8 +188,9 @@ impl Monitor {
         Activity { series: series.collect(), ..Activity::default() }
     }
 
-    /// The payments that were submitted to this replica, and their times to `final`.
-    pub(crate) async fn timed(&self) -> Activity {
+    /// Returns the recent payments for which this replica was the gateway, and how long they took
+    /// to become final.
+    pub(crate) async fn gateway_activity(&self) -> Activity {
         let read = async {
             Activity {
                 series: self.timed_steps(),
@@ -192,6 +201,8 @@ impl Monitor {
         self.gateway_activity.get(read).await
     }
 
+    /// Returns, for each recent step, the number of payments that this gateway has measured and
+    /// their mean and maximum time to finality. Steps without such payments are left out.
     fn timed_steps(&self) -> Vec<ActivityStep> {
         let steps = step_starts(self.node.view.clock.now()).filter_map(|start| {
             let step = self.node.handle.events.recent.payments().step(start);
@@ -206,6 +217,8 @@ impl Monitor {
         steps.collect()
     }
 
+    /// Lists the newest payments that this gateway has measured, with their details from the stored
+    /// batches.
     fn timed_payments(&self) -> Vec<RecentPayment> {
         let newest = self.node.handle.events.recent.payments().newest();
         let (mut batches, hrp) = (Batches::default(), self.node.view.hrp());
@@ -226,6 +239,8 @@ impl Monitor {
         payments.collect()
     }
 
+    /// Serves `smt_getTiming`: returns when a payment was put into a batch, and how long it took to
+    /// become final. Only the payment's gateway knows that duration, so it is requested from there.
     pub(crate) async fn get_timing(&self, params: schema::ById) -> Result<Timing, RpcError> {
         let Some(position) = self.lookup.transaction(&params.id.into()).await?.batch else {
             return Ok(Timing::default());
@@ -240,13 +255,18 @@ impl Monitor {
             self.time_to_final(&params)
         } else {
             self.forwarder
-                .ask_replica(gateway, &Request::query(TIME_TO_FINAL, &params).within(GATEWAY))
+                .ask_replica(
+                    gateway,
+                    &Request::query(TIME_TO_FINAL, &params).within(GATEWAY_TIMEOUT),
+                )
                 .await
                 .unwrap_or_default()
         };
         Ok(Timing { time_us: Some(Decimal(batch.header.dense.time_us)), final_us })
     }
 
+    /// Returns the microseconds that a payment took to become final, if this replica was its
+    /// gateway and still has the measurement.
     pub(crate) fn time_to_final(&self, params: &schema::ById) -> Option<Decimal<u64>> {
         self.node.handle.events.recent.payments().final_us(&params.id.into()).map(Decimal)
     }

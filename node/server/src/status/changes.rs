@@ -47,11 +47,11 @@ pub(crate) async fn log(status: Arc<Status>) {
     };
     loop {
         sleep(INTERVAL).await;
-        logged.peers(&status);
-        logged.seats(&status);
-        logged.readiness(&status);
+        logged.log_peers(&status);
+        logged.log_seats(&status);
+        logged.log_readiness(&status);
         if logged.progress_at.elapsed() >= PROGRESS_INTERVAL {
-            logged.progress(&status);
+            logged.log_progress(&status);
         }
     }
 }
@@ -59,7 +59,7 @@ pub(crate) async fn log(status: Arc<Status>) {
 impl Logged {
     /// Logs new and lost connections to the replicas that this node stays connected to. Temporary
     /// connections, which are made only for a query, are ignored.
-    fn peers(&mut self, status: &Status) {
+    fn log_peers(&mut self, status: &Status) {
         let (view, node) = (&status.node.view, status.node.id());
         let partners = view.network.partners(node);
         let connected = status
@@ -80,27 +80,30 @@ impl Logged {
         self.peers = peers;
     }
 
-    fn seats(&mut self, status: &Status) {
-        let (node, signs) = (status.node.id(), status.signs());
+    /// Logs each seat that has stopped or resumed signing, and each change of sequencer.
+    fn log_seats(&mut self, status: &Status) {
+        let (node, inputs) = (status.node.id(), status.health_inputs());
         // Report no silent seats while this node or the committee is new, because the seats have
         // not had time to sign yet.
         let silence_max_us = signing::silence_max_us(&status.node);
-        let is_new = signs.pulse.uptime_us <= silence_max_us
-            || signs.signing() == 0 && signs.behind.is_none();
-        for signing::Signing { seat, signs, .. } in signs.seats.into_iter().filter(|_| !is_new) {
+        let is_new = inputs.pulse.uptime_us <= silence_max_us
+            || inputs.signing() == 0 && inputs.behind.is_none();
+        for signing::Signing { seat, signs, .. } in inputs.seats.into_iter().filter(|_| !is_new) {
             if signs && self.silent_seats.remove(&seat) {
                 info!(%node, %seat, "a seat signs again");
             } else if !signs && self.silent_seats.insert(seat) {
                 warn!(%node, %seat, "a seat does not sign");
             }
         }
-        if self.sequencer.replace(signs.status.sequencer) != Some(signs.status.sequencer) {
-            info!(%node, sequencer = %format_args!("{}/{}", node.shard, signs.status.sequencer), "a seat is now the sequencer");
+        if self.sequencer.replace(inputs.status.sequencer) != Some(inputs.status.sequencer) {
+            info!(%node, sequencer = %format_args!("{}/{}", node.shard, inputs.status.sequencer), "a seat is now the sequencer");
         }
     }
 
-    fn readiness(&mut self, status: &Status) {
-        let (node, health) = (status.node.id(), status.signs().health());
+    /// Logs a change in whether the node is ready to serve clients, with the reasons if it is not.
+    /// Only the change from ready to not ready is a warning.
+    fn log_readiness(&mut self, status: &Status) {
+        let (node, health) = (status.node.id(), status.health_inputs().health());
         let (state, reasons) = (health.readiness.word(), health.reasons.join("; "));
         match self.readiness.replace(health.readiness) {
             Some(before) if before == health.readiness => {}
@@ -110,13 +113,15 @@ impl Logged {
         }
     }
 
-    fn progress(&mut self, status: &Status) {
-        let (node, signs) = (status.node.id(), status.signs());
-        let total = signs.pulse.reached(Stage::Final);
+    /// Logs the periodic progress line, with the number of payments that have become final since
+    /// the previous one.
+    fn log_progress(&mut self, status: &Status) {
+        let (node, inputs) = (status.node.id(), status.health_inputs());
+        let total = inputs.pulse.reached(Stage::Final);
         let payments = total.saturating_sub(std::mem::replace(&mut self.payments, total));
         let (state, epoch, peers) =
-            (signs.health().readiness.word(), signs.status.epoch, self.peers.len());
-        info!(%node, state, epoch, payments, peers, signing = (!signs.follows).then(|| signs.signing()), "progress of the last minute");
+            (inputs.health().readiness.word(), inputs.status.epoch, self.peers.len());
+        info!(%node, state, epoch, payments, peers, signing = (!inputs.follows).then(|| inputs.signing()), "progress of the last minute");
         self.progress_at = Instant::now();
     }
 }

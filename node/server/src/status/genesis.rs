@@ -24,6 +24,9 @@ impl GenesisFile {
         GenesisFile { node, proofs, file: OnceLock::new() }
     }
 
+    /// Describes the genesis. Without `offset`, the reply lists the committees of one triangle, and
+    /// includes the genesis file if it is short. With `offset`, the reply has the part of the file
+    /// that starts there instead.
     pub(crate) async fn get_genesis(
         &self,
         params: schema::GenesisQuery,
@@ -44,34 +47,41 @@ impl GenesisFile {
             level: genesis.level,
             supply: Decimal(u128::from(network.supply.0)),
             currency: genesis.currency.map(|currency| currency.to_string()),
-            shards: shards.filter_map(|shard| Some(listed(network.committee(shard)?))).collect(),
+            shards: shards
+                .filter_map(|shard| Some(describe_committee(network.committee(shard)?)))
+                .collect(),
             file_digest: (*file_digest).into(),
             root: Hex32(*network.genesis_root(ShardAddress::ROOT).unwrap_or_default().as_bytes()),
             file: (is_short && params.offset.is_none()).then(|| HexBytes(file.clone())),
             file_bytes: u32::try_from(file.len()).ok().filter(|_| !is_short),
-            part: params.offset.map(|offset| part(file, offset)).transpose()?,
+            part: params.offset.map(|offset| file_part(file, offset)).transpose()?,
             verifying_key: genesis.verifying_keys().map(|keys| HexBytes(keys.concat())),
             verifying_key_hash: key.map(|key| Hex32(*key.hash.as_bytes())),
             trust: key.map(|key| key.trust.as_str().to_owned()),
         })
     }
 
+    /// Returns the triangle whose committees the reply lists: the requested one, or by default this
+    /// node's district. A triangle that is larger than a district is refused.
     fn listed_triangle(&self, params: &schema::GenesisQuery) -> Result<ShardAddress, RpcError> {
         let own = self.node.id().shard;
         let Some(word) = &params.triangle else { return Ok(district(own)) };
-        let (least, most) = (district(own).level(), own.level());
-        let found = word
-            .0
-            .parse()
-            .ok()
-            .filter(|triangle: &ShardAddress| (least..=most).contains(&triangle.level()));
-        let rule =
-            || format!("triangle must have at most 27 shards: a word of {least} to {most} trits");
+        let (level_min, level_max) = (district(own).level(), own.level());
+        let found =
+            word.0.parse().ok().filter(|triangle: &ShardAddress| {
+                (level_min..=level_max).contains(&triangle.level())
+            });
+        let rule = || {
+            format!(
+                "triangle must have at most 27 shards: a word of {level_min} to {level_max} trits"
+            )
+        };
         found.ok_or_else(|| RpcError::new(ErrorKind::InvalidParams, rule()))
     }
 }
 
-fn part(file: &[u8], offset: u32) -> Result<HexBytes, RpcError> {
+/// Returns up to `GENESIS_PART_BYTES` of `file` from `offset` on. Fails if no bytes are left there.
+fn file_part(file: &[u8], offset: u32) -> Result<HexBytes, RpcError> {
     let part = usize::try_from(offset)
         .ok()
         .and_then(|offset| file.get(offset..)?.chunks(GENESIS_PART_BYTES).next());
@@ -79,7 +89,8 @@ fn part(file: &[u8], offset: u32) -> Result<HexBytes, RpcError> {
     Ok(HexBytes(part.ok_or_else(|| RpcError::new(ErrorKind::InvalidParams, rule()))?.to_vec()))
 }
 
-fn listed(committee: &Committee) -> schema::GenesisShard {
+/// Converts a genesis committee, with its replicas' public keys, to its RPC type.
+fn describe_committee(committee: &Committee) -> schema::GenesisShard {
     let replicas =
         committee.indices().zip(committee.members()).map(|(index, keys)| schema::GenesisReplica {
             index: index.0,

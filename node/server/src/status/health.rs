@@ -1,4 +1,9 @@
-//! Derives a node's health from its state, with every reason why it is not ready.
+//! Derives a node's health from its state, for the health endpoints, `smt_nodeInfo`, the metrics
+//! and the log.
+//!
+//! Health has three parts: the *readiness*, which tells whether the node can serve clients; a list
+//! of problems for the operator; and whether the node is *live*. A node that is not live has a hung
+//! core thread, and needs a restart.
 
 use crate::freshness::Behind;
 use crate::signing::Signing;
@@ -20,8 +25,10 @@ const SILENCE_MAX_US: u64 = 30_000_000;
 
 /// The facts from which a node's health is derived. All times are in microseconds.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Signs {
+pub(crate) struct HealthInputs {
+    /// The replica's epoch, voting state and faults.
     pub(crate) status: Status,
+    /// The gauges that the core thread publishes periodically.
     pub(crate) pulse: Pulse,
     pub(crate) now_us: u64,
     /// How far the shard's time is ahead of the peers' clocks.
@@ -32,19 +39,20 @@ pub(crate) struct Signs {
     pub(crate) reachable: usize,
     /// When each seat of the committee has last signed.
     pub(crate) seats: Vec<Signing>,
+    /// The number of replicas that must be reachable: a quorum, or 1 for a follower.
     pub(crate) quorum: usize,
     /// Whether this node is a follower, which has no vote.
     pub(crate) follows: bool,
     pub(crate) disk_free_bytes: Option<u64>,
 }
 
-impl Signs {
-    /// Time since the core's thread last updated its gauges.
+impl HealthInputs {
+    /// Returns the time since the core thread last updated its gauges.
     pub(crate) fn silence_us(&self) -> u64 {
         self.now_us.saturating_sub(self.pulse.beat_us)
     }
 
-    /// The number of seats that have signed lately.
+    /// Returns the number of seats that have signed recently.
     pub(crate) fn signing(&self) -> usize {
         self.seats.iter().filter(|seat| seat.signs).count()
     }
@@ -66,10 +74,11 @@ impl Signs {
                 .map(|why| format!("has stopped voting for good: {why}")),
         );
         let (reachable, quorum) = (self.reachable, self.quorum);
-        let few = reachable < quorum;
+        let too_few_reachable = reachable < quorum;
         note(
             Readiness::NoQuorum,
-            few.then(|| format!("{reachable} of the {quorum} needed replicas are reachable")),
+            too_few_reachable
+                .then(|| format!("{reachable} of the {quorum} needed replicas are reachable")),
         );
         let effect = if self.follows { "" } else { ", so the replica signs nothing" };
         let wrong = status.clock.difference().filter(|_| status.clock.is_wrong());
@@ -77,14 +86,17 @@ impl Signs {
             Readiness::Impaired,
             wrong.map(|text| format!("{text}{effect}: correct the clock that is wrong")),
         );
-        let is_comparing =
-            status.voting && !status.clock.is_confirmed && !status.clock.is_wrong() && !few;
+        let is_comparing = status.voting
+            && !status.clock.is_confirmed
+            && !status.clock.is_wrong()
+            && !too_few_reachable;
         note(
             Readiness::CatchingUp,
             is_comparing.then(|| "waiting for peers to confirm this clock".to_owned()),
         );
-        note(Readiness::CatchingUp, status.syncing.clone().filter(|_| !few));
-        let starting = !self.follows && !status.voting && status.not_voting.is_none() && !few;
+        note(Readiness::CatchingUp, status.syncing.clone().filter(|_| !too_few_reachable));
+        let starting =
+            !self.follows && !status.voting && status.not_voting.is_none() && !too_few_reachable;
         let why = "waiting for peers to confirm which votes of this replica they know";
         note(Readiness::CatchingUp, starting.then(|| why.to_owned()));
         let behind = self.pulse.behind;
@@ -102,7 +114,7 @@ impl Signs {
         note(Readiness::Impaired, status.paused.clone());
         let is_stuck = matches!(self.behind, Some(Behind::NoCuts { .. }));
         let signing = self.signing();
-        let lacks_signers = is_stuck && !self.follows && !few && signing < quorum;
+        let lacks_signers = is_stuck && !self.follows && !too_few_reachable && signing < quorum;
         note(
             Readiness::NoQuorum,
             lacks_signers
@@ -111,7 +123,8 @@ impl Signs {
         let state = if is_stuck { Readiness::Impaired } else { Readiness::CatchingUp };
         note(state, self.behind.map(|why| format!("reads are refused: {why}")));
         // The remaining problems are reported without affecting readiness, because this node still
-        // accepts payments. One faulty shard must not be able to stop the others.
+        // accepts payments. Some are faults of other shards, and a faulty shard must not be able to
+        // take this shard's nodes out of service.
         note(Readiness::Ready, status.broken.clone());
         note(Readiness::Ready, status.false_sum.clone());
         note(Readiness::Ready, status.seat.clone());
@@ -153,16 +166,16 @@ mod tests {
 
     #[test]
     fn a_shard_whose_seats_are_connected_but_do_not_sign_has_no_quorum() {
-        let mut signs = Signs { behind: Some(Behind::NoCuts { seconds: 30 }), ..good() };
+        let mut signs = HealthInputs { behind: Some(Behind::NoCuts { seconds: 30 }), ..good() };
         signs.seats.iter_mut().skip(1).for_each(|seat| seat.signs = false);
         let health = signs.health();
         assert_eq!(health.readiness, Readiness::NoQuorum);
         assert_eq!(health.reasons[0], "only 1 of the 2 needed seats still sign");
     }
 
-    fn good() -> Signs {
+    fn good() -> HealthInputs {
         let now_us = 100_000_000;
-        Signs {
+        HealthInputs {
             status: Status {
                 voting: true,
                 epoch: 90,
@@ -189,7 +202,7 @@ mod tests {
             good().health(),
             Health { readiness: Readiness::Ready, reasons: Vec::new(), live: true }
         );
-        type Change = fn(&mut Signs);
+        type Change = fn(&mut HealthInputs);
         let cases: [(Change, Readiness, &str); 18] = [
             (
                 |s| s.status.stopped = Some("store x: write failed".into()),

@@ -1,35 +1,37 @@
-//! Collects the data for `/metrics`.
+//! Collects the current values of the metrics whenever Prometheus scrapes `/metrics`. The module
+//! `metrics` documents and formats them.
 
 use crate::metrics::{CoreSample, PeerSample, Sample};
 use crate::node::Node;
-use crate::status::health::Signs;
+use crate::status::health::HealthInputs;
 use smt_base::resources::{Process, thread_cpu_s};
 use smt_consensus::Ledger as _;
 use smt_consensus::budget::Cost;
 use std::time::{Duration, Instant};
 
-/// Longest wait for the core's thread.
-const CORE_MAX: Duration = Duration::from_secs(1);
+/// The time limit for the core thread's answer.
+const CORE_TIMEOUT: Duration = Duration::from_secs(1);
 
 fn seconds(us: u64) -> f64 {
     us as f64 / 1e6
 }
 
-/// The data of the replica and of the process. The services add their own counters.
-pub(crate) async fn measure(node: &Node, signs: Signs) -> Sample {
+/// Collects the metrics of the replica and of the process. The caller adds the counters of the RPC
+/// services.
+pub(crate) async fn measure(node: &Node, inputs: HealthInputs) -> Sample {
     let core = measure_core(node).await;
     let payments = node.handle.payments();
     let store = node.handle.store();
     let priced = node.handle.live_objects().ok().filter(|live| live.limits().prices.is_some());
     Sample {
-        health: Some(signs.health()),
-        cut_age_s: seconds(signs.pulse.idle_us()),
-        time_ahead_s: seconds(signs.time_ahead_us),
-        committee: (signs.reachable, signs.quorum),
-        seats: signs.seats,
+        health: Some(inputs.health()),
+        cut_age_s: seconds(inputs.pulse.idle_us()),
+        time_ahead_s: seconds(inputs.time_ahead_us),
+        committee: (inputs.reachable, inputs.quorum),
+        seats: inputs.seats,
         payment_latencies: node.handle.events.recent.payments().latencies,
-        status: signs.status,
-        pulse: signs.pulse,
+        status: inputs.status,
+        pulse: inputs.pulse,
         core,
         storage: priced.map(|live| (live.units_in_use(), live.unit_price().map(|price| price.0))),
         waiting: (payments.waiting(), payments.unchecked()),
@@ -39,7 +41,7 @@ pub(crate) async fn measure(node: &Node, signs: Signs) -> Sample {
         cache_bytes: store.cache_bytes(),
         first_epoch: node.first_kept().0,
         archive: node.handle.past.progress(),
-        disk_free_bytes: signs.disk_free_bytes,
+        disk_free_bytes: inputs.disk_free_bytes,
         swarm: node.handle.swarm().stats(),
         peers: measure_peers(node),
         cut: node.handle.folded().cut(),
@@ -57,12 +59,17 @@ pub(crate) async fn measure(node: &Node, signs: Signs) -> Sample {
     }
 }
 
+/// Returns the seconds since the end of the newest global cut's round, or `None` if this node knows
+/// no global cut.
 fn hierarchy_age_s(node: &Node) -> Option<f64> {
     let folded = node.handle.folded();
     let end_us = folded.end_us(folded.cut()?.round);
     Some(seconds(node.view.clock.now().saturating_sub(end_us)))
 }
 
+/// Asks the core thread for the metrics that only it can read, and measures how long it takes to
+/// answer. Returns `None` if it does not answer in time, so that a hung core does not block the
+/// other metrics.
 async fn measure_core(node: &Node) -> Option<CoreSample> {
     let asked = Instant::now();
     let now = node.view.clock.now();
@@ -96,10 +103,11 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
             ..CoreSample::default()
         }
     });
-    let answer = tokio::time::timeout(CORE_MAX, read).await.ok()?.ok()?;
+    let answer = tokio::time::timeout(CORE_TIMEOUT, read).await.ok()?.ok()?;
     Some(CoreSample { answer_s: asked.elapsed().as_secs_f64(), ..answer })
 }
 
+/// Returns the connection metrics of each peer that is a known replica, sorted by seat.
 fn measure_peers(node: &Node) -> Vec<PeerSample> {
     let known = node
         .handle

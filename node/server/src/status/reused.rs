@@ -1,16 +1,17 @@
-//! Caches one answer for half a second and shares it among all clients, so that its cost does not
-//! grow with their number.
+//! Caches an RPC answer for half a second and shares it among all clients, so that the cost of
+//! computing it does not grow with the number of clients. `smt_getActivity` uses this cache.
 
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
 
 const AGE_MAX: Duration = Duration::from_millis(500);
 
-pub(crate) struct Reused<T>(Mutex<Option<(Instant, T)>>);
+/// The last answer, with the time at which it was computed.
+pub(crate) struct CachedAnswer<T>(Mutex<Option<(Instant, T)>>);
 
-impl<T: Clone> Reused<T> {
+impl<T: Clone> CachedAnswer<T> {
     pub(crate) fn new() -> Self {
-        Reused(Mutex::new(None))
+        CachedAnswer(Mutex::new(None))
     }
 
     /// Returns the cached answer if it is recent, and otherwise awaits `make` and caches its

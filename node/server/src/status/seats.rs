@@ -1,4 +1,10 @@
-//! Reports the seats of this node's shard, their pending changes, and the evidence against them.
+//! Serves `smt_getSeats` and `smt_getEvidence`, which show operators the seats of this node's
+//! shard, the pending changes, and any *evidence*: signed records that prove a replica's
+//! misbehaviour.
+//!
+//! A change of keys, rules or budgets needs the *approval* of a quorum of operators. Each replica
+//! includes its operator's approvals in its reports for cuts. A *candidate* is a node that runs
+//! with new keys and waits to take over a seat.
 
 use crate::node::{Node, store_error};
 use crate::signing;
@@ -22,11 +28,12 @@ pub(crate) struct Committee {
 }
 
 impl Committee {
-    /// The seats, and the changes that are under way.
+    /// Lists the committee's seats and the pending changes. A seat's operator is named only while
+    /// the seat has its original keys, because the names date from genesis.
     pub(crate) async fn get_seats(&self, _: schema::Empty) -> Result<Seats, RpcError> {
-        // Read this node's own approvals before the replicas' reports, so that the reports are at
-        // least as recent. A client that finds an approval gone then also sees the last report that
-        // contained it.
+        // Read this node's own approvals first and the replicas' reports second. The command that
+        // withdraws an approval waits until it is gone from both. In the opposite order, the
+        // command could miss a report with that approval that was made between the two reads.
         let approvals = self.service.approvals().into_iter().map(|(approval, waits)| OwnApproval {
             change: change(&approval.change),
             lapses: Decimal(approval.lapses.0),
@@ -50,7 +57,7 @@ impl Committee {
                 seats: committee
                     .indices()
                     .zip(committee.members())
-                    .map(|(at, keys)| seat(replica, at, keys))
+                    .map(|(at, keys)| describe_seat(replica, at, keys))
                     .collect(),
                 approvals,
                 candidates,
@@ -83,6 +90,7 @@ impl Committee {
         Ok(seats)
     }
 
+    /// Lists up to 1,000 stored pieces of evidence against replicas of this shard.
     pub(crate) async fn get_evidence(
         &self,
         _: schema::Empty,
@@ -111,7 +119,9 @@ impl Committee {
     }
 }
 
-fn seat(replica: &Replica<ShardLedger>, index: ReplicaIndex, keys: &ReplicaKeys) -> Seat {
+/// Describes the seat `index`, whose current keys are `keys`: since when it has them, its former
+/// keys, and the changes that its newest report approves. `get_seats` fills in the other fields.
+fn describe_seat(replica: &Replica<ShardLedger>, index: ReplicaIndex, keys: &ReplicaKeys) -> Seat {
     let (mut former, mut since) = (Vec::new(), 0);
     for committee in replica.succession().committees() {
         since = committee.since().0;
@@ -135,6 +145,7 @@ fn seat(replica: &Replica<ShardLedger>, index: ReplicaIndex, keys: &ReplicaKeys)
     }
 }
 
+/// Converts a change of keys, rules or budgets to its RPC type.
 fn change(change: &Reconfiguration) -> Change {
     let nothing = Change { replica: None, key: None, rules: None, budgets: None };
     match change {

@@ -1,15 +1,19 @@
-//! Serves the topic `answer`, which sends a getter's answer whenever it changes.
+//! Serves subscriptions to the topic `answer`, which sends a getter's answer whenever it changes.
 //!
-//! All subscribers of the same getter and arguments share a *watch*. The watch's task runs the
-//! getter, and reruns it when a key that it has read changes. The subscriptions of one connection
-//! to one object form a *group*, whose own task sends their answers [`together`].
+//! All subscribers of the same getter and arguments share a *watch*, and are its *watchers*. The
+//! watch's task runs the getter, and reruns it when a state key that the getter has read changes.
+//! The CPU time of each run is charged to one watcher, here called the *payer*.
+//!
+//! A client that watches several getters of one object must get answers from the same state. So the
+//! subscriptions of one connection to one object are the *members* of a *group*, whose own task
+//! sends their answers [`together`].
 
 mod together;
 
 use crate::context::{self, Context};
 use crate::feeds::Feeds;
 use crate::forwarder::{Forwarder, Request};
-use crate::getters::{self, Turn};
+use crate::getters::{self, LineId};
 use crate::live::Query;
 use crate::live::groups::Run;
 use crate::live::groups::{Groups, Member};
@@ -31,12 +35,12 @@ use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 use tokio::time::sleep;
 
-/// Limits how often a watched getter is rerun. After a run that used `fuel`, the next one begins no
-/// sooner than `fuel / FUEL_PER_US` microseconds after its start. That is about ten times as long
-/// as the run takes.
+/// Limits how often a watched getter is rerun. If a run has used `fuel`, at least
+/// `fuel / FUEL_PER_US` microseconds pass from its start to the start of the next run. That is
+/// about ten times as long as the run takes.
 ///
-/// The pause depends on fuel and not on measured time, which on a busy machine would delay answers
-/// for seconds.
+/// The pause depends on fuel and not on the run's measured duration. On a busy machine runs take
+/// much longer, and ten times that duration would delay answers for seconds.
 const FUEL_PER_US: u64 = 100;
 
 /// The shortest time between two runs of a getter that runs on another node.
@@ -56,7 +60,7 @@ const REFUSED_MAX: usize = 8;
 
 /// The length in bytes up to which two answers are diffed directly. Longer ones are diffed on a
 /// getter thread, in their object's queue.
-const COMPARED_AT_ONCE_BYTES: usize = 16 << 10;
+const INLINE_DIFF_BYTES_MAX: usize = 16 << 10;
 
 /// The approximate memory of a watch besides its arguments, answer and keys, in bytes.
 const WATCH_BYTES: usize = 2 << 10;
@@ -65,11 +69,15 @@ const WATCH_BYTES: usize = 2 << 10;
 const MEMBER_BYTES: usize = 1 << 10;
 
 /// The result of one run of a getter, on this node or another.
-struct Found {
+struct GetterResult {
+    /// The ordinal of the last operation in the state that the getter has read.
     ordinal: u64,
     outcome: Result<Vec<u8>, RpcError>,
+    /// The state keys that the getter has read.
     reads: ReadSet,
+    /// Whether the getter has read its caller's address, so that its answer can differ by client.
     has_read_caller: bool,
+    /// The minimum time from the start of this run to the start of the next.
     pause: Duration,
 }
 
@@ -100,7 +108,11 @@ impl Answers {
         }
     }
 
-    /// Sends the answer of a getter, and again whenever it has changed.
+    /// Runs one subscription: sends the getter's answer now, and again whenever it changes.
+    ///
+    /// The subscription first joins the watch that runs the getter without a login, which all
+    /// clients can share. If the getter turns out to read its caller's address, that watch
+    /// *dismisses* its logged-in watchers. Each of them then joins a watch for its own address.
     pub(super) async fn follow_answer(
         self: Arc<Self>,
         query: Query,
@@ -138,7 +150,8 @@ impl Answers {
         Err(RpcError::new(ErrorKind::Behind, "the getter can no longer be followed"))
     }
 
-    /// Joins a watch, and starts its task if it is new.
+    /// Adds `member` to the watch of `query`, and starts the watch's task if the watch is new.
+    /// `dismissal` is signalled if the member must move to a watch for its own address.
     fn join_watch(
         self: &Arc<Self>,
         query: Query,
@@ -161,11 +174,11 @@ impl Answers {
         watcher
     }
 
-    /// The task of a watch. It runs the getter and offers the answer to the watchers. It repeats
-    /// that when a key that the getter has read changes, or a new watcher joins.
+    /// Runs a watch's getter and passes the answer to the watchers. Repeats that when a key that
+    /// the getter has read changes, or a new watcher joins.
     async fn serve_watch(self: &Arc<Self>, watch: &Watch) -> Result<(), RpcError> {
-        // Keep `waiter` until the next run has finished, because groups use it to check that the
-        // last answer is still valid.
+        // `waiter` detects changes of the keys that the last run has read. Keep it until the next
+        // run has finished, because groups use it to check that the last answer is still valid.
         let (mut last, mut waiter, mut after) = (None::<Arc<Version>>, None, 0);
         // The subscribers for whom a run was refused because of their limits. The run is then
         // charged to the next subscriber, so that a client who has used up its limits does not
@@ -184,7 +197,7 @@ impl Answers {
             self.runs.fetch_add(1, Ordering::Relaxed);
             // The run is boxed, so that the task is small while it is idle.
             let run = Box::pin(context.clone().scope(self.run_getter(&watch.query, after)));
-            let Found { ordinal, outcome, reads, has_read_caller, pause } =
+            let GetterResult { ordinal, outcome, reads, has_read_caller, pause } =
                 match context.payer.clone().meter(run).await {
                     Err(error) if BUSY.contains(&error.kind) => {
                         refused.push(context.payer);
@@ -228,16 +241,18 @@ impl Answers {
         }
     }
 
-    /// Runs a getter here, or on a replica of its object's shard. `after` is the ordinal of the
-    /// previous run. A remote replica must have reached it, because a different replica may answer
-    /// each time.
-    async fn run_getter(&self, query: &Arc<Query>, after: u64) -> Result<Found, RpcError> {
+    /// Runs a getter here, or on a replica of its object's shard.
+    ///
+    /// `after` is the ordinal of the previous run. A remote replica answers only once it has
+    /// reached that ordinal. Otherwise answers could go back in time, because a different replica
+    /// may answer each time.
+    async fn run_getter(&self, query: &Arc<Query>, after: u64) -> Result<GetterResult, RpcError> {
         let shard = query.object.shard(self.node.level());
         if self.node.is_replica_of(shard) {
             let (ordinal, queried) = self.objects.query(query.clone()).await?;
             let outcome = answer_of(&queried, ordinal, query.caller);
             let pause = Duration::from_micros(queried.fuel / FUEL_PER_US);
-            return Ok(Found {
+            return Ok(GetterResult {
                 ordinal,
                 outcome,
                 reads: queried.reads.clone(),
@@ -256,7 +271,7 @@ impl Answers {
             self.forwarder.ask_shard(shard, &Request::query(EVALUATE, &read)).await?;
         let reads =
             ReadSet::new(reads.into_iter().map(|(first, last)| (first.0, last.0)).collect());
-        Ok(Found {
+        Ok(GetterResult {
             ordinal,
             outcome: outcome.map(|answer| answer.0),
             reads,
@@ -283,12 +298,14 @@ async fn next_version(
 ) -> Version {
     let Some(last) = last else { return Version::new(outcome) };
     let patch = match (&last.outcome, &outcome) {
-        (Ok(old), Ok(new)) if old.len().max(new.len()) <= COMPARED_AT_ONCE_BYTES => {
+        (Ok(old), Ok(new)) if old.len().max(new.len()) <= INLINE_DIFF_BYTES_MAX => {
             Some(patch::between(old, new))
         }
         (Ok(old), Ok(new)) => {
             let (old, new) = (old.clone(), new.clone());
-            getters::run(Turn::Getters(query.object), move || patch::between(&old, &new)).await.ok()
+            getters::run(LineId::Getters(query.object), move || patch::between(&old, &new))
+                .await
+                .ok()
         }
         _ => None,
     };

@@ -1,10 +1,12 @@
-//! Serves the topic `epochs`: the headers of one shard in order and without omissions, from now on
-//! or from an earlier epoch.
+//! Serves subscriptions to the topic `epochs`, which sends a client the certified headers of one
+//! shard in order. The client starts at the present or at an earlier epoch.
 //!
-//! Headers of this node's shard are read from the store. A notification about a new header only
-//! triggers that read. As a result, a client can resume from any epoch, and a slow client loses
-//! nothing. A header that arrives before its predecessor is held back. If the predecessor is still
-//! missing once two newer headers are known, the client is told that there is a gap.
+//! Headers of this node's shard are read from the store whenever the replica announces a new one.
+//! So a client can resume from any epoch, and a slow client loses nothing.
+//!
+//! Headers can be certified out of order. A header is therefore held back until its predecessor has
+//! been sent. If the predecessor is still missing when a header two epochs after it is known, the
+//! client gets a *gap* event that names the missing epochs.
 //!
 //! Headers of another shard are requested from its replicas one by one.
 
@@ -23,7 +25,7 @@ use tokio::sync::broadcast::error::RecvError;
 /// Number of headers read at once.
 const PAGE: usize = 64;
 
-/// The event for a header.
+/// Converts a header to the event that subscribers receive.
 fn event_of(certified: &CertifiedHeader) -> EpochEvent {
     EpochEvent {
         shard: certified.header.shard.into(),
@@ -37,7 +39,7 @@ fn event_of(certified: &CertifiedHeader) -> EpochEvent {
 /// subscription ends or this node stops.
 pub(super) async fn follow(node: &Node, from: Option<u64>, sink: EventSink) {
     // Subscribe before reading the store, so that nothing is missed in between.
-    let mut news = node.handle.events.headers();
+    let mut announced = node.handle.events.headers();
     // Start at epoch 1 at the earliest, because epoch 0 is the genesis, whose header no committee
     // has signed.
     let mut next = from.map(|from| from.max(1));
@@ -47,7 +49,7 @@ pub(super) async fn follow(node: &Node, from: Option<u64>, sink: EventSink) {
         return;
     }
     loop {
-        let event = match news.recv().await {
+        let event = match announced.recv().await {
             Ok(header) => event_of(&header),
             // Missed events do no harm, because the next header triggers a read of the store.
             Err(RecvError::Lagged(_)) => continue,
@@ -59,7 +61,9 @@ pub(super) async fn follow(node: &Node, from: Option<u64>, sink: EventSink) {
     }
 }
 
-/// Sends headers of another shard until the subscription ends.
+/// Requests the headers of another shard one by one, and sends them until the subscription ends. If
+/// the next header does not exist yet, waits until that shard reports a new one. Fails if the
+/// shard's replicas are unreachable or behind.
 pub(super) async fn follow_elsewhere(
     router: &Router,
     shard: ShardAddress,
@@ -87,8 +91,11 @@ pub(super) async fn follow_elsewhere(
         };
         match found {
             Ok(snapshot) => {
-                for event in due(next.get_or_insert(snapshot.epoch.0), vec![event(snapshot)], true)
-                {
+                for event in events_to_send(
+                    next.get_or_insert(snapshot.epoch.0),
+                    vec![event(snapshot)],
+                    true,
+                ) {
                     if !sink.send_in_turn(event).await {
                         return Ok(());
                     }
@@ -102,19 +109,19 @@ pub(super) async fn follow_elsewhere(
     }
 }
 
-/// Sends the headers of this node's shard from the epoch `next` on, waiting for the client to
-/// accept each. `news` is a new header that may not be stored yet. Returns `false` if the client is
-/// gone.
+/// Sends the known headers of this node's shard from the epoch `next` on, and advances `next`.
+/// Waits for the client to accept each header. `announced` is a new header that is possibly not
+/// stored yet. Returns `false` if the client is gone.
 async fn deliver(
     node: &Node,
     next: &mut u64,
-    mut news: Option<EpochEvent>,
+    mut announced: Option<EpochEvent>,
     sink: &EventSink,
 ) -> bool {
     let shard = node.handle.node().shard;
     loop {
         let before = *next;
-        let expected = news.as_ref().is_some_and(|event| event.epoch.0 == before);
+        let expected = announced.as_ref().is_some_and(|event| event.epoch.0 == before);
         let stored = if expected {
             Vec::new()
         } else {
@@ -123,17 +130,17 @@ async fn deliver(
         let is_last = stored.len() < PAGE;
         let mut known: Vec<EpochEvent> = stored.iter().map(event_of).collect();
         if is_last
-            && let Some(event) =
-                news.take_if(|event| known.last().is_none_or(|last| last.epoch.0 < event.epoch.0))
+            && let Some(event) = announced
+                .take_if(|event| known.last().is_none_or(|last| last.epoch.0 < event.epoch.0))
         {
             known.push(event);
         }
-        for event in due(next, known, false) {
+        for event in events_to_send(next, known, false) {
             if !sink.send_in_turn(event).await {
                 return false;
             }
         }
-        // After sending `news` without reading the store, loop once more: a later header that
+        // After sending `announced` without reading the store, loop once more: a later header that
         // arrived early may be stored already.
         if *next == before || (is_last && !expected) {
             return true;
@@ -146,7 +153,7 @@ async fn deliver(
 ///
 /// A missing epoch is reported as a gap once a header at least two epochs later is known. With
 /// `is_lost`, it is reported at once, because the missing headers will never arrive.
-fn due(next: &mut u64, known: Vec<EpochEvent>, is_lost: bool) -> Vec<Event> {
+fn events_to_send(next: &mut u64, known: Vec<EpochEvent>, is_lost: bool) -> Vec<Event> {
     let newest = known.last().map_or(0, |event| event.epoch.0);
     let mut events = Vec::new();
     for event in known {
@@ -185,7 +192,7 @@ mod tests {
             Event::Gap(gap) => (gap.first.0, gap.last.0),
             other => panic!("{other:?}"),
         };
-        due(next, known.collect(), false).into_iter().map(epochs_of).collect()
+        events_to_send(next, known.collect(), false).into_iter().map(epochs_of).collect()
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! Checks the disk space regularly.
+//! Measures the free disk space periodically, for the node's health and metrics, and warns the
+//! operator when it runs low.
 
 use smt_replica::disk_space::free_bytes;
 use std::path::{Path, PathBuf};
@@ -26,11 +27,14 @@ impl Default for DiskWatch {
 }
 
 impl DiskWatch {
-    /// Bytes available to an unprivileged process.
+    /// Returns the bytes that were available to an unprivileged process at the last check, if
+    /// known.
     pub(crate) fn disk_free_bytes(&self) -> Option<u64> {
         Some(self.disk_free_bytes.load(Ordering::Relaxed)).filter(|free| *free != u64::MAX)
     }
 
+    /// Records the free space of the disk that contains `dir`. Logs an error only when the space
+    /// drops below `DISK_FREE_BYTES_MIN`, and not again while it stays there.
     fn check_free_space(&self, dir: &Path) {
         let free = free_bytes(dir);
         let before = self.disk_free_bytes.swap(free.unwrap_or(u64::MAX), Ordering::Relaxed);

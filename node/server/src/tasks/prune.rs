@@ -1,11 +1,12 @@
-//! Deletes epochs beyond the configured [`Retention`], and data that no payment needs.
+//! The background task that keeps a node's store from growing without bound. It deletes the epochs
+//! that are older than the configured [`Retention`], and data that no payment needs.
 //!
-//! The task runs outside the core thread, in one *round* per second. A round computes the
-//! *horizon*, which is the oldest data to keep, and deletes older rows in small *slices* of one
-//! commit each.
+//! The task runs outside the core thread, and makes one *pass* per second. A pass first computes
+//! the *horizon*, the boundary before which data is deleted. It then deletes the older database
+//! rows in small *slices* of one commit each.
 //!
-//! [`smt_consensus::prune`] decides what to delete and in which order. After a crash at any point,
-//! the remaining rows are found again.
+//! [`smt_consensus::prune`] decides what to delete and in which order. That order ensures that
+//! after a crash at any point, the next pass finds the rows that are left to delete.
 
 use smt_consensus::prune::{Horizon, Pruner, Retention, Written};
 use smt_consensus::stored;
@@ -19,20 +20,20 @@ use tokio::task::block_in_place;
 use tracing::{debug, warn};
 
 /// Interval between checks for old epochs.
-const ROUND_INTERVAL: Duration = Duration::from_secs(1);
+const PASS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The pause between two slices, during which the core can commit. So the core never waits for more
 /// than one slice.
 const SLICE_PAUSE: Duration = Duration::from_millis(5);
 
-/// The shorter pause between slices once a round has taken longer than [`ROUND_INTERVAL`], because
+/// The shorter pause between slices once a pass has taken longer than [`PASS_INTERVAL`], because
 /// deleting has to keep up with any load.
 const SLICE_PAUSE_HURRIED: Duration = Duration::from_millis(1);
 
 /// The task counts the bytes written per epoch, to keep the store within a size limit. This is the
-/// number of rounds between two saves of those counts. A restart loses the bytes counted since the
+/// number of passes between two saves of those counts. A restart loses the bytes counted since the
 /// last save, so the node keeps that much more data for a while.
-const STORED_ROUNDS: u64 = 32;
+const PASSES_PER_SAVE: u64 = 32;
 
 /// Prunes the store until the replica stops. The store stays open for as long as this task runs.
 pub(crate) async fn run(handle: Arc<ReplicaHandle>, retention: Retention) {
@@ -44,12 +45,14 @@ pub(crate) async fn run(handle: Arc<ReplicaHandle>, retention: Retention) {
     }
 }
 
+/// Makes one pass per second until the replica stops or the store fails. Each pass counts the newly
+/// written bytes, derives the horizon, deletes the rows before it, and frees their disk space.
 async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), StoreError> {
     let (node, store) = (handle.node(), handle.store().clone());
     let (mut disk, mut pruner) = (Disk::new(store.clone()), Pruner::new(node.shard));
     let (mut written, mut counted, mut reclaimer) = (None, 0, Reclaimer::default());
-    for round in 0u64.. {
-        tokio::time::sleep(ROUND_INTERVAL).await;
+    for pass in 0u64.. {
+        tokio::time::sleep(PASS_INTERVAL).await;
         let status = handle.status();
         if status.stopped.is_some() {
             break;
@@ -61,24 +64,25 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
         let written = written.get_or_insert_with(restore);
         let before = std::mem::replace(&mut counted, store.counters().bytes_written);
         written.add(decided, counted.saturating_sub(before));
+        // The number of epochs to keep. 0 means that all epochs are kept.
         let retained = retention.epochs(written, decided);
         let horizon = block_in_place(|| Horizon::new(&disk, node.shard, decided, retained));
-        let unsealed = block_in_place(|| archiver::first_needed(&handle.past))
+        let unarchived = block_in_place(|| archiver::first_needed(&handle.past))
             .filter(|first| *first < horizon.whole);
         let horizon = spare_needed_epochs(
             horizon,
             node.shard,
-            handle.pulse().needed_from.into_iter().chain(unsealed).min(),
+            handle.pulse().needed_from.into_iter().chain(unarchived).min(),
         );
-        if retained > 0 && round.is_multiple_of(STORED_ROUNDS) {
+        if retained > 0 && pass.is_multiple_of(PASSES_PER_SAVE) {
             disk.push([written.write()]);
-        } else if round == 0 && Written::is_stored(&disk) {
+        } else if pass == 0 && Written::is_stored(&disk) {
             disk.push([Written::delete()]);
         }
         let mut rows = 0usize;
         while let deleted @ 1.. = block_in_place(|| slice(&mut disk, &mut pruner, &horizon))? {
             rows = rows.saturating_add(deleted);
-            tokio::time::sleep(if began.elapsed() < ROUND_INTERVAL {
+            tokio::time::sleep(if began.elapsed() < PASS_INTERVAL {
                 SLICE_PAUSE
             } else {
                 SLICE_PAUSE_HURRIED
@@ -116,7 +120,8 @@ fn spare_needed_epochs(
     horizon
 }
 
-/// Deletes the next slice. Returns the number of rows, 0 if nothing is left to delete.
+/// Deletes the next slice of the rows before `horizon`, in one commit. Returns the number of rows,
+/// which is 0 if nothing is left to delete.
 ///
 /// # Errors
 /// [`StoreError`]. Nothing is deleted then.

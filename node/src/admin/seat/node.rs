@@ -1,5 +1,8 @@
-//! Adds and withdraws approvals at the operator's own running replica, and waits until the replica
-//! has acted on them.
+//! Adds and withdraws an operator's approval of new keys, rules or budgets, for the commands
+//! `seat`, `rules` and `budgets`.
+//!
+//! An approval is a file in the state directory of the operator's own running replica. This module
+//! writes or deletes that file, and then polls the replica until it has noticed.
 
 use super::shard::{Shard, is_named};
 use anyhow::{Context as _, bail, ensure};
@@ -17,10 +20,10 @@ use std::time::{Duration, Instant};
 const APPROVAL_MS: u64 = 86_400_000;
 
 /// A wait for the node fails after this duration plus two epochs.
-const PATIENCE: Duration = Duration::from_secs(10);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The interval at which the node is polled.
-const PAUSE: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A running replica and its state directory.
 pub(super) struct OwnNode {
@@ -31,6 +34,7 @@ pub(super) struct OwnNode {
 }
 
 impl OwnNode {
+    /// Connects to the node whose state directory is `state`. Fails if that node has no seat.
     pub(super) fn find(state: &Path) -> anyhow::Result<OwnNode> {
         let client = Client::new(Admin::read(state)?.rpc.clone());
         let shard = Shard::ask(&client)?;
@@ -67,7 +71,7 @@ impl OwnNode {
         ))
     }
 
-    /// The budgets that the operator has approved last.
+    /// Returns the identifier of the budgets that the operator has approved last, if any.
     pub(super) fn approved_budgets(&self) -> Option<Name> {
         self.folder
             .read()
@@ -76,9 +80,10 @@ impl OwnNode {
             .rfind(|name| matches!(name, Name::Budgets(_)))
     }
 
-    /// Describes how much memory and disk space a replica needs with these budgets. The text is
-    /// empty if there is no bound, or if the genesis is too large for one reply.
-    pub(super) fn bounds(&self, budgets: Budgets) -> String {
+    /// Describes the maximum memory and disk space that a replica needs with these budgets. The
+    /// text is empty if the network's limits imply no maximum, or if the genesis file cannot be
+    /// fetched in one reply.
+    pub(super) fn describe_resource_needs(&self, budgets: Budgets) -> String {
         let read = self.client.genesis().ok().and_then(|reply| Genesis::read(&reply.file?.0).ok());
         let Some((mut genesis, _)) = read else { return String::new() };
         genesis.limits.bytes_per_second = budgets.bytes_per_second;
@@ -92,13 +97,13 @@ impl OwnNode {
         let file = self.folder.file(name);
         let was_there =
             self.folder.remove(name).with_context(|| format!("deleting {}", file.display()))?;
-        let is_out = |shard: &Shard| {
+        let may_still_count = |shard: &Shard| {
             let is_reported = shard
                 .own()
                 .is_some_and(|seat| seat.approves.iter().any(|change| is_named(change, name)));
             shard.approval(name).is_some() || is_reported
         };
-        let shard = self.wait(|shard| shard.is_decided(name) || !is_out(shard)).context(
+        let shard = self.wait(|shard| shard.is_decided(name) || !may_still_count(shard)).context(
             "the approval is deleted, but a report that names it may still count; see `smt-node \
              seat status`",
         )?;
@@ -110,8 +115,10 @@ impl OwnNode {
         Ok(format!("Withdrawn: this replica no longer approves {name}."))
     }
 
+    /// Polls the node until its view of the shard satisfies `is_reached`, and returns that view.
+    /// Fails after `WAIT_TIMEOUT` plus two epochs.
     fn wait(&self, is_reached: impl Fn(&Shard) -> bool) -> anyhow::Result<Shard> {
-        let patience = PATIENCE.saturating_add(
+        let timeout = WAIT_TIMEOUT.saturating_add(
             Duration::from_millis(self.shard.info.epoch_ms.into()).saturating_mul(2),
         );
         let begin = Instant::now();
@@ -120,8 +127,8 @@ impl OwnNode {
             // role.
             match Shard::ask(&self.client) {
                 Ok(shard) if is_reached(&shard) => return Ok(shard),
-                _ if begin.elapsed() < patience => std::thread::sleep(PAUSE),
-                Ok(_) => bail!("nothing has changed for {} s", patience.as_secs()),
+                _ if begin.elapsed() < timeout => std::thread::sleep(POLL_INTERVAL),
+                Ok(_) => bail!("nothing has changed for {} s", timeout.as_secs()),
                 Err(error) => return Err(error),
             }
         }

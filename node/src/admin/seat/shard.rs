@@ -1,5 +1,11 @@
-//! A shard as one node reports it. This module checks whether a change of keys, rules or budgets is
-//! possible, and describes the shard to the operator.
+//! Checks whether a change of a shard's keys, rules or budgets is possible, and describes the shard
+//! to its operator. The commands `seat`, `rules` and `budgets` use it, with the data that one node
+//! has reported.
+//!
+//! Operators *approve* a change. Once a quorum has approved, a cut *announces* the change, and it
+//! can no longer be withdrawn. A `Name` identifies a change: by the short *fingerprint* of the new
+//! key, or by the new rules or budgets. A *candidate* is a node that runs with new keys and waits
+//! to take over a seat.
 
 use crate::admin::table::columns;
 use anyhow::{Context as _, ensure};
@@ -24,6 +30,7 @@ fn fingerprint_of(key: Hex32) -> Fingerprint {
     Fingerprint::of(&key.0)
 }
 
+/// Returns the identifier of a change, or `None` if the change sets no key, rules or budgets.
 fn name_of(change: &Change) -> Option<Name> {
     let (rules, budgets) = (change.rules.map(Rules), change.budgets.map(Budgets::from));
     change
@@ -50,6 +57,7 @@ pub(super) fn is_named(change: &Change, name: Name) -> bool {
 }
 
 impl Shard {
+    /// Fetches the shard's current seats and pending changes from a node.
     pub(super) fn ask(client: &Client) -> anyhow::Result<Shard> {
         Ok(Shard {
             info: client.call::<GetNodeInfo>(&Empty {})?,
@@ -65,7 +73,7 @@ impl Shard {
         self.seats.seats.iter().find(|seat| seat.replica == replica)
     }
 
-    /// The node's own seat.
+    /// Returns the node's own seat, or `None` if the node is a follower.
     pub(super) fn own(&self) -> Option<&Seat> {
         self.seat(self.info.replica)
     }
@@ -97,7 +105,7 @@ impl Shard {
 
     /// Returns whether the approval of `replica` counts when the seat `replaced` gets new keys. In
     /// a committee of three, a seat has no say in its own replacement.
-    fn has_say(&self, replica: u8, replaced: Option<u8>) -> bool {
+    fn approval_counts(&self, replica: u8, replaced: Option<u8>) -> bool {
         self.seats.seats.len() > 3 || replaced != Some(replica)
     }
 
@@ -128,7 +136,7 @@ impl Shard {
              new one with `smt-node seat request`"
         );
         ensure!(
-            self.has_say(own.replica, Some(seat.replica)),
+            self.approval_counts(own.replica, Some(seat.replica)),
             "seat {node} is your own. In a shard of three it has no say in its replacement: both \
              others approve"
         );
@@ -153,8 +161,8 @@ impl Shard {
         Ok(())
     }
 
-    /// Returns the shard's next budgets, with the given rates. Returns `None` if the shard already
-    /// has these rates.
+    /// Returns the current budgets with the given rates of fuel and bytes per second, and with the
+    /// next sequence number. Returns `None` if the shard already has these rates.
     pub(super) fn next_budgets(
         &self,
         fuel: Option<u64>,
@@ -173,11 +181,11 @@ impl Shard {
     }
 
     /// Returns the text of a dry run, which describes the shard and what `change` would do.
-    pub(super) fn forecast(&self, change: &Reconfiguration) -> String {
+    pub(super) fn preview(&self, change: &Reconfiguration) -> String {
         let effect = match change {
             Reconfiguration::Seat(change) => {
-                let (seat, old) = (self.place(change.seat.0), Fingerprint::from(&change.old));
-                let others = if self.has_say(change.seat.0, Some(change.seat.0)) {
+                let (seat, old) = (self.seat_label(change.seat.0), Fingerprint::from(&change.old));
+                let others = if self.approval_counts(change.seat.0, Some(change.seat.0)) {
                     ""
                 } else {
                     "\nBoth other replicas must stay up meanwhile: payments wait for them."
@@ -234,7 +242,7 @@ impl Shard {
         let newest =
             seats.iter().find(|seat| since.0 > 0 && seat.since == *since && self.own().is_some());
         let outcome = newest.map(|seat| {
-            let (place, key) = (self.place(seat.replica), fingerprint_of(seat.key));
+            let (place, key) = (self.seat_label(seat.replica), fingerprint_of(seat.key));
             match seat.silent_ms {
                 Some(_) => format!(
                     "done: seat {place} votes with key {key}. Destroy its old key and all \
@@ -249,10 +257,11 @@ impl Shard {
         std::iter::once(self.table()).chain(outcome).chain(open).collect()
     }
 
-    fn place(&self, replica: u8) -> String {
+    fn seat_label(&self, replica: u8) -> String {
         format!("{}/{replica}", self.info.shard)
     }
 
+    /// Formats the shard's epoch, rules and budgets, with one line for each seat.
     fn table(&self) -> String {
         let Seats { shard, epoch, since, rules, budgets, seats, .. } = &self.seats;
         let row = |seat: &Seat| {
@@ -262,7 +271,7 @@ impl Shard {
             let notes: Vec<String> =
                 [Some(signing(seat)), own, evidence].into_iter().flatten().collect();
             [
-                format!("seat {}", self.place(seat.replica)),
+                format!("seat {}", self.seat_label(seat.replica)),
                 format!("key {}", fingerprint_of(seat.key)),
                 notes.join("; "),
             ]
@@ -275,17 +284,21 @@ impl Shard {
         )
     }
 
-    /// Describes the progress of a change. `replaced` is the seat that gets new keys, if any.
+    /// Describes the progress of a change: which approvals are missing, how far the candidate has
+    /// caught up, and when this operator's approval expires. `replaced` is the seat that gets new
+    /// keys, if any.
     fn progress(&self, name: Name, replaced: Option<u8>) -> String {
-        let title = replaced
-            .map_or(name.to_string(), |replica| format!("{name} for seat {}", self.place(replica)));
+        let title = replaced.map_or(name.to_string(), |replica| {
+            format!("{name} for seat {}", self.seat_label(replica))
+        });
         if self.is_decided(name) {
             return format!("{title}: decided\n");
         }
-        let voters = self.seats.seats.iter().filter(|seat| self.has_say(seat.replica, replaced));
+        let voters =
+            self.seats.seats.iter().filter(|seat| self.approval_counts(seat.replica, replaced));
         let (have, lack): (Vec<&Seat>, Vec<&Seat>) =
             voters.partition(|seat| seat.approves.iter().any(|change| is_named(change, name)));
-        let lack: Vec<String> = lack.iter().map(|seat| self.place(seat.replica)).collect();
+        let lack: Vec<String> = lack.iter().map(|seat| self.seat_label(seat.replica)).collect();
         let missing =
             if lack.is_empty() { String::new() } else { format!("; missing: {}", lack.join(", ")) };
         let head =

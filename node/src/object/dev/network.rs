@@ -8,7 +8,7 @@ use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, Stdio};
 
 /// A child process that runs `smt-node dev` until its standard input is closed. The system closes
-/// that pipe when this process ends, even by SIGKILL.
+/// that pipe when this process exits, even by SIGKILL.
 pub(super) struct Network(Child);
 
 impl Network {

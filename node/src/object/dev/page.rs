@@ -15,7 +15,9 @@ use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-/// Writes the clients that `package.metadata.smt.clients` asks for.
+/// Generates typed clients from `description`, the interface of the program in `folder`. The table
+/// `package.metadata.smt.clients` in its `Cargo.toml` maps each wanted language to an output
+/// folder.
 pub(super) fn write_clients(folder: &Path, description: &Description) -> Result<(), Failure> {
     let manifest: Option<Value> =
         read_to_string(folder.join("Cargo.toml")).ok().and_then(|text| toml::from_str(&text).ok());
@@ -42,7 +44,7 @@ pub(super) fn write_clients(folder: &Path, description: &Description) -> Result<
 }
 
 /// A shell that runs `npm run watch`, and stops it when the shell's standard input is closed. The
-/// system closes that pipe when this process ends, even by SIGKILL.
+/// system closes that pipe when this process exits, even by SIGKILL.
 pub(super) struct Bundler(Child);
 
 impl Bundler {
@@ -81,6 +83,7 @@ impl Drop for Bundler {
     }
 }
 
+/// Runs `npm install` in `folder`, with npm's output redirected to standard error.
 fn install(folder: &Path) -> Result<(), Failure> {
     say("Installing the page's packages with `npm install`.");
     let mut npm = Command::new("npm");

@@ -1,11 +1,14 @@
 //! The web server of `object dev`. It serves the files in the program's folder `web`, and the
 //! *workbench*, a built-in page for inspecting and calling the object.
 //!
-//! - It checks `Host` and `Origin` as a node does, so a foreign site cannot read the files.
-//! - It serves no hidden file and follows no link out of `web`.
+//! The server protects the developer's files and keys in three ways:
+//!
+//! - It checks the headers `Host` and `Origin`, so that another web site cannot read the files.
+//! - It serves no hidden file, and follows no symbolic link out of `web`.
 //! - It redirects browsers to a subdomain of `localhost` that is unique to the object. Pages keep
-//!   keys in their origin's storage, and all programs use the same port in turn, so at plain
-//!   `localhost` each page could read the keys of the others.
+//!   secret keys in the browser's storage, which is separate for each origin. Every run of
+//!   `object dev` uses the same port by default, so at plain `localhost` one program's page could
+//!   read the keys that another program's page has stored.
 
 use super::owner::Owner;
 use axum::Router;
@@ -42,8 +45,9 @@ pub(super) struct Site {
     folder: PathBuf,
     /// The object's own host name, or `None` if browsers are not redirected.
     host: Option<String>,
-    /// The workbench's page.
+    /// The HTML of the workbench.
     workbench: String,
+    /// Signs for the workbench. It is `None` except on a development network.
     owner: Option<Owner>,
     /// The content of `/object.json`.
     object: Mutex<Map<String, Value>>,
@@ -85,6 +89,7 @@ impl Site {
         }
     }
 
+    /// Publishes the state of the latest build in `/object.json`, for pages to display.
     pub(super) fn show_build(&self, build: &Build) {
         self.show(json!({ "build": build }));
     }
@@ -98,7 +103,8 @@ impl Site {
         }
     }
 
-    /// The real path of a file or folder in `web`, if it may be served.
+    /// Returns the canonical path of the file or folder `name` in `web`. Returns `None` if it is
+    /// missing, hidden, or outside `web` once symbolic links are resolved.
     fn find(&self, name: &Path) -> Option<PathBuf> {
         let is_visible = |path: &Path| {
             path.components()
@@ -120,8 +126,8 @@ impl Site {
     }
 }
 
-/// Serves the site at the first free port from `first` on, until the process ends. Returns the
-/// port.
+/// Serves the site on a background thread until the process exits. Uses the first free port
+/// starting at `first`, and returns that port.
 pub(super) fn serve(first: u16, site: Arc<Site>) -> Result<u16, Failure> {
     let failed = |error: std::io::Error| {
         Failure::text(Exit::Failed, "port", format!("no page can be served: {error}"))
@@ -152,7 +158,7 @@ pub(super) fn serve(first: u16, site: Arc<Site>) -> Result<u16, Failure> {
     Ok(port)
 }
 
-/// The middleware for all requests. It redirects browsers to the object's host name, checks the
+/// Runs as middleware for every request: redirects browsers to the object's host name, checks the
 /// origin, and adds security headers.
 async fn guard(State(site): State<Arc<Site>>, request: Request, next: Next) -> Response {
     let config =
@@ -187,12 +193,14 @@ fn own_url(site: &Site, request: &Request) -> Option<String> {
     (is_opened && is_local && name != own).then(|| format!("http://{own}{port}{path}"))
 }
 
+/// Serves `/object.json`.
 async fn object(State(site): State<Arc<Site>>) -> Response {
     as_json(StatusCode::OK, &json!(*site.object.lock().unwrap_or_else(PoisonError::into_inner)))
 }
 
-/// Signs a record as the object's owner. Browsers send `Origin` with every POST, so `guard` lets
-/// only the site's own pages reach this handler.
+/// Signs an operation or a login as the object's owner, so that the workbench never needs the key.
+/// Browsers send `Origin` with every POST, so `guard` lets only the site's own pages reach this
+/// handler.
 async fn sign(State(site): State<Arc<Site>>, body: Bytes) -> Response {
     let unsigned = match serde_json::from_slice(&body) {
         Ok(unsigned) => unsigned,
@@ -214,11 +222,13 @@ fn as_json(status: StatusCode, value: &Value) -> Response {
     (status, [(header::CONTENT_TYPE, "application/json")], value.to_string()).into_response()
 }
 
+/// Serves `/`: the program's own `index.html` if it has one, and otherwise the workbench.
 async fn index(State(site): State<Arc<Site>>, request: Request) -> Response {
     let name = if site.find("index.html".as_ref()).is_some() { "index.html" } else { WORKBENCH };
     file(State(site), UrlPath(name.to_owned()), request).await
 }
 
+/// Serves the built-in file `name`, or else the file of that name in `web`.
 async fn file(
     State(site): State<Arc<Site>>,
     UrlPath(name): UrlPath<String>,
@@ -256,9 +266,12 @@ fn as_utf8(mut response: Response) -> Response {
 /// Serves the workbench and the built-in files that it loads. Returns `None` for any other name.
 fn built_in(site: &Site, name: &str, request: &HeaderMap) -> Option<Response> {
     match name {
+        // Reuse the response headers of the built-in start page, with this object's HTML as the
+        // body.
         WORKBENCH => {
             Some(pages::file("/", &HeaderMap::new())?.map(|_| Body::from(site.workbench.clone())))
         }
+        // Leave `index.html` to the program.
         pages::INDEX => None,
         _ => pages::file(&format!("/{name}"), request),
     }

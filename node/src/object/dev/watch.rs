@@ -1,6 +1,6 @@
-//! Builds a program, and notices when an input of that build changes.
+//! Builds a program for `object dev`, and detects by polling when an input of that build changes.
 
-use crate::object::build::described_with_trace;
+use crate::object::build::compile_with_trace;
 use smt_base::output::Failure;
 use smt_compile::Trace;
 use smt_compile::files::{changed_at, walk};
@@ -10,14 +10,17 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-/// The *stamp* of each file, by which changes are detected: its change time and its inode number.
+/// The *stamp* of each file, by which changes are detected: its ctime, in seconds and nanoseconds,
+/// and its inode number.
 type Stamps = BTreeMap<PathBuf, ((i64, i64), u64)>;
 
 /// The sources of a program: its own, those of its path dependencies, included files, manifests and
 /// cargo's settings.
 pub(super) struct Sources {
     folder: PathBuf,
+    /// The files and folders that any build so far has read, and the last build's errors.
     trace: Trace,
+    /// The stamps of the file versions that the last build used.
     built: Stamps,
 }
 
@@ -26,10 +29,11 @@ impl Sources {
         Sources { folder: folder.to_owned(), trace: Trace::default(), built: Stamps::new() }
     }
 
-    /// Compiles the sources. A file that is saved during the build counts as changed afterwards.
+    /// Compiles the sources, and returns the WebAssembly module and the description of its
+    /// interface. A file that is saved during the build counts as changed afterwards.
     pub(super) fn build(&mut self) -> Result<(Vec<u8>, Description), Failure> {
         let (before, started) = (self.stamps(), SystemTime::now());
-        let built = described_with_trace(&self.folder, &mut self.trace);
+        let built = compile_with_trace(&self.folder, &mut self.trace);
         let was_saved = |file: &Path| {
             file.metadata().and_then(|data| data.modified()).is_ok_and(|time| time > started)
         };
@@ -45,16 +49,17 @@ impl Sources {
         built
     }
 
-    /// The compiler's errors in the last build.
+    /// Returns the compiler's errors in the last build.
     pub(super) fn errors(&self) -> &str {
         &self.trace.errors
     }
 
-    /// Whether a file has been changed, added or removed since the last build began.
+    /// Returns whether a file has been changed, added or removed since the last build began.
     pub(super) fn have_changed(&self) -> bool {
         self.stamps() != self.built
     }
 
+    /// Reads the current stamps of all input files, including the files in input folders.
     fn stamps(&self) -> Stamps {
         let stamp = |file: PathBuf| {
             file.metadata().ok().map(|data| (file, (changed_at(&data), data.ino())))

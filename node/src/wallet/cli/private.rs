@@ -1,4 +1,11 @@
-//! The command line for private payments.
+//! Declares the subcommands and flags of `smt-node wallet` for private payments.
+//! `commands/private.rs` implements them.
+//!
+//! A key's *private balance* is the sum of its unspent notes in the shielded pool. To *shield*
+//! money is to move it into the pool, and to *unshield* it is to pay it out to a public address.
+//!
+//! clap turns the doc comments of subcommands and flags into the help text, so those comments
+//! address the user.
 
 use super::{Once, Payer, Prefix, Sum, What, parse_sum};
 use clap::{Args, Subcommand};
@@ -15,6 +22,7 @@ pub struct Timeout {
 }
 
 impl Timeout {
+    /// The timeout that applies without `--timeout`.
     pub(crate) const USUAL: Timeout = Timeout { seconds: 30 };
 }
 
@@ -28,7 +36,7 @@ pub struct Shield {
     /// fee is paid on top
     #[arg(long, value_name = "UNITS", value_parser = parse_sum)]
     pub amount: Sum,
-    /// Whether it continues an earlier payment.
+    /// Whether the command continues an earlier payment.
     #[command(flatten)]
     pub once: Once,
     /// When to stop waiting.
@@ -45,7 +53,7 @@ pub struct Unshield {
     /// The payment.
     #[command(flatten)]
     pub what: What,
-    /// Whether it continues an earlier payment.
+    /// Whether the command continues an earlier payment.
     #[command(flatten)]
     pub once: Once,
     /// When to stop waiting.

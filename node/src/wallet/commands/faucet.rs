@@ -1,4 +1,6 @@
 //! `smt-node wallet faucet`: requests money from a faucet, and waits until it arrives.
+//!
+//! A faucet is a service of a node that gives money away on a development or test network.
 
 use super::{Context, account_or_only_key, balance_of};
 use crate::wallet::cli::Faucet;
@@ -20,13 +22,15 @@ const POLL: Duration = Duration::from_millis(200);
 /// The error kinds after which the faucet may still have paid.
 const MAY_HAVE_PAID: [&str; 2] = [ErrorKind::Timeout.word(), "unreachable"];
 
+/// Runs `wallet faucet`. Sends one request to the faucet, and then waits until the account's
+/// balance has grown or, if the account is an object, until the object has replied.
 pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let payee = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
     let address = network.show(&payee);
-    let faucet = find(&context.remote, &network)?;
+    let faucet = find_faucet(&context.remote, &network)?;
     let before = balance_of(&context.remote, &address)?;
-    let patience = Duration::from_secs(flags.timeout.into());
+    let timeout = Duration::from_secs(flags.timeout.into());
     let started = Instant::now();
     say(&format!("asking the faucet at {}", faucet.url()?));
     let request = schema::Faucet {
@@ -38,28 +42,28 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
     let id = match faucet.call_faucet(&request) {
         Ok(paid) => Some(paid.id),
         // The payment may still go through, so watch the balance. A second request would count
-        // against the daily limit.
+        // against the faucet's daily limit.
         Err(failure) if MAY_HAVE_PAID.contains(&failure.kind.as_str()) => None,
         Err(failure) => return Err(failure),
     };
     // An object may refuse the money or pass it on, so wait for its reply instead of watching its
     // balance.
     if let Some(id) = id.filter(|_| payee.is_object()) {
-        let left = patience.saturating_sub(started.elapsed());
+        let left = timeout.saturating_sub(started.elapsed());
         let reply = context.remote.reply(&network, PaymentId(Digest(id.0)), payee, left)?;
         let json = json!({ "address": address, "id": id });
         let accepted = Report::new(format!("{address} has accepted the faucet's payment"), json);
         return reply.refusal.map_or(Ok(accepted), |refusal| Err(refusal.into_failure()));
     }
-    // Wait until our own node shows the money. Later commands use that node, and it may lag behind
-    // the faucet's.
+    // Wait until the node that the wallet is connected to reports the money. Later commands use
+    // that node, and it may lag behind the faucet's node.
     loop {
         let balance = balance_of(&context.remote, &address).unwrap_or(before);
         if let Some(received) = balance.checked_sub(before).filter(|received| *received > 0) {
             let json = json!({ "address": address, "id": id, "amount": received.to_string(), "balance": balance.to_string() });
             return Ok(Report::new(format!("received {received}\n{address} has {balance}"), json));
         }
-        if started.elapsed() >= patience {
+        if started.elapsed() >= timeout {
             let text = "the faucet may have taken the request, but the balance has not grown yet. \
                         Check it with: smt-node wallet balance";
             return Err(Failure::text(Exit::Unfinished, ErrorKind::Timeout.word(), text)
@@ -69,18 +73,19 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
     }
 }
 
-/// Finds a faucet. This is the network's first endpoint that has one, or else the faucet to which
-/// an endpoint refers. An endpoint found by referral is used only for this request.
-fn find(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
-    let none = |text: &str| Failure::text(Exit::Failed, ErrorKind::NotAvailable.word(), text);
+/// Returns the endpoint to ask for money: the first of the network's endpoints that runs a faucet,
+/// or else a faucet whose URL one of those endpoints advertises. An advertised URL is used only for
+/// this request, and is not saved in the wallet.
+fn find_faucet(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
+    let no_faucet = |text: &str| Failure::text(Exit::Failed, ErrorKind::NotAvailable.word(), text);
     if network.genesis().kind() == NetworkKind::Value {
-        return Err(none("this network's money has value, so it has no faucet"));
+        return Err(no_faucet("this network's money has value, so it has no faucet"));
     }
     let (own, _) = remote.preferring(|info| info.faucet.is_some())?;
     if own.node_info()?.faucet.is_some() {
         return Ok(own);
     }
-    let (referring, silent) = remote.preferring(|info| info.faucet_url.is_some())?;
+    let (referring, unreachable) = remote.preferring(|info| info.faucet_url.is_some())?;
     if let Some(url) = referring.node_info()?.faucet_url.and_then(|url| names::endpoint(&url).ok())
     {
         let name = remote.name().cloned().unwrap_or_else(NetworkName::local);
@@ -89,12 +94,12 @@ fn find(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
             Named { genesis_hash: network.hash(), endpoints: vec![url] },
         ));
     }
-    if silent > 0 {
+    if unreachable > 0 {
         let text = format!(
-            "no endpoint that answers has a faucet, and {silent} of this network's cannot be \
-             reached. Try again later"
+            "no endpoint that answers has a faucet, and {unreachable} of this network's cannot \
+             be reached. Try again later"
         );
         return Err(Failure::text(Exit::Unfinished, "unreachable", text));
     }
-    Err(none("no endpoint has a faucet. If you know one that has, name it with --rpc URL"))
+    Err(no_faucet("no endpoint has a faucet. If you know one that has, name it with --rpc URL"))
 }

@@ -1,4 +1,9 @@
-//! Creating, recovering, importing and listing keys.
+//! The subcommands of `smt-node wallet` that manage keys: `new`, `phrase`, `recover`, `import` and
+//! `list`. Each returns a `Report`, which is its output as text and as JSON.
+//!
+//! A key's *passphrase* encrypts its file in the wallet. Its *recovery phrase* is the list of
+//! BIP-39 words from which the key can be derived again. An `Hrp` is the prefix of addresses, which
+//! depends on the kind of network.
 
 use super::{Context, hrp, only_key};
 use crate::wallet::cli::{Import, List, New, Recover, ShowPhrase};
@@ -14,6 +19,8 @@ use smt_wallet::secret::{prompt_seed, read_seed, read_words};
 use std::io::{self, IsTerminal as _};
 use std::path::Path;
 
+/// Runs `wallet new`: generates a recovery phrase, stores it encrypted together with its key, and
+/// gives the user the phrase to back up.
 pub(super) fn new(context: &Context, flags: &New) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
@@ -34,8 +41,9 @@ pub(super) fn new(context: &Context, flags: &New) -> Result<Report, Failure> {
     ))
 }
 
-/// Generates recovery phrases until one yields a key in `shard`. On average, this takes as many
-/// tries as there are shards.
+/// Generates recovery phrases until one yields a key whose account is in `shard`. A search is
+/// needed because an account's address determines its shard. On average, this takes as many tries
+/// as there are shards.
 fn phrase_in(shard: ShardAddress) -> Result<Phrase, Failure> {
     if shard.level() > 5 {
         say(&format!("searching for a key in shard {shard}, which can take minutes"));
@@ -48,6 +56,7 @@ fn phrase_in(shard: ShardAddress) -> Result<Phrase, Failure> {
     }
 }
 
+/// Runs `wallet phrase`: decrypts a key's recovery phrase, and writes it to a file or the terminal.
 pub(super) fn phrase(context: &Context, flags: &ShowPhrase) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
     let name = flags
@@ -83,6 +92,7 @@ fn show_phrase(name: &KeyName, phrase: &Phrase) -> bool {
     is_terminal
 }
 
+/// Writes a recovery phrase to a new file, and warns the user that the file is unencrypted.
 fn write_phrase(name: &KeyName, phrase: &Phrase, path: &Path) -> Result<(), Failure> {
     durable::create(path, phrase.words().as_bytes())
         .map_err(|error| Failure::file(path, &error))?;
@@ -93,6 +103,8 @@ fn write_phrase(name: &KeyName, phrase: &Phrase, path: &Path) -> Result<(), Fail
     Ok(())
 }
 
+/// Runs `wallet recover`: derives a key from the user's recovery phrase, and stores the key
+/// encrypted. The phrase itself is not stored.
 pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
@@ -114,8 +126,8 @@ pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Fail
         _ => error.into(),
     })?;
     if hrp == Hrp::Dev {
-        // On a new machine the wallet knows no network yet, so the user would not recognise the
-        // address with its development prefix.
+        // On a new machine the wallet knows no network yet, and falls back to the prefix of
+        // development networks. Explain this, because the user would not recognise the address.
         say("this is the key's address on development networks; after `smt-node join`, `wallet \
              list` shows the one that you know");
     }
@@ -127,6 +139,8 @@ pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Fail
     ))
 }
 
+/// Runs `wallet import`: reads a secret key in hex from a file or the terminal, and stores it
+/// encrypted.
 pub(super) fn import(context: &Context, flags: &Import) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
@@ -139,8 +153,8 @@ pub(super) fn import(context: &Context, flags: &Import) -> Result<Report, Failur
     Ok(stored_report(&keystore, &entry, hrp, "without its passphrase the key is lost"))
 }
 
-/// Returns the requested name if it is free, or the first free `key-N` if none is requested.
-/// Callers check this before they ask for a passphrase.
+/// Chooses the name of a new key. Returns the requested name if it is free, or the first free
+/// `key-N` if none is requested. Callers check this before they ask for a passphrase.
 pub(super) fn free_name(keystore: &Keystore, asked: Option<&KeyName>) -> Result<KeyName, Failure> {
     if let Some(name) = asked {
         return if keystore.path(name).exists() {
@@ -159,6 +173,8 @@ pub(super) fn free_name(keystore: &Keystore, asked: Option<&KeyName>) -> Result<
     }
 }
 
+/// Builds the output for a newly stored key: its name, address and file, followed by `advice` on
+/// backing it up.
 fn stored_report(keystore: &Keystore, entry: &KeyEntry, hrp: Hrp, advice: &str) -> Report {
     let address = entry.address.to_bech32(hrp);
     let file = keystore.path(&entry.name).display().to_string();
@@ -168,6 +184,7 @@ fn stored_report(keystore: &Keystore, entry: &KeyEntry, hrp: Hrp, advice: &str) 
     )
 }
 
+/// Runs `wallet list`: lists the name and address of each key in the wallet.
 pub(super) fn list(context: &Context, flags: &List) -> Result<Report, Failure> {
     let (entries, hrp) = (Keystore::open(&context.dir)?.list()?, hrp(context, &flags.prefix)?);
     let show = |entry: &KeyEntry| (entry.name.to_string(), entry.address.to_bech32(hrp));

@@ -1,5 +1,9 @@
-//! `wallet open` and `wallet finish`. A payment is *open* if this wallet has signed it, but the
-//! user has not seen its outcome yet.
+//! The commands `wallet open` and `wallet finish`, with which a user lists and completes payments
+//! after a crash or a timeout.
+//!
+//! A payment is *open* if this wallet has signed it, but the user has not seen its outcome yet. The
+//! wallet's journal has an `Entry` for each signed payment. Each command returns a `Report`, which
+//! is its output as text and as JSON.
 
 use super::{Context, account_or_only_key, memo_text};
 use crate::wallet::cli::{Finish, Open};
@@ -15,6 +19,8 @@ use std::time::Duration;
 
 const NONE: &str = "no open payments";
 
+/// Runs `wallet open`: lists an account's open payments, both public and private. Asks for the
+/// passphrase only if there are private ones, because reading those needs the key's secrets.
 pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let payer = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
@@ -44,13 +50,15 @@ pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
     Ok(Report::new(human, json!({ "payments": payments, "private": private })))
 }
 
+/// Runs `wallet finish`: resends an account's open public payments, and reports the outcome of
+/// each. Fails with `Exit::Unfinished` if any outcome is still unknown.
 pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let payer = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
     let sender = Sender::new(&context.remote, &network, payer);
     let finished =
         sender.finish(Patience::new(Progress::Final, Duration::from_secs(flags.timeout.into())));
-    let (mut lines, mut payments, mut ended) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut lines, mut payments, mut settled_seqs) = (Vec::new(), Vec::new(), Vec::new());
     for (entry, sent) in finished.map_err(IntoFailure::into_failure)? {
         let (outcome, text) = match &sent {
             Ok(_) => ("paid", "paid; receipt verified".to_owned()),
@@ -64,7 +72,7 @@ pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failur
             ),
             Err(error) => ("unknown", format!("still open: {error}")),
         };
-        ended.extend(sent.as_ref().map_or_else(SendError::settled, |_| Some(entry.seq())));
+        settled_seqs.extend(sent.as_ref().map_or_else(SendError::settled, |_| Some(entry.seq())));
         lines.push(format!("{}\n  {text}", line(&network, &entry)));
         let mut fields = fields(&network, &entry);
         if let Err(SendError::Returned { refusal, .. }) = &sent {
@@ -79,9 +87,11 @@ pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failur
         "this key has open private payments, which `smt-node wallet open` lists".to_owned()
     }));
     let human = if lines.is_empty() { NONE.to_owned() } else { lines.join("\n") };
-    let is_done = ended.len() == payments.len();
+    let is_done = settled_seqs.len() == payments.len();
+    // Once the output has been printed, the payments with a known outcome are marked as reported in
+    // the journal, and so are no longer open.
     let reported: Option<Box<dyn Reported>> =
-        Some(Box::new(ReportedPayments(sender.journal, ended)));
+        Some(Box::new(ReportedPayments(sender.journal, settled_seqs)));
     if is_done {
         return Ok(Report {
             human,
@@ -99,6 +109,7 @@ pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failur
     Err(failure)
 }
 
+/// Formats an open payment as a line of text, which ends with its idempotency key if it has one.
 fn line(network: &Network, entry: &Entry) -> String {
     let payment = &entry.signed.payment;
     let key = entry.key.as_ref().map(|key| format!("  key {key:?}")).unwrap_or_default();
@@ -106,6 +117,7 @@ fn line(network: &Network, entry: &Entry) -> String {
     format!("-{} to {payee}  seq {}  {}{memo}{key}", payment.amount, payment.seq, entry.id())
 }
 
+/// Returns the fields that describe an open payment in the JSON output.
 fn fields(network: &Network, entry: &Entry) -> Map<String, Value> {
     let payment = &entry.signed.payment;
     let texts = [

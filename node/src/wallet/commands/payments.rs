@@ -1,4 +1,14 @@
-//! Sending, signing and submitting payments.
+//! The commands for public payments: `wallet send` signs and sends a payment, `wallet sign` signs
+//! one offline, and `wallet submit` sends one that is already signed. Each returns its output as a
+//! `Report` (text and JSON) or a `Failure`.
+//!
+//! Repeating an interrupted command must not pay twice. So a payment is recorded in the wallet's
+//! journal before it is sent, and stays *open* there until its outcome has been printed, at which
+//! point it is marked as *reported*. A request with the same payee, amount and memo as an open
+//! payment continues that payment instead of making a new one.
+//!
+//! A payment to an object can be final and still come back, because the object may refuse it. Until
+//! the object has replied, the field `paid` of the JSON output is therefore null.
 
 use super::{Context, network_of, payee_of, payer_seed, read_input, signing_seed, silence};
 use crate::wallet::cli::{Send, Sign, Submit, Sum, Until, Wait, What};
@@ -41,6 +51,8 @@ pub(crate) fn signing_key(
         .map(|seed| SecretKey::from_seed(*seed.as_bytes()))
 }
 
+/// Builds the client library's payment request, with the memo from `what`. `again` asks for a new
+/// payment even if an equal one is open, and `seq` overrides the account's next seq.
 fn request(what: &What, payee: Address, amount: Amount, again: bool, seq: Option<u64>) -> Request {
     Request {
         again,
@@ -58,11 +70,13 @@ fn announce_fee(network: &Network) {
 
 /// Returns the largest amount that an account can pay after the fee. The result is at least 1, so
 /// that an empty account gets the usual error about insufficient funds.
-fn all_of(context: &Context, network: &Network, payer: &Address) -> Result<Amount, Failure> {
+fn max_payable(context: &Context, network: &Network, payer: &Address) -> Result<Amount, Failure> {
     let balance = Amount(context.remote.account(&network.show(payer))?.balance.0);
     Ok(balance.checked_sub(network.fee()).unwrap_or_default().max(Amount(1)))
 }
 
+/// Returns the stage to wait for and the deadline, from `--wait` and `--timeout` or their defaults.
+/// A payment to an object waits for `Credited` by default, which includes the object's reply.
 fn patience(until: &Until, payee: &Address) -> Patience {
     let wait = until.wait.unwrap_or(if payee.is_object() { Wait::Credited } else { Wait::Final });
     let seconds = until.timeout.unwrap_or(if wait == Wait::Proven { 300 } else { 30 });
@@ -92,13 +106,16 @@ fn until_proven(
     Ok(Sent { stage, ..sent })
 }
 
+/// Runs `wallet send` for a public payee: signs a payment or continues an earlier one, and waits
+/// until the payment reaches the requested stage.
 pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let network = network_of(context, flags)?;
     let payee = payee_of(&context.dir, network.hrp(), &flags.what.to)?;
     announce_fee(&network);
     let seed = payer_seed(context, &flags.payer)?;
     let key = SecretKey::from_seed(*seed.as_bytes());
-    let sender = Sender::new(&context.remote, &network, key.public().address()).telling(on_resend);
+    let sender =
+        Sender::new(&context.remote, &network, key.public().address()).with_on_resend(on_resend);
     silence::warn(&network, &context.remote, &key.public().address(), &payee);
     let keyed =
         flags.once.idempotency_key.as_deref().map(|key| sender.journal.by_key(key)).transpose();
@@ -108,7 +125,7 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
         // Reuse the amount of the first command with this idempotency key, because the balance has
         // changed since.
         (Sum::All, Some(first)) => first.signed.payment.amount,
-        (Sum::All, None) => all_of(context, &network, &key.public().address())?,
+        (Sum::All, None) => max_payable(context, &network, &key.public().address())?,
     };
     let request = request(&flags.what, payee, amount, flags.once.again, flags.seq);
     let idempotency_period = Duration::from_secs(flags.once.idempotency_period);
@@ -118,6 +135,8 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
         ..request
     };
     let patience = patience(&flags.until, &payee);
+    // Public and private payments have separate journals. Reserve a new idempotency key while
+    // sending, so that it cannot be used for a private payment as well.
     let reserve = |name| smt_private::reserve_key(&network, &seed, name, patience.left());
     let reservation = request
         .idempotency_key
@@ -136,8 +155,8 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
 /// Pays an object on behalf of another command. Returns the report and the object's verified
 /// answer.
 ///
-/// Until the caller marks the report or the refusal as reported, an equal request continues this
-/// payment instead of making a new one.
+/// Until the caller marks the outcome as reported, an equal request continues this payment instead
+/// of making a new one.
 pub(crate) fn pay(
     network: &Network,
     remote: &Remote,
@@ -145,8 +164,9 @@ pub(crate) fn pay(
     request: &Request,
     timeout: Duration,
 ) -> Result<(Report, Vec<u8>), Failure> {
-    let sender = Sender::new(remote, network, key.public().address()).telling(on_resend);
+    let sender = Sender::new(remote, network, key.public().address()).with_on_resend(on_resend);
     silence::warn(network, remote, &key.public().address(), &request.payee);
+    // Reserve a new idempotency key, so that it cannot be used for a private payment as well.
     let is_new = |name: &&str| !sender.journal.by_key(name).is_ok_and(|earlier| earlier.is_some());
     let reserve = |name| smt_private::reserve_key(network, &Seed::new(*key.seed()), name, timeout);
     let _reservation =
@@ -156,10 +176,13 @@ pub(crate) fn pay(
     Ok((report_outcome(&sender, sent)?, answer.unwrap_or_default()))
 }
 
+/// Tells the user that an earlier, unfinished payment is being resent before the new one.
 fn on_resend(seq: Seq, id: PaymentId) {
     say(&format!("sending again first: payment {id} at seq {seq}, signed before"));
 }
 
+/// Runs `wallet submit`: sends the signed payment in a file, and waits until the payment reaches
+/// the requested stage.
 pub(super) fn submit(context: &Context, flags: &Submit) -> Result<Report, Failure> {
     let signed = read_payment(&flags.file)?;
     let network = context.network(None)?;
@@ -190,7 +213,7 @@ pub(super) fn report_outcome(
     outcome: Result<Sent, SendError>,
 ) -> Result<Report, Failure> {
     match outcome {
-        Ok(sent) => Ok(paid(sender, &sent)),
+        Ok(sent) => Ok(sent_report(sender, &sent)),
         Err(error) => {
             // Mark the payment as reported only if its outcome is final. Any other payment stays
             // open in the journal, so that repeating the command continues it.
@@ -215,7 +238,9 @@ pub(super) fn report_outcome(
     }
 }
 
-pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
+/// Builds the output for a payment that has reached the requested stage. That stage may be earlier
+/// than final, in which case the output states that the payee is not paid yet.
+pub(super) fn sent_report(sender: &Sender<'_>, sent: &Sent) -> Report {
     let network = sender.network;
     let payment = &sent.entry.signed.payment;
     let (id, payee) = (payment.id(), network.show(&payment.payee));
@@ -240,8 +265,8 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
             Progress::Credited if answer.is_some() => {
                 ("paid", "\naccepted by the object; receipt verified".into())
             }
-            // A receipt proves only that a payment is final. For any later stage we have only the
-            // node's word, and the text says so.
+            // A receipt proves only that a payment is final. A later stage is the node's unverified
+            // claim, so the text attributes it to the node.
             _ => ("paid", format!("\n{stage}, according to the node")),
         };
         format!("{verb} {} to {payee}\nfinal{epoch}; receipt verified{more}", payment.amount)
@@ -252,7 +277,9 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
         human.push_str(&format!("\nfee {}", network.fee()));
     }
     human.push_str(&format!("\npayment {id}\nseq {}", payment.seq));
-    // Reading the verifying key cannot fail, because the pinned genesis has been validated.
+    // For a proven payment, tell the user whom the network's proofs require them to trust, which
+    // depends on how the verifying key was made. Reading that key cannot fail, because the wallet
+    // validated the genesis before storing it.
     let key =
         (sent.stage == Progress::Proven).then(|| LightKey::of(network.genesis()).ok().flatten());
     let trust = key.flatten().map(|key| key.trust);
@@ -284,6 +311,8 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
     }
 }
 
+/// Runs `wallet sign`: signs a payment at the given seq without contacting a node, records it in
+/// the journal, and outputs it in hex for `wallet submit`.
 pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
     let chosen = || context.choice.pinned(None, "give --network-id").map(|network| network.id());
     let id = flags.network_id.map_or_else(chosen, |number| Ok(NetworkId(number)))?;
@@ -325,8 +354,8 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
         payee,
         amount,
         memo,
-        // The nonce is fixed, so that signing the same terms at the same seq on another machine
-        // yields the same payment instead of a conflict.
+        // The nonce is fixed, so that signing the same payee, amount and memo at the same seq on
+        // another machine yields the same payment instead of a conflict.
         nonce: 0,
     };
     let journal = Journal::open(&folder::network_dir(&context.dir, id), id, key.public().address());
@@ -346,7 +375,8 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
     ))
 }
 
-/// Records a payment that was signed offline in the journal.
+/// Adds a payment that was signed offline to the journal, and returns the recorded payment. Waits
+/// up to 30 seconds for the journal's lock.
 fn record(
     journal: &Journal,
     request: &Request,
@@ -361,6 +391,7 @@ fn record(
     Ok(lock.record(Entry { signed, key: None })?.signed)
 }
 
+/// Reads a signed payment in hex, as `wallet sign` writes it, and verifies the payer's signature.
 pub(super) fn read_payment(path: &Path) -> Result<SignedPayment, Failure> {
     let bad = |message: String| Failure::text(Exit::Failed, ErrorKind::BadEncoding.word(), message);
     let text = read_input(path, MAX_PAYMENT_BYTES.saturating_mul(2).saturating_add(64))?;

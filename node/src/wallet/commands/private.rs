@@ -1,4 +1,10 @@
-//! Private payments: the command line of [`smt_private`].
+//! The subcommands of `smt-node wallet` for private payments. They unlock the user's key, connect
+//! to a node, and leave the rest to [`smt_private`]. Each returns a `Report`, which is its output
+//! as text and as JSON.
+//!
+//! A key's *private balance* is the sum of its unspent notes in the shielded pool. A key has two
+//! secrets, its `Seeds`: one signs public payments, and the other spends the notes. The *viewing
+//! key* is derived from the second secret. It can read the private payments, but cannot spend.
 
 use super::{Context, bad_address, check_prefix, hrp, network_of, only_key, payee_of};
 use crate::wallet::cli::private::{Account, Owner, Pool, Shield, Timeout, Unshield, View};
@@ -13,6 +19,7 @@ use smt_wallet::network::Network;
 use smt_wallet::secret::{Seeds, read_words};
 use std::time::Duration;
 
+/// Runs `wallet shield`: moves money from a key's public account into its private balance.
 pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failure> {
     let (node, seeds) = (node(context, flags.timeout)?, seeds(context, None, &flags.payer)?);
     let deposit = Deposit {
@@ -24,6 +31,7 @@ pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failur
     smt_private::shield(&node, &existing_pool(context, &node)?, &seeds, &deposit)
 }
 
+/// Runs `wallet send` for a payee with a private address, and pays from the private balance.
 pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     if flags.seq.is_some() || flags.until.wait == Some(Wait::Proven) {
         return Err(Failure::text(
@@ -46,12 +54,15 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     )
 }
 
+/// Runs `wallet unshield`: pays a public address from the private balance.
 pub(super) fn unshield(context: &Context, flags: &Unshield) -> Result<Report, Failure> {
     let node = node(context, flags.timeout)?;
     let payee = node.network().show(&payee_of(&context.dir, node.network().hrp(), &flags.what.to)?);
     pay(context, &node, &flags.payer, request(payee, &flags.what, &flags.once), flags.once.again)
 }
 
+/// Builds the request for a payment from the private balance to `payee`, a public or private
+/// address.
 fn request(payee: String, what: &What, once: &Once) -> Request {
     Request {
         payee,
@@ -61,6 +72,8 @@ fn request(payee: String, what: &What, once: &Once) -> Request {
     }
 }
 
+/// Unlocks the payer's key, and pays `request` from its private balance. If an earlier payment with
+/// the same terms has an unknown outcome, continues that payment instead, unless `again` is set.
 fn pay(
     context: &Context,
     node: &Node,
@@ -72,6 +85,8 @@ fn pay(
     smt_private::Payer::new(node, &existing_pool(context, node)?, &seeds)?.pay(request, again)
 }
 
+/// Runs a subcommand of `wallet private`. These show a key's private address, balance or history,
+/// complete its interrupted payments, or export its viewing key.
 pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Failure> {
     match action {
         Account::Address { owner, prefix } => {
@@ -117,6 +132,8 @@ fn viewer(context: &Context, flags: &View) -> Result<(Node, ViewingKey, Option<S
     check_prefix(found, node.network().hrp(), "the viewing key").map(|()| (node, key, None))
 }
 
+/// Runs a subcommand of `wallet pool`. These show the shielded pool, create it, or generate the
+/// proving key for its transfers.
 pub(super) fn pool(context: &Context, action: &Pool) -> Result<Report, Failure> {
     match action {
         Pool::Show(timeout) => node(context, *timeout)
@@ -139,8 +156,9 @@ pub(super) fn pool(context: &Context, action: &Pool) -> Result<Report, Failure> 
     }
 }
 
-/// Returns the network's pool, which must exist. On a development network, the first wallet that
-/// needs the pool creates it.
+/// Returns the network's shielded pool, after checking that its object has been created. A missing
+/// pool is an error, except on a development network whose genesis names no pool. There this
+/// function creates the pool.
 fn existing_pool(context: &Context, node: &Node) -> Result<NetworkPool, Failure> {
     let pool = NetworkPool::of(node)?;
     match pool.exists(node)? {
@@ -159,10 +177,12 @@ fn existing_pool(context: &Context, node: &Node) -> Result<NetworkPool, Failure>
     Ok(pool)
 }
 
+/// Contacts the chosen network, and returns the client through which `smt_private` calls a node.
 fn node(context: &Context, timeout: Timeout) -> Result<Node, Failure> {
     node_of(context, context.network(None)?, timeout)
 }
 
+/// Returns the same client as `node`, for a network that has already been contacted.
 fn node_of(context: &Context, network: Network, timeout: Timeout) -> Result<Node, Failure> {
     Node::new(context.remote.clone(), network, Duration::from_secs(timeout.seconds.into()))
 }
@@ -173,8 +193,8 @@ impl Owner {
     }
 }
 
-/// Unlocks the public and the private secret of a key in the wallet. `name` takes precedence over
-/// `--from`.
+/// Obtains the passphrase and decrypts both secrets of a key in the wallet. Uses the key called
+/// `name`, or else the key given with `--from`, or else the wallet's only key.
 fn seeds(context: &Context, name: Option<&KeyName>, payer: &Payer) -> Result<Seeds, Failure> {
     if payer.key_file.is_some() {
         let text = "a key file can pay only in public; private money needs a key from `wallet \

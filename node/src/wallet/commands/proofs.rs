@@ -1,6 +1,9 @@
-//! The commands that fetch and verify receipts, fetch the genesis, and forget a network.
+//! The commands `wallet receipt` and `receipt verify`, which fetch and verify receipts, and
+//! `wallet genesis` and `wallet forget`, which fetch or set aside a network's genesis. Each returns
+//! a `Report`, which is its output as text and as JSON.
 //!
-//! A *history receipt* proves that a *record* (a payment, a credit or an operation) is part of a
+//! There are two kinds of receipt. A payment's ordinary receipt proves that the payment is final. A
+//! *history receipt* proves that a *record* (a payment, a credit or an operation) is part of a
 //! shard's history.
 
 use super::restarted;
@@ -21,17 +24,23 @@ use smt_wallet::network::{self, Network};
 use std::time::{Duration, Instant};
 
 /// Longest wait for an object's reply.
-const REPLY_PATIENCE: Duration = Duration::from_secs(30);
+const REPLY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The longest wait for a record to be included in a cut. `PAUSE` is the interval between requests
-/// meanwhile.
-const CUT_PATIENCE: Duration = Duration::from_secs(10);
-const PAUSE: Duration = Duration::from_millis(250);
+/// The longest wait for a record to be included in a cut.
+const CUT_TIMEOUT: Duration = Duration::from_secs(10);
+/// The interval between requests while waiting for a record to be included in a cut.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
+/// Runs `wallet receipt`: fetches a receipt, verifies it, and checks that it is for the requested
+/// id.
+///
+/// By default this is a payment's ordinary receipt. With `--at`, it is a history receipt from the
+/// shard of the given account. With `--outcome`, it is the history receipt of the reply in which an
+/// object has accepted or refused the payment.
 pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let id = PaymentId(flags.id);
-    let confused = |found| {
+    let wrong_receipt = |found| {
         Failure::text(
             Exit::Failed,
             "confused_endpoint",
@@ -44,7 +53,7 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
         let bytes = history_receipt(context, &query)?;
         let (report, (found, shard)) = verified_record(&network, &bytes)?;
         if found != flags.id || !shard.contains(&address) {
-            return Err(confused(format!("{found} in shard {shard}")));
+            return Err(wrong_receipt(format!("{found} in shard {shard}")));
         }
         return write_out(flags.out.as_deref(), &bytes, report);
     }
@@ -58,12 +67,12 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
             failure
         });
     let bytes = reply?.receipt.0;
-    let (_, shown) = network.verify(&bytes).map_err(IntoFailure::into_failure)?;
-    if shown.id() != id {
-        return Err(confused(format!("payment {}", shown.id())));
+    let (_, proven) = network.verify(&bytes).map_err(IntoFailure::into_failure)?;
+    if proven.id() != id {
+        return Err(wrong_receipt(format!("payment {}", proven.id())));
     }
     if flags.outcome {
-        let payee = shown.payment().payment.payee;
+        let payee = proven.payment().payment.payee;
         if !payee.is_object() {
             return Err(Failure::text(
                 Exit::Usage,
@@ -71,10 +80,10 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
                 "the payee is a key, which never replies: leave out --outcome",
             ));
         }
-        let bytes = context.remote.reply(&network, id, payee, REPLY_PATIENCE)?.receipt;
+        let bytes = context.remote.reply(&network, id, payee, REPLY_TIMEOUT)?.receipt;
         return write_out(flags.out.as_deref(), &bytes, verified_record(&network, &bytes)?.0);
     }
-    let report = verified(network.genesis(), network.hash(), &shown, &bytes);
+    let report = payment_report(network.genesis(), network.hash(), &proven, &bytes);
     write_out(flags.out.as_deref(), &bytes, report)
 }
 
@@ -83,15 +92,17 @@ fn history_receipt(context: &Context, query: &RecordQuery) -> Result<Vec<u8>, Fa
     let started = Instant::now();
     loop {
         match context.remote.call::<GetHistoryReceipt>(query) {
-            Err(failure) if failure.kind == "not_yet" && started.elapsed() < CUT_PATIENCE => {
-                std::thread::sleep(PAUSE)
+            Err(failure) if failure.kind == "not_yet" && started.elapsed() < CUT_TIMEOUT => {
+                std::thread::sleep(POLL_INTERVAL)
             }
             reply => return Ok(reply?.receipt.0),
         }
     }
 }
 
-/// Checks a receipt offline.
+/// Runs `receipt verify`: verifies a receipt file offline, against a genesis from a file or from
+/// the wallet. If the network has been restarted under a new genesis since the receipt was issued,
+/// also checks that the restart has kept the receipt's payment or operation.
 ///
 /// # Errors
 /// [`Failure`] with the reason.
@@ -109,29 +120,33 @@ pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
         )?),
     };
     match restarted::origin_of(&bytes, &network, flags)? {
-        Some(origin) => origin.judge(verify_on(&origin.network, &bytes)?, flags),
+        Some(origin) => origin.check_kept(verify_on(&origin.network, &bytes)?, flags),
         None => verify_on(&network, &bytes),
     }
 }
 
+/// Verifies a receipt of either kind against `network`, and describes what the receipt proves.
 fn verify_on(network: &smt_client::Network, bytes: &[u8]) -> Result<Report, Failure> {
     if HistoryReceipt::is_one(bytes) {
         return Ok(verified_record(network, bytes)?.0);
     }
-    let (_, shown) = network.verify(bytes).map_err(IntoFailure::into_failure)?;
-    Ok(verified(network.genesis(), network.hash(), &shown, bytes))
+    let (_, proven) = network.verify(bytes).map_err(IntoFailure::into_failure)?;
+    Ok(payment_report(network.genesis(), network.hash(), &proven, bytes))
 }
 
-pub(super) fn verified(
+/// Builds the output for a payment whose receipt, `bytes`, the caller has verified. `hash` is the
+/// genesis hash.
+pub(super) fn payment_report(
     genesis: &Genesis,
     hash: Digest,
-    shown: &FinalPayment,
+    proven: &FinalPayment,
     bytes: &[u8],
 ) -> Report {
     let hrp = genesis.hrp();
-    let payment = &shown.payment().payment;
+    let payment = &proven.payment().payment;
     let (payer, payee) = (payment.payer.address().to_bech32(hrp), payment.payee.to_bech32(hrp));
-    let (since, until) = shown.served();
+    // These are the epochs in which the committee that signed the receipt was in office.
+    let (since, until) = proven.served();
     let served = match until {
         Some(until) => format!(
             "\nsigned by the committee of epochs {since} to {until}. It has closed, and its keys \
@@ -143,24 +158,24 @@ pub(super) fn verified(
         }
         None => String::new(),
     };
-    let (verb, doubt) = match payment.payee.is_object() {
+    let (verb, caveat) = match payment.payee.is_object() {
         true => {
             ("sent", "\nthe object may have refused it: only the receipt of its reply shows that")
         }
         false => ("paid", ""),
     };
     let human = format!(
-        "verified: {payer} {verb} {} to {payee}{}{doubt}\nfinal in epoch {}, seq \
+        "verified: {payer} {verb} {} to {payee}{}{caveat}\nfinal in epoch {}, seq \
          {}{served}\npayment {}\nnetwork {}, genesis {hash}",
         payment.amount,
         memo_text(&payment.memo),
-        shown.epoch(),
+        proven.epoch(),
         payment.seq,
-        shown.id(),
+        proven.id(),
         payment.network,
     );
     let json = json!({
-        "id": shown.id().to_string(), "stage": Stage::Final.word(), "paid": doubt.is_empty().then_some(true), "epoch": shown.epoch().to_string(),
+        "id": proven.id().to_string(), "stage": Stage::Final.word(), "paid": caveat.is_empty().then_some(true), "epoch": proven.epoch().to_string(),
         "payer": payer, "payee": payee, "amount": payment.amount.to_string(), "seq": payment.seq.to_string(),
         "memo": hex::encode(&*payment.memo), "network": payment.network.0, "genesis_hash": hash.to_hex(),
         "committee_since": since.to_string(), "committee_until": until.map(|until| until.to_string()),
@@ -182,9 +197,9 @@ fn verified_record(
         }
         Record::Operation(ran) => (ran.id.0, operation_report(network.prefix(), ran)),
         Record::Payment(signed) => {
-            let (_, shown) = network.verify(bytes).map_err(IntoFailure::into_failure)?;
+            let (_, proven) = network.verify(bytes).map_err(IntoFailure::into_failure)?;
             return Ok((
-                verified(network.genesis(), network.hash(), &shown, bytes),
+                payment_report(network.genesis(), network.hash(), &proven, bytes),
                 (signed.payment.id().0, shard),
             ));
         }
@@ -207,15 +222,17 @@ fn verified_record(
     Ok((Report::new(lines(text), json), (id, shard)))
 }
 
+/// Describes a verified credit from the history of `shard`, as lines of text and as JSON. `hrp` is
+/// the prefix of the network's addresses.
 fn credit_report(hrp: Hrp, credit: &Credit, shard: ShardAddress) -> (Vec<String>, Value) {
     let Credit { seq, amount, .. } = credit;
     let (payer, payee) = (credit.payer.to_bech32(hrp), credit.payee.to_bech32(hrp));
     let memo: &[u8] = if let Content::Memo(memo) = &credit.content { memo } else { &[] };
     let outcome = credit.outcome();
     let what = match &outcome {
-        // When an object is destroyed, the credit with its remaining balance carries an outcome,
-        // just as a reply does. Tell them apart by the id: that of the last credit is derived from
-        // the paying object's own address and seq.
+        // Two kinds of credit carry an outcome: an object's reply, and the credit that pays out a
+        // destroyed object's balance. Only the second kind has an id that is derived from the
+        // paying object's own address and seq.
         Some(_) if credit.payment == PaymentId::of_message(&credit.payer, *seq) => {
             format!("was destroyed, and has left its balance of {amount} to {payee}")
         }
@@ -250,6 +267,8 @@ fn credit_report(hrp: Hrp, credit: &Credit, shard: ShardAddress) -> (Vec<String>
     (vec![format!("verified: {payer} {what}"), place.to_owned()], json)
 }
 
+/// Describes the outcome and the events of a verified operation, as lines of text and as JSON.
+/// `hrp` is the prefix of the network's addresses.
 fn operation_report(hrp: Hrp, ran: &RanOperation) -> (Vec<String>, Value) {
     let what = match &ran.outcome {
         Ok(answer) => format!("answered {}", cbor_text(answer)),
@@ -269,6 +288,9 @@ fn operation_report(hrp: Hrp, ran: &RanOperation) -> (Vec<String>, Value) {
     (text, json)
 }
 
+/// Runs `wallet genesis`: shows the network's genesis hash, and writes the genesis file to `--out`.
+/// The output states whether the hash matches one that the user has supplied, or is only the
+/// endpoint's claim.
 pub(super) fn genesis(context: &Context, flags: &FetchGenesis) -> Result<Report, Failure> {
     let network = context.network(flags.hash)?;
     let bytes = network.genesis().to_bytes();
@@ -284,6 +306,8 @@ pub(super) fn genesis(context: &Context, flags: &FetchGenesis) -> Result<Report,
     write_out(flags.out.as_deref(), &bytes, report)
 }
 
+/// Runs `wallet forget`: moves the wallet's genesis and journals for a network to another
+/// directory, so that the wallet accepts a new network with the same number.
 pub(super) fn forget(context: &Context, flags: &Forget) -> Result<Report, Failure> {
     let away = Network::forget(&context.dir, NetworkId(flags.network_id))?;
     let away = away.display().to_string();

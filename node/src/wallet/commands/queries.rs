@@ -1,4 +1,8 @@
-//! Balances and history.
+//! The commands `wallet balance` and `wallet history`, which show what a node reports about an
+//! account, without verifying it. Each returns a `Report`, which is its output as text and as JSON.
+//!
+//! *History* here means the list of one account's payments, which a node serves in pages, newest
+//! first.
 
 use super::{Context, account_of, account_or_only_key, call_text, memo_text};
 use crate::wallet::cli::{Balance, History};
@@ -19,6 +23,8 @@ use smt_wallet::keystore::Keystore;
 use smt_wallet::network::Network;
 use std::collections::BTreeMap;
 
+/// Runs `wallet balance`: shows the balance of each given account, or by default of every key in
+/// the wallet.
 pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let accounts: Vec<(String, Address)> = if flags.accounts.is_empty() {
@@ -45,6 +51,8 @@ pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Fail
     Ok(Report::new(lines.join("\n"), json!({ "network": network.id().0, "accounts": values })))
 }
 
+/// Fetches an account's balance, its next seq, and the incoming payments that it cannot spend yet.
+/// Returns them as a line of text and as JSON. `label` is the name or address to display.
 pub(super) fn one_balance(
     context: &Context,
     network: &Network,
@@ -83,6 +91,9 @@ pub(super) fn one_balance(
     Ok((line, value))
 }
 
+/// Runs `wallet history`: shows one page of an account's payments. The newest page also includes
+/// payments from the wallet's journal that the node does not list, so that a payment is visible as
+/// soon as it is signed.
 pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let address = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
@@ -104,9 +115,9 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
     };
     let mut open = Vec::new();
     if is_newest {
-        let own = own_payments(&network, address, &page, limit)?;
-        page.entries.splice(0..0, own.paid);
-        open = own.open;
+        let unlisted = unlisted_payments(&network, address, &page, limit)?;
+        page.entries.splice(0..0, unlisted.paid);
+        open = unlisted.open;
     }
     let mut lines: Vec<String> = open
         .iter()
@@ -132,6 +143,8 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
             Direction::Out => ('-', "to", &entry.counterparty.0),
             Direction::In => ('+', "from", &text),
         };
+        // The memo of a payment to an object can encode a method call. It has only the method's
+        // number, so look the name up in the object's description.
         let call = read_call(&entry.memo.0).and_then(|(method, arguments)| {
             let description =
                 descriptions.entry(payee).or_insert_with(|| description_of(context, payee));
@@ -173,8 +186,8 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
     ))
 }
 
-/// Fetches an object's description without verifying it. Returns `None` if that fails, for example
-/// because the object has been removed.
+/// Fetches an object's description, which lists its methods, without verifying it. Returns `None`
+/// if that fails, for example because the object has been removed.
 fn description_of(context: &Context, object: &str) -> Option<Description> {
     let info = context.remote.call::<GetObject>(&ObjectQuery { object: object.into() }).ok()?;
     Description::read(&info.description).ok()
@@ -182,10 +195,11 @@ fn description_of(context: &Context, object: &str) -> Option<Description> {
 
 /// This wallet's payments that are missing from the node's newest page of history, newest first.
 #[derive(Default)]
-struct Own {
+struct UnlistedPayments {
     /// Payments for which the wallet has a receipt, but which are not in a cut yet or which the
     /// node has pruned.
     paid: Vec<HistoryEntry>,
+    /// Payments for which the wallet has no receipt.
     open: Vec<Open>,
 }
 
@@ -195,28 +209,32 @@ struct Open {
     id: PaymentId,
     amount: Amount,
     payee: String,
+    /// Whether a node has reported that a quorum voted for the payment.
     is_certified: bool,
 }
 
-/// Collects the payments in the wallet's journal that the node's `page` of history lacks.
-fn own_payments(
+/// Collects the payments in the wallet's journal that the node's `page` of history lacks. Skips
+/// payments that can never be applied (`State::Dead`), and collects at most `limit` payments with a
+/// receipt.
+fn unlisted_payments(
     network: &Network,
     address: Address,
     page: &smt_api::schema::History,
     limit: usize,
-) -> Result<Own, Failure> {
+) -> Result<UnlistedPayments, Failure> {
     let journal = network.journal(address);
     // Find the seq up to which the wallet's certified payments can be skipped. Cuts include an
     // account's payments in order of seq. So a certified payment at or below the page's highest
     // outgoing seq is already in the node's history, on this page or an older one, unless it was
-    // pruned.
-    let outs = page
+    // pruned. If there is no older page, nothing is skipped in this way, because each payment can
+    // be looked up on this page.
+    let outgoing_seqs = page
         .entries
         .iter()
         .filter(|entry| entry.direction == Direction::Out)
         .map(|entry| entry.seq.0);
-    let older = page.next.as_ref().and(outs.max());
-    let mut own = Own::default();
+    let older = page.next.as_ref().and(outgoing_seqs.max());
+    let mut unlisted = UnlistedPayments::default();
     for seq in journal.seqs().map_err(IntoFailure::into_failure)?.into_iter().rev() {
         let note = journal.note(seq).map_err(IntoFailure::into_failure)?;
         let is_certified = note.is_certified || note.state == State::Paid;
@@ -232,17 +250,17 @@ fn own_payments(
         }
         let payee = network.show(&payment.payee);
         let Some(receipt) = journal.receipt(seq).map_err(IntoFailure::into_failure)? else {
-            own.open.push(Open { seq, id, amount: payment.amount, payee, is_certified });
+            unlisted.open.push(Open { seq, id, amount: payment.amount, payee, is_certified });
             continue;
         };
-        if own.paid.len() >= limit {
+        if unlisted.paid.len() >= limit {
             break;
         }
         // The receipt was verified before it was stored, so decoding it is enough.
         let receipt = Receipt::from_bytes(&receipt, MAX_RECEIPT_BYTES)
             .map_err(|error| ProofError::from(error).into_failure())?;
         let epoch = receipt.applied.iter().map(|part| part.open_epoch.0).max().unwrap_or_default();
-        own.paid.push(HistoryEntry {
+        unlisted.paid.push(HistoryEntry {
             id: id.into(),
             direction: Direction::Out,
             counterparty: payee.into(),
@@ -258,5 +276,5 @@ fn own_payments(
             epoch: Some(Decimal(epoch)),
         });
     }
-    Ok(own)
+    Ok(unlisted)
 }

@@ -1,8 +1,16 @@
-//! Decides whether a receipt from before a network's restart still counts.
+//! Decides for `smt-node receipt verify` whether a receipt from before a network's restart is still
+//! valid.
 //!
-//! A *restart* continues a stopped network under a new genesis, and lists in its *report* what it
-//! did with the last payments. An old receipt verifies against its own network's genesis, but
-//! counts only if the restart has kept what it proves.
+//! A *restart* continues a stopped network under a new genesis. The new genesis lists the earlier
+//! networks, its *ancestors*. An old receipt still verifies against its own network's genesis, but
+//! that is not enough, because the restart may have lost the last payments and operations.
+//!
+//! The new genesis records the last header of each old shard, and everything up to that header was
+//! kept. A receipt from a later epoch is valid only if the *restart's report*, the file
+//! `restart.json`, lists its payment or operation. The report is also needed if the shard had
+//! forked, because the receipt may then belong to the abandoned branch.
+//!
+//! The type `Report` in this file is the command's output, not the restart's report.
 
 use crate::wallet::cli::VerifyReceipt;
 use crate::wallet::input::read_input;
@@ -16,12 +24,13 @@ use smt_wallet::network::read_genesis;
 /// The maximum size of a restart's report, in bytes.
 const REPORT_BYTES_MAX: usize = 1 << 32;
 
-/// The earlier network that a receipt belongs to. The other two fields come from the genesis of the
-/// network that succeeded it: `last` is the last header of the receipt's shard, and `report` is the
-/// hash of the restart's report.
+/// The earlier network that issued a receipt, and what the genesis of its successor records about
+/// the restart.
 pub(super) struct Origin {
     pub(super) network: Network,
+    /// The last header of the receipt's shard before the restart.
     last: LastHeader,
+    /// The hash of the restart's report.
     report: Digest,
 }
 
@@ -41,8 +50,12 @@ pub(super) fn origin_of(
     let Ok((number, shard)) = named else { return Ok(None) };
     let ancestors = newest.genesis().ancestors();
     let Some(at) = ancestors.iter().position(|old| old.network == number) else { return Ok(None) };
+    // Ancestors are listed newest first, so a network's successor is at the preceding index. The
+    // successor of ancestor 0 is `newest`, which `load` returns for an index out of range.
     let load = |index: usize| {
-        ancestors.get(index).map_or(Ok(newest.clone()), |old| earlier(old.genesis_hash, flags))
+        ancestors
+            .get(index)
+            .map_or(Ok(newest.clone()), |old| load_ancestor(old.genesis_hash, flags))
     };
     let (network, successor) = (load(at)?, load(at.checked_sub(1).unwrap_or(usize::MAX))?);
     let Some(old) = &successor.genesis().predecessor else { return Ok(None) };
@@ -52,7 +65,7 @@ pub(super) fn origin_of(
 
 /// Loads the network with this genesis hash from a file given with `--old-genesis`, or else from
 /// the wallet.
-fn earlier(hash: Digest, flags: &VerifyReceipt) -> Result<Network, Failure> {
+fn load_ancestor(hash: Digest, flags: &VerifyReceipt) -> Result<Network, Failure> {
     for path in &flags.old_genesis {
         let (genesis, found) = read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, None)?;
         if found == hash {
@@ -76,8 +89,8 @@ fn earlier(hash: Digest, flags: &VerifyReceipt) -> Result<Network, Failure> {
 impl Origin {
     /// Checks that the restart has kept the payment or operation of a verified receipt, and fails
     /// if it has not. `verified` is the command's output about the receipt, which is returned with
-    /// a note added.
-    pub(super) fn judge(
+    /// a line about the restart added.
+    pub(super) fn check_kept(
         &self,
         mut verified: Report,
         flags: &VerifyReceipt,
@@ -116,16 +129,18 @@ impl Origin {
     }
 
     /// Returns whether the restart's report lists `id` as a payment that was made or an operation
-    /// that has run.
+    /// that has run. Reads the report from `--report`, and fails if it is missing or does not have
+    /// the hash in the successor's genesis.
     fn is_listed(&self, id: &String, flags: &VerifyReceipt) -> Result<bool, Failure> {
         let refused = |text: &str| Failure::text(Exit::Usage, "no_report", text);
         let needed = "the receipt is genuine, but only the restart's report shows whether it \
                       still counts: give --report restart.json";
         let bytes =
             read_input(flags.report.as_ref().ok_or_else(|| refused(needed))?, REPORT_BYTES_MAX)?;
-        let is_named = smt_restart::Report::digest(&bytes) == self.report;
-        let report =
-            serde_json::from_slice::<smt_restart::Report>(&bytes).ok().filter(|_| is_named);
+        let has_expected_hash = smt_restart::Report::digest(&bytes) == self.report;
+        let report = serde_json::from_slice::<smt_restart::Report>(&bytes)
+            .ok()
+            .filter(|_| has_expected_hash);
         let report = report.ok_or_else(|| {
             refused(
                 "--report is not the report that the genesis after this receipt's network names",

@@ -1,5 +1,8 @@
-//! Warns before a payment to a shard that has been *silent*, meaning that it has signed no header,
-//! for a long time. The payment would be final, but its payee would not receive it.
+//! Warns the user before a payment to a shard that appears to be down.
+//!
+//! The payer's shard alone makes a payment final, so the payment would succeed, but the payee would
+//! not receive the money while its shard is down. The wallet detects this from how long the payee's
+//! shard has been *silent*, meaning that it has signed no snapshot header.
 
 use smt_api::methods::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS, GetGlobalCut, MethodDef as _};
 use smt_api::schema::{GlobalCut, GlobalCutQuery};
@@ -10,12 +13,15 @@ use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::time::Duration;
 
-/// The longest wait for one answer. It is short, because this check must not stall a payment or
-/// make it fail.
+/// The timeout of each query. It is short, because this check must not stall a payment or make it
+/// fail.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Prints a warning if the payee's shard has been silent for long. The threshold is twice the time
-/// after which that shard's own nodes would consider their newest cut too old.
+/// Prints a warning if the payee is in another shard than the payer, and that shard has been silent
+/// for too long.
+///
+/// A node considers its newest cut too old after `CUT_AGE_EPOCHS` epochs or `CUT_AGE_SECONDS`,
+/// whichever is longer. The threshold for the warning is twice that time.
 pub(super) fn warn(network: &Network, remote: &Remote, payer: &Address, payee: &Address) {
     let genesis = network.genesis();
     let shard = payee.shard(genesis.level);
@@ -23,9 +29,9 @@ pub(super) fn warn(network: &Network, remote: &Remote, payer: &Address, payee: &
         return;
     }
     let epochs = Duration::from_millis(CUT_AGE_EPOCHS.saturating_mul(genesis.epoch_ms.into()));
-    let long = epochs.max(Duration::from_secs(CUT_AGE_SECONDS)).saturating_mul(2);
+    let threshold = epochs.max(Duration::from_secs(CUT_AGE_SECONDS)).saturating_mul(2);
     if let Some(silence) =
-        silence_of(remote, shard, genesis.epoch_ms.into()).filter(|silence| *silence > long)
+        silence_of(remote, shard, genesis.epoch_ms.into()).filter(|silence| *silence > threshold)
     {
         say(&format!(
             "warning: the payee's shard {shard} has signed nothing for {}. The money will stay in \
@@ -35,9 +41,11 @@ pub(super) fn warn(network: &Network, remote: &Remote, payer: &Address, payee: &
     }
 }
 
-/// Estimates how long `shard` has been silent. It descends through the triangles of the global cut
-/// towards the shard, and stops at the first triangle without a silent part. Usually that takes one
-/// query.
+/// Estimates how long `shard` has been silent, or returns `None` if the endpoint cannot tell.
+///
+/// Queries the summary of each triangle that contains the shard, from the top triangle down. A
+/// summary lists the triangle's three *parts*, which are shards or smaller triangles. The descent
+/// stops at a triangle in which every shard is up to date, so usually one query is enough.
 fn silence_of(remote: &Remote, shard: ShardAddress, epoch_ms: u64) -> Option<Duration> {
     let connection = remote.connection().ok()?.with_timeout(TIMEOUT);
     let mut silence = None;
@@ -67,6 +75,8 @@ fn silence_of(remote: &Remote, shard: ShardAddress, epoch_ms: u64) -> Option<Dur
         let silence_us =
             if part.time_us.0 == 0 { age_us } else { cut.end_us.0.saturating_sub(part.time_us.0) };
         silence = silence.max(Some(Duration::from_micros(silence_us)));
+        // `open` counts the shards and triangles that may have newer headers for this round than
+        // the summary has. That includes the silent ones.
         if cut.open == 0 {
             break;
         }

@@ -1,4 +1,9 @@
-//! `#[derive(Data)]`.
+//! Expands `#[derive(Data)]`, which lets a program store a type, accept it as an argument and
+//! return it.
+//!
+//! The trait `Data` has three items. `write` encodes a value as CBOR to the writer `to`, and `read`
+//! decodes it from the reader `from`. `TYPE` is the type's *description*, from which clients are
+//! generated. A description calls a struct a *record*, an enum a *choice*, and a variant a *case*.
 //!
 //! The generated code has the span `mixed_site`, so that its variables never collide with a
 //! program's names.
@@ -31,11 +36,11 @@ pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
     let Bodies { described, write, read } = match &item.data {
         Data::Struct(of) => {
             refuse_recursion(name, of.fields.iter())?;
-            structure(&title, &of.fields)
+            struct_bodies(&title, &of.fields)
         }
         Data::Enum(of) => {
             refuse_recursion(name, of.variants.iter().flat_map(|variant| &variant.fields))?;
-            choice(&title, of, &ascends(item, of))
+            enum_bodies(&title, of, &ascends(item, of))
         }
         Data::Union(_) => {
             return Err(Error::new_spanned(name, "a union cannot be `Data`: use an enum"));
@@ -60,7 +65,12 @@ pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
     })
 }
 
-fn structure(title: &Tokens, fields: &Fields) -> Bodies {
+/// Generates the `Data` implementation of a struct. `title` is the code for the type's name and
+/// type parameters in its description.
+///
+/// A struct with named fields is encoded as an array of its fields, and so is a tuple struct with
+/// several fields. A unit struct is encoded like `()`, and a newtype like its only field.
+fn struct_bodies(title: &Tokens, fields: &Fields) -> Bodies {
     let (count, members, types) =
         (fields.len(), fields.members().collect::<Vec<_>>(), types(fields));
     let span = Span::mixed_site();
@@ -94,7 +104,10 @@ fn structure(title: &Tokens, fields: &Fields) -> Bodies {
 
 /// Generates the `Data` implementation of an enum. A variant is encoded by its position in the
 /// enum, whatever its discriminant.
-fn choice(title: &Tokens, of: &DataEnum, ascends: &Tokens) -> Bodies {
+///
+/// `title` is the code for the type's name and type parameters in its description, and `ascends` is
+/// the result of the function `ascends`.
+fn enum_bodies(title: &Tokens, of: &DataEnum, ascends: &Tokens) -> Bodies {
     let span = Span::mixed_site();
     let (mut cases, mut writes, mut reads) = (Vec::new(), Vec::new(), Vec::new());
     for (variant, number) in of.variants.iter().zip(0u32..) {
@@ -125,10 +138,14 @@ fn choice(title: &Tokens, of: &DataEnum, ascends: &Tokens) -> Bodies {
     }
 }
 
-/// Generates a constant expression that is true if the enum's discriminants ascend. An implicit
-/// discriminant is its predecessor's plus one, so only the first and the explicit ones are
-/// compared.
+/// Generates a constant expression that is true if the enum's discriminants ascend. Only then can
+/// the enum be part of a table's key, because stored keys sort by a variant's position, while a
+/// derived `Ord` sorts by its discriminant.
+///
+/// An implicit discriminant is its predecessor's plus one, so only the first and the explicit ones
+/// are compared.
 fn ascends(item: &DeriveInput, of: &DataEnum) -> Tokens {
+    // Find the discriminants' integer type in `#[repr(…)]`. The default is `isize`.
     let lists = item.attrs.iter().filter_map(|attribute| attribute.meta.require_list().ok());
     let mut words =
         lists.filter(|list| list.path.is_ident("repr")).flat_map(|list| list.tokens.clone());
@@ -161,7 +178,8 @@ fn describe(fields: &Fields) -> Tokens {
 }
 
 /// Generates the braced part of a struct expression that reads `fields`. The generated code expects
-/// a variable `count` with the number of fields that the input contains.
+/// a variable `count` with the number of fields that the input contains. Older data may lack the
+/// last fields. `read_if` reads such a field as `None` if it is an `Option`, and fails otherwise.
 fn read_fields(fields: &Fields) -> Tokens {
     let (members, types, places) = (fields.members(), types(fields), 0..fields.len());
     quote_spanned! { Span::mixed_site() =>
@@ -182,8 +200,8 @@ fn refuse_recursion<'a>(name: &Ident, mut fields: impl Iterator<Item = &'a Field
     Err(Error::new_spanned(&field.ty, text))
 }
 
-/// Whether `code` refers to the type `name` or to `Self`. A segment of a longer path does not
-/// count: `old::Post` is not `Post`, and `Self::LEN` is a constant.
+/// Returns whether `code` refers to the type `name` or to `Self`. A segment of a longer path does
+/// not count: `old::Post` is not `Post`, and `Self::LEN` is a constant.
 fn mentions(code: Tokens, name: &Ident) -> bool {
     let tokens: Vec<_> = code.into_iter().collect();
     let is_colon =

@@ -1,4 +1,13 @@
-//! The macros of `smt-object`, which documents them.
+//! The procedural macros with which programs for shared objects are written. Programs use them
+//! through the crate `smt-object`, which has the guide to them.
+//!
+//! The macros generate the code that loads and stores an object's state, dispatches calls and
+//! encodes values. They also generate the program's *description*: the list of its methods and
+//! types, from which clients are generated.
+//!
+//! The attributes for methods, such as `#[getter]`, are processed and removed by
+//! `#[shared_object]`. Their functions in this file only carry the documentation, and report an
+//! attribute that is used in the wrong place.
 
 mod data;
 mod marks;
@@ -16,14 +25,15 @@ use syn::{
     Type, parse_macro_input,
 };
 
-/// Makes a struct the state of a program, and the marked methods of an `impl` callable. The object
-/// can have several such blocks, in any modules of its crate.
+/// Declares a shared object. On a struct, it makes the struct the object's state. On an `impl`
+/// block of that struct, it exposes the methods that have an attribute such as `#[getter(1)]`.
+/// There can be several such blocks, in any modules of the crate.
 #[proc_macro_attribute]
 pub fn shared_object(_: TokenStream, item: TokenStream) -> TokenStream {
     match parse_macro_input!(item as syn::Item) {
         syn::Item::Struct(item) => object::attribute(&item).into(),
         syn::Item::Impl(item) => methods::attribute(item).into(),
-        other => refused(
+        other => with_error(
             quote!(#other).into(),
             "`#[shared_object]` belongs on a struct and on its `impl` blocks",
         ),
@@ -52,7 +62,7 @@ pub fn mutator(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks the method that receives each plain payment to the object:
+/// Marks the method that receives each payment to the object that calls no method:
 /// `#[receiver(3)] pub fn paid(&mut self, payment: Payment)`. If the method fails, or if the object
 /// has no receiver, the money goes back to the payer. Only the network can call this method.
 #[proc_macro_attribute]
@@ -60,15 +70,16 @@ pub fn receiver(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks a method that takes the replies to messages: `#[reply(4)] fn settled(&mut self, reply:
-/// Result<()>, order: u64)`. See `Sent::then`. Only the network can call it. If it fails, the reply
-/// and its money stay pending until somebody runs it again.
+/// Marks a method that receives the replies to messages that this object has sent:
+/// `#[reply(4)] fn settled(&mut self, reply: Result<()>, order: u64)`. See `Sent::then`. Only the
+/// network can call this method. If it fails, the reply and its money stay pending until somebody
+/// runs it again.
 #[proc_macro_attribute]
 pub fn reply(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks the method that sets a new object's first state:
+/// Marks the method that sets a new object's initial state:
 /// `#[init] fn init(&mut self, title: String)`. It runs once, in the operation that creates the
 /// object. If it fails, no object is created.
 #[proc_macro_attribute]
@@ -76,16 +87,16 @@ pub fn init(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks the method that runs when a user enters the object's `Presence`:
+/// Marks the method that runs when a user enters the object's `Presence`, its list of online users:
 /// `#[joined] fn joined(&mut self, user: Address)`. An error keeps the user out.
 #[proc_macro_attribute]
 pub fn joined(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks the method that runs after a user's last session has ended:
-/// `#[left] fn left(&mut self, user: Address)`. It is a scheduled call, so the user is gone even if
-/// it fails.
+/// Marks the method that runs after a user's last session in the object's `Presence` has ended:
+/// `#[left] fn left(&mut self, user: Address)`. The method runs as a separate, scheduled call, so
+/// the user is removed even if the method fails.
 #[proc_macro_attribute]
 pub fn left(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
@@ -94,10 +105,11 @@ pub fn left(_: TokenStream, item: TokenStream) -> TokenStream {
 /// Reports a method attribute that is used outside a `#[shared_object]` block. Inside such a block,
 /// the outer macro removes these attributes before they can expand.
 fn misplaced(item: TokenStream) -> TokenStream {
-    refused(item, "this attribute belongs on a method in an `impl` with `#[shared_object]`")
+    with_error(item, "this attribute belongs on a method in an `impl` with `#[shared_object]`")
 }
 
-fn refused(item: TokenStream, text: &str) -> TokenStream {
+/// Returns `item` unchanged, followed by a compile error with the message `text`.
+fn with_error(item: TokenStream, text: &str) -> TokenStream {
     let error = TokenStream::from(Error::new(Span::call_site(), text).into_compile_error());
     [item, error].into_iter().collect()
 }
@@ -135,6 +147,7 @@ fn named(of: &Fields) -> Result<(Vec<Ident>, Vec<Type>)> {
     Ok(of.iter().filter_map(|field| Some((field.ident.clone()?, field.ty.clone()))).unzip())
 }
 
+/// Generates the name and type of each of a method's arguments, for the program's description.
 fn descriptions(names: &[Ident], types: &[Type]) -> Vec<Tokens> {
     let description = |(name, of): (&Ident, &Type)| {
         let name = name.unraw().to_string();
@@ -143,11 +156,13 @@ fn descriptions(names: &[Ident], types: &[Type]) -> Vec<Tokens> {
     names.iter().zip(types).map(description).collect()
 }
 
-/// Generates code that decodes a method's arguments into variables of the same names.
+/// Generates code that decodes a method's arguments into variables of the same names. The code
+/// reads from a CBOR reader called `from`. A call may omit trailing arguments of type `Option`,
+/// which `read_if` then reads as `None`.
 fn read(names: &[Ident], types: &[Type]) -> Tokens {
-    let (most, places) = (names.len(), 0..names.len());
+    let (max_count, places) = (names.len(), 0..names.len());
     quote_spanned! { Span::mixed_site() =>
-        let count = from.record(#most)?;
+        let count = from.record(#max_count)?;
         #(let #names = <#types as ::smt_object::Data>::read_if(#places < count, from)?;)*
     }
 }

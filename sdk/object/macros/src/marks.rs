@@ -1,5 +1,10 @@
-//! Parses *marks*, which are the attributes such as `#[getter(1)]` or `#[init]` that expose a
-//! method, together with the `#[cfg]` conditions under which they apply.
+//! Parses *marks* for the macro `#[shared_object]`. A mark is an attribute such as `#[getter(1)]`
+//! or `#[init]`, which exposes a method of a program. The number is the method's *id*, by which
+//! calls refer to it.
+//!
+//! A method may be under `#[cfg]`, and a mark may be inside `#[cfg_attr]`. The macro cannot
+//! evaluate these conditions. So each mark records its condition, and the code that is generated
+//! for the mark is put under the same condition.
 
 use proc_macro2::TokenStream as Tokens;
 use quote::{ToTokens, quote};
@@ -7,22 +12,28 @@ use syn::parse::ParseStream;
 use syn::punctuated::Punctuated;
 use syn::{Attribute, Error, Ident, ImplItemFn, LitBool, LitInt, Meta, Result, Token};
 
+/// The marks that require a method id.
 const WITH_ID: [&str; 4] = ["getter", "mutator", "receiver", "reply"];
+/// The marks of methods that run when an object is created or a user joins or leaves. They have no
+/// id.
 const WITHOUT_ID: [&str; 3] = ["init", "joined", "left"];
 
 /// The lowest of the method ids that are reserved for the SDK.
 const FIRST_RESERVED: u32 = 0xFFFF_FF00;
 
+/// One mark on a method.
 pub(crate) struct Mark {
     /// The attribute's name.
     pub(crate) kind: &'static str,
+    /// The whole attribute, with its arguments.
     pub(crate) meta: Meta,
     /// The `#[cfg]` predicate under which the mark applies.
     pub(crate) condition: Tokens,
 }
 
 impl Mark {
-    /// Whether the word `payable` follows the id.
+    /// Returns whether the mark lets calls carry money, as in `#[mutator(1, payable)]`. Any word
+    /// after the id counts here, because `id` rejects all words except `payable`.
     pub(crate) fn is_payable(&self) -> bool {
         self.options().is_ok_and(|(_, word)| word.is_some())
     }
@@ -35,7 +46,9 @@ impl Mark {
         })
     }
 
-    /// The method's id, or `None` for the kinds that have none.
+    /// Validates the mark's arguments, and returns the method's id, or `None` for a mark in
+    /// `WITHOUT_ID`. Only a mutator can be `payable`, and not the one with id 0, which is for
+    /// upgrades.
     pub(crate) fn id(&self) -> Result<Option<u32>> {
         let (kind, error) = (self.kind, |text: String| Err(Error::new_spanned(&self.meta, text)));
         if WITHOUT_ID.contains(&kind) {
@@ -58,7 +71,10 @@ impl Mark {
     }
 }
 
-/// The predicate under which an item with these attributes is compiled.
+/// Returns the `cfg` predicate under which an item with these attributes is compiled.
+///
+/// All `#[cfg]` attributes must hold. `#[cfg_attr(a, cfg(b))]` requires `b` only if `a` holds, so
+/// it contributes `any(not(a), b)`. The empty predicate `all()` is always true.
 pub(crate) fn condition(attributes: &[Attribute]) -> Tokens {
     let all = attributes.iter().flat_map(|attribute| unfold(&attribute.meta, quote!(all())));
     let predicates =
@@ -69,7 +85,8 @@ pub(crate) fn condition(attributes: &[Attribute]) -> Tokens {
     quote!(all(#(#predicates),*))
 }
 
-/// Removes the marks from a method, and returns them.
+/// Removes the marks from a method, and returns them. If a `#[cfg_attr]` contains both marks and
+/// other attributes, the other attributes stay on the method under the same condition.
 pub(crate) fn take(method: &mut ImplItemFn) -> Vec<Mark> {
     let (compiled, mut marks) = (condition(&method.attrs), Vec::new());
     for attribute in std::mem::take(&mut method.attrs) {
@@ -88,6 +105,7 @@ pub(crate) fn take(method: &mut ImplItemFn) -> Vec<Mark> {
     marks
 }
 
+/// Returns the mark's name if the attribute is a mark, with or without the prefix `smt_object::`.
 fn kind(meta: &Meta) -> Option<&'static str> {
     let path = meta.path();
     let written = quote!(#path).to_string().replace(' ', "");

@@ -1,7 +1,13 @@
-//! Expands `#[shared_object]` on an `impl` block.
+//! Expands `#[shared_object]` on an `impl` block of a shared object, which makes its methods
+//! callable.
 //!
-//! For each method with a *mark* such as `#[getter(1)]`, it generates a description and a handler.
-//! These go into associated constants, the [`slots`], from which the struct's macro collects them.
+//! A method is exposed by a *mark*, an attribute such as `#[getter(1)]`, where the number is the
+//! method's id. For each marked method, the macro generates two things. The *description* has the
+//! method's name, types and documentation, from which clients are generated. The *handler* decodes
+//! a call's arguments, calls the method and encodes its answer.
+//!
+//! Both go into associated constants with agreed names, the [`slots`]. The macro on the object's
+//! struct, which cannot see this block, builds the method table from those constants.
 
 use proc_macro2::{Span, TokenStream as Tokens, TokenTree};
 use quote::{quote, quote_spanned};
@@ -15,6 +21,8 @@ use syn::{
 use crate::marks::{self, Mark};
 use crate::{descriptions, documentation, read, slots};
 
+/// Expands one `impl` block. Returns the block without its marks, a second block with the slots,
+/// and compile-time checks of the methods' calls of `emit`.
 pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
     let (object, mut marked, mut checks) = (item.self_ty.clone(), Vec::new(), Tokens::new());
     for part in &mut item.items {
@@ -25,7 +33,7 @@ pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
         }
         marked.extend(marks.into_iter().map(|mark| (mark, method.clone())));
         let (condition, check) =
-            (marks::condition(&method.attrs), undeclared(&object, quote!(#method)));
+            (marks::condition(&method.attrs), emit_checks(&object, quote!(#method)));
         checks.extend(quote!(#[cfg(#condition)] { #check }));
     }
     // Emit the `impl` block even after an error, so that one mistake does not cause further errors
@@ -41,7 +49,7 @@ pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
 }
 
 /// Wraps the method's body so that a unit test, which calls the method directly, can measure the
-/// sizes of its arguments and its answer. This adds no code to a compiled module.
+/// sizes of its arguments and its answer. This adds no code to the program's WebAssembly module.
 fn measure(mark: &Mark, method: &mut ImplItemFn) {
     let (kind, is_payable) = (mark.kind, mark.is_payable());
     let (Ok((names, types)), None) = (arguments(kind, &method.sig), method.sig.constness) else {
@@ -57,13 +65,18 @@ fn measure(mark: &Mark, method: &mut ImplItemFn) {
     };
 }
 
+/// Generates the slots for a block's marked methods, each under its mark's `#[cfg]` condition.
+///
+/// A method with an id below `slots::SMALL_IDS` gets a slot of its own, and so does a method
+/// without an id. The number of slots is limited, so all methods with larger ids share one slot,
+/// which the lowest of those ids selects.
 fn fill_slots(marked: &[(Mark, ImplItemFn)]) -> Result<Tokens> {
     let (mut filled, mut large, mut lowest) = (Tokens::new(), Vec::new(), None::<u32>);
     let group = |entries: Tokens| quote!(::smt_object::dispatch::Group = &[#entries]);
     for (mark, method) in marked {
         let condition = &mark.condition;
         let (slot, value) = match mark.id()? {
-            Some(id @ slots::OWN..) => {
+            Some(id @ slots::SMALL_IDS..) => {
                 lowest = Some(lowest.map_or(id, |lowest| lowest.min(id)));
                 large.push((condition, entry(Some(id), mark, method)?));
                 continue;
@@ -92,6 +105,7 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
     let (kind, is_payable) = (mark.kind, mark.is_payable());
     let (signature, returns) = (&method.sig, returns(&method.sig));
     let (arguments, mut types) = arguments(kind, signature)?;
+    // A `#[receiver]` method handles payments to the object that call no method.
     if kind == "receiver" {
         if types.len() != 1 {
             return Err(Error::new_spanned(
@@ -100,9 +114,11 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
             ));
         }
         // Force the argument's type, so that the generated call does not compile if the method
-        // takes another one.
+        // declares a different type.
         types = vec![syn::parse_quote!(::smt_object::Payment)];
     }
+    // A `#[reply]` method receives the reply to a message that the object has sent. Its first
+    // argument arrives as an untyped `Reply`, which `open` converts to the declared type.
     let mut open = Tokens::new();
     if kind == "reply" {
         let (Some(name), Some(of)) = (arguments.first(), types.first_mut()) else {
@@ -124,6 +140,7 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
     let (name, text) = (&signature.ident, documentation(&method.attrs));
     let (described, named, read) =
         (name.unraw().to_string(), descriptions(&arguments, &types), read(&arguments, &types));
+    // Both functions load the object's state for the call. `change` also stores it afterwards.
     let access = if kind == "getter" { quote!(view) } else { quote!(change) };
     let (id, encode) = match id {
         Some(id) => (quote!(#id), quote!(<#returns as ::smt_object::call::Answer>::into_bytes)),
@@ -156,7 +173,7 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
 }
 
 /// Generates the type and value of the associated constant that holds a `#[joined]` or `#[left]`
-/// method.
+/// method. These methods run when a user comes online at the object or leaves it.
 fn hook(kind: &str, signature: &Signature) -> Result<Tokens> {
     if arguments(kind, signature)?.0.len() != 1 {
         return Err(Error::new_spanned(
@@ -172,7 +189,9 @@ fn hook(kind: &str, signature: &Signature) -> Result<Tokens> {
     })
 }
 
-/// The names and types of the arguments after `self`.
+/// Returns the names and types of a method's arguments after `self`. `kind` is the name of its
+/// mark. Fails unless a getter takes `&self` and any other method `&mut self`, and fails if an
+/// argument is a pattern or has `#[cfg]`.
 fn arguments(kind: &str, signature: &Signature) -> Result<(Vec<Ident>, Vec<Type>)> {
     let mutates = kind != "getter";
     match signature.receiver() {
@@ -208,6 +227,7 @@ fn arguments(kind: &str, signature: &Signature) -> Result<(Vec<Ident>, Vec<Type>
     Ok((names, types))
 }
 
+/// Returns a method's return type, which is `()` if it declares none.
 fn returns(signature: &Signature) -> Type {
     match &signature.output {
         ReturnType::Default => syn::parse_quote!(()),
@@ -215,10 +235,14 @@ fn returns(signature: &Signature) -> Type {
     }
 }
 
-/// Generates compile-time checks that no call `emit("name", …)` in `code` uses the name of an event
-/// that the object declares as a field. The function `emit` accepts a value of any type, so such a
-/// call could send another type than clients expect for that event.
-fn undeclared(object: &Type, code: Tokens) -> Tokens {
+/// Generates compile-time checks that `code` does not bypass the type of a declared event.
+///
+/// A program can declare an event as a typed field, and send it with `self.name.emit(&value)`. The
+/// free function `emit("name", …)` accepts any value, so with a declared event's name it could send
+/// a type that clients do not expect. This searches `code` recursively for calls of the free
+/// function, and asserts for each that the name is not declared.
+fn emit_checks(object: &Type, code: Tokens) -> Tokens {
+    // `before` holds the last two tokens, to tell `emit(…)` from the method call `.emit(…)`.
     let (mut checks, mut before) = (Tokens::new(), [String::new(), String::new()]);
     for token in code {
         let TokenTree::Group(group) = token else {
@@ -239,7 +263,7 @@ fn undeclared(object: &Type, code: Tokens) -> Tokens {
                 );
             });
         }
-        checks.extend(undeclared(object, group.stream()));
+        checks.extend(emit_checks(object, group.stream()));
     }
     checks
 }

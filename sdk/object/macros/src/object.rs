@@ -1,5 +1,8 @@
-//! Expands `#[shared_object]` on a struct into the code that loads and stores its state, and the
-//! module's entry point.
+//! Expands `#[shared_object]` on a struct, whose fields are the state of a shared object.
+//!
+//! The generated code loads and stores the fields, lists the object's methods, and exports the
+//! entry point of the WebAssembly module. It also supplies the names, types and doc comments for
+//! the program's *description*, from which clients are generated.
 
 use proc_macro2::{Span, TokenStream as Tokens};
 use quote::{quote, quote_spanned};
@@ -8,13 +11,16 @@ use syn::{Attribute, Error, Ident, ItemStruct, Result, Type};
 
 use crate::{documentation, named, slots};
 
-/// The maximum length of a field's name, in bytes. The name is part of the key of each of the
-/// field's entries.
+/// The maximum length of a field's name, in bytes. The name is part of every storage key under
+/// which the field's data is stored.
 const NAME_BYTES_MAX: usize = 64;
 
 /// Adds a derive attribute to the struct, so that [`derive()`] generates the actual code. The
 /// detour is needed for `#[cfg]`: the compiler removes disabled fields from the input of a derive
 /// macro, but not from the input of an attribute macro.
+///
+/// Also generates a compile-time check that rejects a hand-written `impl Default`. Its author would
+/// expect it to set a new object's state, but it is never called.
 pub(crate) fn attribute(item: &ItemStruct) -> Tokens {
     let derives_default = |attribute: &Attribute| {
         let list = attribute.meta.require_list().ok().filter(|list| list.path.is_ident("derive"));
@@ -27,6 +33,8 @@ pub(crate) fn attribute(item: &ItemStruct) -> Tokens {
         "a new `{name}` does not use `impl Default for {name}`: remove it, and set the first \
          state in `#[init] fn init(&mut self)`"
     );
+    // `Probe::<T>::HAS_DEFAULT` is true if `T` implements `Default`. For any other type, the name
+    // resolves to the constant of the trait `Absent`, which is false.
     let check = quote_spanned! { name.span() =>
         const _: () = {
             #[allow(unused_imports)]
@@ -40,6 +48,9 @@ pub(crate) fn attribute(item: &ItemStruct) -> Tokens {
     quote!(#[derive(::smt_object::SharedObject)] #item #check)
 }
 
+/// Generates the struct's implementation of `State`, its method table and the module's entry point.
+/// `State` delegates to each field's implementation of `Stored`, to load the field, to store it,
+/// and to fill a table's new index.
 pub(crate) fn derive(item: &ItemStruct) -> Result<Tokens> {
     if !item.generics.params.is_empty() {
         return Err(Error::new_spanned(&item.generics, "a shared object has no type parameters"));
@@ -83,8 +94,15 @@ pub(crate) fn derive(item: &ItemStruct) -> Result<Tokens> {
     })
 }
 
-/// Generates the object's method table. It collects the methods of all `impl` blocks from their
-/// [`slots`], and the methods that the types of its fields provide.
+/// Generates the object's method table, which is built at compile time.
+///
+/// This macro cannot see the `impl` blocks. So each block puts its methods into associated
+/// constants with agreed names, the [`slots`], and the table refers to every possible slot. The
+/// trait `__Empty` supplies an empty default for each slot that no block defines. The `#[joined]`
+/// and `#[left]` hooks are found in the same way.
+///
+/// A field's type, such as `Presence`, can add methods of its own. `Probe::METHODS` yields those
+/// methods, and is empty for other types.
 fn methods(name: &Ident, fields: &[Type]) -> Tokens {
     let slots = slots::all();
     let [joined, left] = ["joined", "left"].map(slots::only);

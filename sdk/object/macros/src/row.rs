@@ -1,4 +1,12 @@
-//! `#[derive(Row)]`: a struct's key and indexes.
+//! Expands `#[derive(Row)]`, which lets a program store a struct as a row of a `Table`.
+//!
+//! As in a database, a table has a primary key and can have secondary indexes. `#[key]` marks the
+//! fields of the primary key, and with `#[key(auto)]` the table numbers the rows itself. Attributes
+//! above the struct, such as `#[index(by_due = (due, id))]` or `#[unique(by_name = name)]`, declare
+//! the indexes.
+//!
+//! The generated code encodes a row's keys as CBOR. It also lists the keys for the program's
+//! *description*, the schema that nodes and clients read.
 
 use proc_macro2::{Span, TokenStream as Tokens};
 use quote::{format_ident, quote, quote_spanned};
@@ -17,27 +25,35 @@ const NAME_BYTES_MAX: usize = 64;
 const PARTS_MAX: usize = 6;
 /// The names of `Table`'s own methods. An index cannot have one of them, because the method would
 /// shadow the index's accessor.
-const TAKEN: &str = "contains get insert insert_with_key is_empty iter keys len prefix query \
-                     range remove starts_with try_insert try_update update";
+const TABLE_METHODS: &str = "contains get insert insert_with_key is_empty iter keys len \
+                             prefix query range remove starts_with try_insert try_update update";
 
+/// The error message for a malformed index attribute.
 const USAGE: &str =
     "an index names one field or several: `#[index(by_owner = owner, by_due = (due, id))]`";
 
 /// A field in a key or an index.
 struct Part {
     name: Ident,
+    /// The field's type, or the type inside the `Option` if `is_optional` is set.
     of: Type,
     /// Whether the field's type is `Option<of>`. A row whose field is `None` is left out of the
     /// index.
     is_optional: bool,
 }
 
+/// A secondary index, declared with `#[index]` or `#[unique]`.
 struct Index {
     name: Ident,
     parts: Vec<Part>,
     is_unique: bool,
 }
 
+/// Generates the struct's implementation of `Row`, the table's method for each index, and
+/// compile-time checks that all fields of the key and the indexes can be sorted.
+///
+/// In the implementation, `write_primary` encodes the row's primary key, and `write_indexed`
+/// encodes its key in the index at position `place`.
 pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
     let name = &item.ident;
     let Data::Struct(DataStruct { fields: fields @ Fields::Named(_), .. }) = &item.data else {
@@ -113,6 +129,8 @@ fn key(row: &Ident, fields: &Fields) -> Result<(Vec<Part>, bool)> {
     }
 }
 
+/// Parses and validates the struct's `#[index]` and `#[unique]` attributes. Returns the indexes in
+/// the order of their declaration.
 fn indexes(item: &DeriveInput, fields: &Fields) -> Result<Vec<Index>> {
     let mut indexes: Vec<Index> = Vec::new();
     for attribute in &item.attrs {
@@ -122,7 +140,7 @@ fn indexes(item: &DeriveInput, fields: &Fields) -> Result<Vec<Index>> {
         }
         attribute.parse_nested_meta(|meta| {
             let name = meta.path.require_ident()?.clone();
-            if TAKEN.split(' ').any(|method| name == method)
+            if TABLE_METHODS.split(' ').any(|method| name == method)
                 || indexes.iter().any(|other| other.name == name)
             {
                 return Err(meta.error(format!("the table already has a method `{name}`")));
@@ -142,7 +160,7 @@ fn indexes(item: &DeriveInput, fields: &Fields) -> Result<Vec<Index>> {
     Ok(indexes)
 }
 
-/// Reads `= field` or `= (field, field)`.
+/// Parses the field names after an index's name: `= field` or `= (field, field)`.
 fn listed(meta: &ParseNestedMeta) -> Result<Vec<Ident>> {
     let input = meta.value()?;
     if input.peek(syn::token::Paren) {
@@ -154,6 +172,8 @@ fn listed(meta: &ParseNestedMeta) -> Result<Vec<Ident>> {
     if input.is_empty() || input.peek(Token![,]) { Ok(vec![name]) } else { Err(input.error(USAGE)) }
 }
 
+/// Looks up the field `name` that an index refers to. If the struct has no such field, the result
+/// has a placeholder type (`Type::Verbatim`) that expands to a compile error.
 fn part(name: Ident, fields: &Fields) -> Part {
     let Some(field) = fields.iter().find(|field| field.ident.as_ref() == Some(&name)) else {
         // Report the unknown field, but still generate the row and its indexes, to avoid follow-up
@@ -167,6 +187,8 @@ fn part(name: Ident, fields: &Fields) -> Part {
     Part { name, of: inner.unwrap_or(&field.ty).clone(), is_optional: inner.is_some() }
 }
 
+/// Returns `T` if the type is written as `Option<T>`. A macro sees only syntax, so an alias of
+/// `Option` is not recognised.
 fn inside_option(of: &Type) -> Option<&Type> {
     let last = match of {
         Type::Group(group) => return inside_option(&group.elem),
@@ -181,12 +203,15 @@ fn names(parts: &[Part]) -> Vec<String> {
     parts.iter().map(|part| part.name.unraw().to_string()).collect()
 }
 
+/// Generates the type of a key with these fields: the only field's type, or else a tuple.
 fn type_of(parts: &[Part]) -> Tokens {
     let types = parts.iter().map(|part| &part.of);
     if parts.len() == 1 { quote!(#(#types)*) } else { quote!((#(#types),*)) }
 }
 
-/// Generates code that encodes the fields as a value of [`type_of`], without cloning them.
+/// Generates code that encodes the fields as a value of [`type_of`], without cloning them. If an
+/// optional field is `None`, the code returns without writing anything, which leaves the row out of
+/// the index.
 fn write(parts: &[Part]) -> Tokens {
     let (span, count) = (Span::mixed_site(), parts.len());
     let values: Vec<_> =
@@ -200,6 +225,8 @@ fn write(parts: &[Part]) -> Tokens {
     quote_spanned!(span => #(#bindings)* #head #(::smt_object::Data::write(#values, to);)*)
 }
 
+/// Generates an index's entry in the program's description. `key` has the fields of the primary
+/// key, and the entry records whether the index includes all of them.
 fn describe(Index { name, parts, is_unique }: &Index, key: &[Part]) -> Tokens {
     let (name, fields, of) = (name.unraw().to_string(), names(parts), type_of(parts));
     let includes_key = names(key).iter().all(|name| fields.contains(name));
@@ -212,6 +239,8 @@ fn describe(Index { name, parts, is_unique }: &Index, key: &[Part]) -> Tokens {
     })
 }
 
+/// Generates a compile-time assertion that a field's type can be sorted in a key or an index. That
+/// excludes floats, and enums whose discriminants do not ascend.
 fn refuse_unordered(Part { name, of, .. }: &Part) -> Tokens {
     let text = format!(
         "`{name}` cannot be in a key or an index: round floats to integers, and sort an enum's \

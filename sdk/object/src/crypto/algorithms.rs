@@ -1,5 +1,5 @@
-//! The hash and the signature schemes behind the host functions. The node and unit tests compile
-//! this same file, so they always agree.
+//! Implements SHA-256 and the signature checks that programs can call. The node and the SDK's
+//! support for unit tests both compile this file, so they always agree.
 
 use ed25519_dalek::{Signature, VerifyingKey};
 use ring::digest::{SHA256, digest};

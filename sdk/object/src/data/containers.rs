@@ -1,8 +1,9 @@
-//! Implements `Data` for the standard containers and tuples.
+//! Implements `Data`, the CBOR encoding of a program's values, for the standard containers and
+//! tuples.
 //!
 //! `Vec<u8>` is encoded as a byte string and not as an array of numbers, so that the obvious type
-//! for bytes is also the cheapest. As a consequence, an upgrade cannot widen a `Vec<u8>` to a
-//! `Vec<u16>`.
+//! for bytes is also the cheapest. As a consequence, a new version of a program cannot widen a
+//! stored `Vec<u8>` to a `Vec<u16>`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

@@ -1,10 +1,15 @@
-//! Implements `Data` for integers and floats. A number has the same encoding in every type that can
-//! hold it, so an upgrade can widen a type.
+//! Implements `Data`, the CBOR encoding of a program's values, for integers and floats.
+//!
+//! An integer's encoding depends only on its value, not on the width of its type, and the same
+//! holds for floats. So a new version of a program can widen a stored type, say from `u32` to
+//! `u64`.
 
 use super::Data;
 use crate::cbor::{self, Malformed, Reader, Writer};
 use crate::description::Type;
 
+/// Implements `Data` for integers of up to 64 bits. `$method` is the method of both `Reader` and
+/// `Writer` that handles them. Items in braces after a type are added to its `impl`.
 macro_rules! integers {
     ($($type:ident $({ $($more:tt)* })?),+ => $method:ident) => { $(
         impl Data for $type {
@@ -34,7 +39,8 @@ integers!(u8 {
     }
 } => unsigned);
 
-/// Returns the CBOR major type and number for an integer, or `None` if it is outside CBOR's range
+/// Returns an integer's CBOR *head*: its major type (unsigned or negative) and the number that CBOR
+/// stores, which is −1 − n for a negative n. Returns `None` if the integer is outside CBOR's range
 /// of −2⁶⁴ to 2⁶⁴ − 1.
 fn head(number: impl TryInto<i128>) -> Option<(u8, u64)> {
     let number = number.try_into().ok()?;
@@ -43,6 +49,7 @@ fn head(number: impl TryInto<i128>) -> Option<(u8, u64)> {
     Some((major, number.try_into().ok()?))
 }
 
+/// Implements `Data` for 128-bit integers.
 macro_rules! wide_integers {
     ($($type:ident),+) => { $(
         /// A number outside CBOR's integer range is encoded as a big-endian string of 16 bytes.
@@ -75,11 +82,11 @@ impl Data for f64 {
         // NaN has many bit patterns, so always write the canonical one.
         to.put_number::<8>(cbor::FLOAT, if self.is_nan() { f64::NAN } else { *self }.to_bits());
     }
-    /// Reads a float. Also accepts an integer that a float holds exactly, because JavaScript writes
+    /// Reads a float. Also accepts an integer of up to 2⁵³ in magnitude, because JavaScript writes
     /// 1.0 as 1.
     fn read(from: &mut Reader) -> Result<Self, Malformed> {
         if from.peek() != Some(cbor::FLOAT) {
-            return whole_float(from);
+            return read_integer_as_float(from);
         }
         let [_, bytes @ ..] = from.chunk::<9>()?;
         let number = f64::from_be_bytes(*bytes);
@@ -91,8 +98,10 @@ impl Data for f64 {
     }
 }
 
+/// Reads an integer as a float. Fails if its magnitude exceeds 2⁵³, because an `f64` cannot hold
+/// every larger integer exactly.
 #[inline(never)]
-fn whole_float(from: &mut Reader) -> Result<f64, Malformed> {
+fn read_integer_as_float(from: &mut Reader) -> Result<f64, Malformed> {
     let number = from.signed()?;
     if number.unsigned_abs() <= 1 << f64::MANTISSA_DIGITS {
         Ok(number as f64)

@@ -1,32 +1,33 @@
-//! The host functions for hashes and signatures in a unit test. They also work outside a call, so
-//! that a test can prepare its data.
+//! Stand-ins for the node's hash and signature functions, used when a program runs natively in a
+//! unit test. They apply the node's limits and fuel prices. They also work outside a call of an
+//! object, so that a test can prepare its data.
 
 use super::limits::*;
 use super::machine::{fail, is_running, with};
 #[cfg(feature = "crypto")]
 use crate::crypto::algorithms;
 
-/// The SHA-256 hash.
+/// Returns the SHA-256 hash.
 pub fn sha256(bytes: &[u8]) -> [u8; 32] {
-    admit(SHA256_FUEL + 32 * BYTE_FUEL, &[bytes]);
+    check_and_charge(SHA256_FUEL + 32 * BYTE_FUEL, &[bytes]);
     algorithms::sha256(bytes)
 }
 
-/// Whether the Ed25519 signature is valid.
+/// Returns whether the Ed25519 signature is valid.
 pub fn ed25519_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
-    admit(ED25519_FUEL, &[key, message, signature]);
+    check_and_charge(ED25519_FUEL, &[key, message, signature]);
     algorithms::ed25519_verify(key, message, signature)
 }
 
-/// Whether the ECDSA signature over P-256 is valid.
+/// Returns whether the ECDSA signature over P-256 is valid.
 pub fn p256_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
-    admit(P256_FUEL, &[key, message, signature]);
+    check_and_charge(P256_FUEL, &[key, message, signature]);
     algorithms::p256_verify(key, message, signature)
 }
 
 /// Checks the lengths of `inputs`. Inside a call, also charges `price` and the fuel for their
 /// bytes.
-fn admit(price: u64, inputs: &[&[u8]]) {
+fn check_and_charge(price: u64, inputs: &[&[u8]]) {
     if let Some(long) = inputs.iter().find(|input| input.len() > ARGUMENT_BYTES_MAX) {
         fail(
             "too_long",
@@ -35,10 +36,11 @@ fn admit(price: u64, inputs: &[&[u8]]) {
     }
     let bytes: usize = inputs.iter().map(|input| input.len()).sum();
     if is_running() {
-        with(|machine| machine.pay(price + HASHED_BYTE_FUEL * bytes as u64, bytes));
+        with(|machine| machine.charge(price + HASHED_BYTE_FUEL * bytes as u64, bytes));
     }
 }
 
+/// Stubs that tell the developer to enable the feature `crypto`.
 #[cfg(not(feature = "crypto"))]
 mod algorithms {
     const ADVICE: &str =

@@ -1,14 +1,17 @@
-//! The network's limits and prices, as unit tests apply them. A test of the ledger checks that they
-//! match the real ones.
+//! The network's limits and fuel prices, as the SDK applies them when a program runs natively in a
+//! unit test. A test of the ledger checks that they match the real ones.
+//!
+//! A *message* is an asynchronous call from one object to another. An *entry* is a key-value pair
+//! of an object's state.
 
 use crate::cbor::{BYTES, FLOAT, Reader, TEXT};
 
 /// The maximum fuel of a call.
 pub const FUEL_MAX: u64 = 10_000_000;
 /// The gas of a message without money, unless its sender declares another amount. A message runs
-/// with as much fuel as it has gas.
+/// with as much fuel as it has gas, up to `FUEL_MAX`.
 pub const MESSAGE_GAS: u64 = 1_000_000;
-/// The gas of a message with money.
+/// The gas of a message with money, which the payment's fee pays for.
 pub const FEE_GAS: u64 = 2_000_000;
 /// The amounts of gas that a sender may declare.
 pub const DECLARED_GAS: core::ops::RangeInclusive<u64> = 100_000..=64_000_000;
@@ -24,7 +27,7 @@ pub const SCHEDULED_MAX: usize = 10_000;
 pub const CHAIN_MAX: usize = 8;
 /// The maximum size of a message's arguments, and of its answer, in bytes.
 pub const SENT_BYTES_MAX: usize = 1 << 10;
-/// The longest pause, in milliseconds, that failures impose on a repeated call.
+/// The maximum back-off of a periodic scheduled call that keeps failing, in milliseconds.
 pub const BACK_OFF_MS_MAX: u64 = 60_000;
 /// The maximum number of inputs of a Poseidon hash.
 pub const POSEIDON_INPUTS_MAX: usize = 12;
@@ -42,7 +45,7 @@ pub const SEND_FUEL: u64 = 25_000;
 /// The fuel for calling another object. It is charged once for each state entry that the operation
 /// has changed so far.
 pub const CHANGE_FUEL: u64 = 400;
-/// The fuel for moving one byte.
+/// The fuel for copying one byte between the program and the node.
 pub const BYTE_FUEL: u64 = 2;
 /// The fuel for one byte that replicas store.
 pub const STORED_BYTE_FUEL: u64 = 10;
@@ -52,7 +55,7 @@ pub const SHA256_FUEL: u64 = 500;
 pub const ED25519_FUEL: u64 = 50_000;
 /// The base fuel for verifying a P-256 signature.
 pub const P256_FUEL: u64 = 100_000;
-/// The fuel for hashing one byte in SHA-256 or in a signature check, on top of the fuel for moving
+/// The fuel for hashing one byte in SHA-256 or in a signature check, on top of the fuel for copying
 /// it.
 pub const HASHED_BYTE_FUEL: u64 = 2;
 /// The fuel for a Poseidon hash. It is charged once for the hash and once for each input.
@@ -71,33 +74,36 @@ pub const INPUT_BIT_FUEL: u64 = 200;
 pub(super) const START_FUEL: u64 = 40_000;
 /// The estimated fuel for the registry's work on a new object.
 pub(super) const CREATE_FUEL: u64 = 50_000;
-/// The estimated fuel for the SDK's work on the key of a lookup, or on one step of a query.
+/// The estimated fuel for the SDK's work on the key of a lookup, or on one step of iterating over a
+/// table.
 pub(super) const KEY_FUEL: u64 = 1_000;
 /// The estimated fuel for converting a table's key from or to CBOR.
 pub(crate) const CONVERSION_FUEL: u64 = 700;
 /// The estimated fuel for drawing one random number.
 pub(crate) const RANDOM_FUEL: u64 = 1_000;
 
-/// An estimate of the fuel for encoding these CBOR bytes.
-pub(super) fn encoding(bytes: &[u8]) -> u64 {
-    weigh(bytes, 140, 300, 0)
+/// Returns an estimate of the fuel for encoding these CBOR bytes.
+pub(super) fn encoding_fuel(bytes: &[u8]) -> u64 {
+    cbor_fuel(bytes, 140, 300, 0)
 }
 
-/// An estimate of the fuel for decoding these CBOR bytes, which includes validating text.
-pub(super) fn decoding(bytes: &[u8]) -> u64 {
-    weigh(bytes, 330, 400, 2)
+/// Returns an estimate of the fuel for decoding these CBOR bytes, which includes validating text.
+pub(super) fn decoding_fuel(bytes: &[u8]) -> u64 {
+    cbor_fuel(bytes, 330, 400, 2)
 }
 
-fn weigh(bytes: &[u8], item: u64, string: u64, text_byte: u64) -> u64 {
+/// Sums a fuel price over the CBOR items in `bytes`. A byte string or text costs `string_fuel`, a
+/// text also costs `text_byte_fuel` for each byte, and any other item costs `item_fuel`.
+fn cbor_fuel(bytes: &[u8], item_fuel: u64, string_fuel: u64, text_byte_fuel: u64) -> u64 {
     let mut from = Reader(bytes);
     let next = || {
         if from.peek()? == FLOAT {
-            return from.take(9).ok().map(|_| item);
+            return from.take(9).ok().map(|_| item_fuel);
         }
         match from.head().ok()? {
-            (BYTES, len) => from.take(len as usize).ok().map(|_| string),
-            (TEXT, len) => from.take(len as usize).ok().map(|_| string + text_byte * len),
-            _ => Some(item),
+            (BYTES, len) => from.take(len as usize).ok().map(|_| string_fuel),
+            (TEXT, len) => from.take(len as usize).ok().map(|_| string_fuel + text_byte_fuel * len),
+            _ => Some(item_fuel),
         }
     };
     core::iter::from_fn(next).sum()

@@ -1,9 +1,13 @@
-//! Runs the calls of a unit test natively. It counts their fuel, aborts them where the network
-//! would, and rolls back those that fail.
+//! Simulates the node's execution engine for a program's unit tests, which run as native code. It
+//! counts the fuel of calls, aborts them where the network would, and rolls back those that fail.
 //!
-//! A `Machine` executes one operation or query, and lives in a thread-local so that the host
-//! functions can reach it. It has one `Frame` for each call in the chain of nested calls between
-//! objects.
+//! A `Machine` executes one operation or one *query*, which is a client's call of a getter. It
+//! lives in a thread-local, so that the test versions of the host functions (the node's interface
+//! for programs) can reach it. The machine has one `Frame` for each call in the chain of nested
+//! calls between objects.
+//!
+//! An object can also send another object a *message*, a call that runs later. The sender stores
+//! the message as *pending* until it has processed the reply.
 
 use std::any::Any;
 use std::cell::RefCell;
@@ -26,16 +30,20 @@ pub(crate) struct Machine {
     /// The test's objects. They are behind an `Arc`, so that a query need not copy them.
     pub(super) shard: Arc<Shard>,
     pub(super) is_query: bool,
+    /// The remaining fuel.
     pub(super) fuel: u64,
     /// The fuel with which the operation or query started.
     fuel_max: u64,
+    /// The total size of the events that have been emitted.
     pub(super) event_bytes: usize,
-    /// The keys that have been written.
+    /// The state keys that have been written. The price of calling another object depends on their
+    /// number.
     pub(super) changed: BTreeSet<Vec<u8>>,
     /// The chain of nested calls. The last frame is the running call.
     pub(super) frames: Vec<Frame>,
     /// The number of calls that have started so far.
     pub(super) calls: u64,
+    /// The undo log, with a closure that reverts each change, oldest first.
     undo: Vec<Undo>,
 }
 
@@ -44,9 +52,12 @@ type Undo = Box<dyn FnOnce(&mut Shard)>;
 /// The state of one call to an object.
 pub(super) struct Frame {
     pub(super) object: Address,
+    /// The caller, or `None` in a query without a login.
     pub(super) caller: Option<Address>,
     pub(super) seed: [u8; 32],
+    /// The SDK's own variables for this call.
     pub(super) scratch: Scratch,
+    /// Whether the call runs the object's constructor, `init`.
     pub(super) is_init: bool,
     /// The money that arrived with the call.
     pub(super) amount: u64,
@@ -62,17 +73,17 @@ pub(crate) enum Failure {
     /// The program has returned an error.
     Refused(Refusal),
     /// The program has panicked, or broken a rule of the network.
-    Ended(Refusal),
+    Aborted(Refusal),
 }
 
 impl From<Failure> for Refusal {
-    fn from((Failure::Refused(refusal) | Failure::Ended(refusal)): Failure) -> Refusal {
+    fn from((Failure::Refused(refusal) | Failure::Aborted(refusal)): Failure) -> Refusal {
         refusal
     }
 }
 
 /// Runs `act` as an operation or a query, and returns its result and the fuel that it used. `act`
-/// must not panic outside of [`enter`].
+/// must not panic outside of [`enter`], which catches panics, or `shard` would not be restored.
 pub(crate) fn run<A>(
     shard: &mut Arc<Shard>,
     is_query: bool,
@@ -99,8 +110,9 @@ pub(crate) fn run<A>(
     (answer, fuel - machine.fuel)
 }
 
-/// Runs `act` as one call of `object`, in a new frame. If `act` refuses or panics, all of its
-/// changes are rolled back.
+/// Runs `act` as one call of `object`, in a new frame. If `act` returns an error or panics, all of
+/// its changes are rolled back. If the call succeeds and has destroyed the object, the remaining
+/// balance is paid to the owner.
 pub(crate) fn enter<A>(
     object: Address,
     caller: Option<Address>,
@@ -124,7 +136,7 @@ pub(crate) fn enter<A>(
     });
     let outcome = catch_unwind(AssertUnwindSafe(|| {
         with(|machine| {
-            machine.pay(CALL_FUEL + START_FUEL, 0);
+            machine.charge(CALL_FUEL + START_FUEL, 0);
             machine
                 .shard
                 .objects
@@ -132,16 +144,17 @@ pub(crate) fn enter<A>(
                 .filter(|found| !found.counters.is_destroyed)
                 .map(drop)
         })
-        .unwrap_or_else(|| end("unknown_object", format!("there is no object at {object}")));
+        .unwrap_or_else(|| abort("unknown_object", format!("there is no object at {object}")));
         let answer = act().map_err(Failure::Refused)?;
         if with(|machine| {
             machine.object().counters.is_destroyed && !machine.object().pending.is_empty()
         }) {
-            end("pending", "the object cannot end before the replies to its messages have run");
+            abort("pending", "the object cannot end before the replies to its messages have run");
         }
         Ok(answer)
     }));
-    let outcome = outcome.unwrap_or_else(|panic| Err(Failure::Ended(reason(&*panic))));
+    let outcome =
+        outcome.unwrap_or_else(|panic| Err(Failure::Aborted(refusal_from_panic(&*panic))));
     with(|machine| {
         if outcome.is_err() {
             machine.event_bytes = event_bytes;
@@ -151,9 +164,9 @@ pub(crate) fn enter<A>(
                 .rev()
                 .for_each(|undo| undo(Arc::make_mut(&mut machine.shard)));
         } else if machine.object().counters.is_destroyed {
-            let rest = (machine.object().owner, std::mem::take(&mut machine.counters().balance));
-            if rest.1 > 0 {
-                machine.push(|object| &mut object.paid, rest);
+            let payout = (machine.object().owner, std::mem::take(&mut machine.counters().balance));
+            if payout.1 > 0 {
+                machine.push(|object| &mut object.paid, payout);
             }
         }
         machine.frames.pop();
@@ -164,9 +177,9 @@ pub(crate) fn enter<A>(
 /// Runs a method of the current object with encoded arguments, and returns its encoded answer.
 pub(crate) fn handle(method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
     nest(1);
-    take_arguments(arguments);
+    charge_arguments(arguments);
     with(|machine| machine.object().program.handle)(method, arguments)
-        .inspect(|answer| give_answer(answer))
+        .inspect(|answer| charge_answer(answer))
 }
 
 /// Adds the money of a message or reply to the balance of the current object.
@@ -182,13 +195,14 @@ pub(crate) fn end_pending(number: u64) {
     with(|machine| machine.set(|object| &mut object.pending, number, None));
 }
 
+/// Aborts the running call if it carries money although its method is not payable.
 pub(crate) fn check_payable(is_payable: bool) {
     if !is_payable && with(|machine| machine.frame().amount) > 0 {
-        end("not_payable", "the method takes no money: mark it with `#[mutator(ID, payable)]`");
+        abort("not_payable", "the method takes no money: mark it with `#[mutator(ID, payable)]`");
     }
 }
 
-/// Adds an object, and runs its `init`.
+/// Adds an object, and runs its `init` if the program has one. Removes the object again on failure.
 pub(crate) fn create(
     address: Address,
     new: Instance,
@@ -203,8 +217,9 @@ pub(crate) fn create(
     });
     let init = || {
         with(|machine| machine.frame().is_init = true);
-        match program.only("init") {
+        match program.method_of_kind("init") {
             Some(init) => handle(init, arguments).map(drop),
+            // An empty list of arguments is one byte of CBOR.
             None if arguments.len() <= 1 => Ok(()),
             None => Err(Refusal::new(
                 "invalid_arguments",
@@ -226,28 +241,34 @@ pub(crate) fn nest(step: i32) -> Option<i32> {
     })
 }
 
-pub(crate) fn take_arguments(bytes: &[u8]) {
-    bound("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
-    with(|machine| machine.pay(HOST_FUEL + decoding(bytes), 2 * bytes.len()));
+/// Checks the size of a call's arguments, and charges fuel for copying and decoding them.
+pub(crate) fn charge_arguments(bytes: &[u8]) {
+    check_length("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
+    with(|machine| machine.charge(HOST_FUEL + decoding_fuel(bytes), 2 * bytes.len()));
 }
 
-pub(crate) fn give_answer(bytes: &[u8]) {
-    with(|machine| machine.pay(HOST_FUEL + encoding(bytes), bytes.len()));
-    bound("the answer", bytes.len(), ANSWER_BYTES_MAX);
+/// Charges fuel for encoding and copying a call's answer, and checks the answer's size.
+pub(crate) fn charge_answer(bytes: &[u8]) {
+    with(|machine| machine.charge(HOST_FUEL + encoding_fuel(bytes), bytes.len()));
+    check_length("the answer", bytes.len(), ANSWER_BYTES_MAX);
 }
 
-pub(super) fn bound(what: &str, len: usize, max: usize) {
+/// Aborts the running call with `too_long` if `len` exceeds `max`. `what` names the data in the
+/// error.
+pub(super) fn check_length(what: &str, len: usize, max: usize) {
     if len > max {
-        end("too_long", format!("{len} bytes in {what}, where at most {max} are allowed"));
+        abort("too_long", format!("{len} bytes in {what}, where at most {max} are allowed"));
     }
 }
 
-/// Aborts the running call with a refusal, by unwinding.
-pub(super) fn end(kind: &str, text: impl Display) -> ! {
+/// Aborts the running call with a refusal, by unwinding to `enter`.
+pub(super) fn abort(kind: &str, text: impl Display) -> ! {
     resume_unwind(Box::new(Refusal::new(kind, text)))
 }
 
-fn reason(panic: &(dyn Any + Send)) -> Refusal {
+/// Converts the payload of a caught panic into a refusal. The payload is either a `Refusal` from
+/// `abort`, or the message of the program's own panic.
+fn refusal_from_panic(panic: &(dyn Any + Send)) -> Refusal {
     let text = panic
         .downcast_ref::<String>()
         .map(String::as_str)
@@ -258,7 +279,7 @@ fn reason(panic: &(dyn Any + Send)) -> Refusal {
         .unwrap_or_else(|| Refusal::new("panicked", text.unwrap_or_default()))
 }
 
-/// A non-cryptographic stand-in for the network's hash function.
+/// Hashes `of` to 32 bytes, as a non-cryptographic stand-in for the network's hash function.
 pub(crate) fn digest(of: impl Hash) -> [u8; 32] {
     let (mut hasher, mut bytes) = (Generator::default(), [0; 32]);
     for part in bytes.as_chunks_mut().0 {
@@ -268,6 +289,7 @@ pub(crate) fn digest(of: impl Hash) -> [u8; 32] {
     bytes
 }
 
+/// Runs `act` on this thread's machine. Panics if no operation or query is running.
 pub(super) fn with<T>(act: impl FnOnce(&mut Machine) -> T) -> T {
     MACHINE.with_borrow_mut(|machine| {
         act(machine
@@ -281,11 +303,13 @@ pub(super) fn is_running() -> bool {
 }
 
 impl Machine {
-    pub(super) fn pay(&mut self, price: u64, bytes: usize) {
+    /// Charges `price` in fuel, plus the fuel for copying `bytes` bytes. Aborts the call if the
+    /// fuel runs out.
+    pub(super) fn charge(&mut self, price: u64, bytes: usize) {
         let left = self.fuel.checked_sub(price + BYTE_FUEL * bytes as u64);
         self.fuel = left.unwrap_or(0);
         if left.is_none() {
-            end(
+            abort(
                 "out_of_fuel",
                 format!("the call needs more than {} fuel: do less in one call", self.fuel_max),
             );
@@ -301,7 +325,8 @@ impl Machine {
         &self.shard.objects[&address]
     }
 
-    /// Sets or removes an entry in one of the object's maps.
+    /// Sets an entry in one of the current object's maps, or removes it if `value` is `None`.
+    /// Records how to undo the change.
     pub(super) fn set<K: Ord + Clone + 'static, V: 'static>(
         &mut self,
         map: fn(&mut Instance) -> &mut BTreeMap<K, V>,
@@ -312,31 +337,33 @@ impl Machine {
             Some(value) => map(object).insert(key.clone(), value),
             None => map(object).remove(&key),
         };
-        let old = put(self.changing(), value);
+        let old = put(self.object_mut(), value);
         self.on_failure(move |object| drop(put(object, old)));
     }
 
-    /// Appends to one of the object's lists.
+    /// Appends to one of the current object's lists, and records how to undo that.
     pub(super) fn push<T: 'static>(&mut self, list: fn(&mut Instance) -> &mut Vec<T>, item: T) {
-        list(self.changing()).push(item);
+        list(self.object_mut()).push(item);
         self.on_failure(move |object| drop(list(object).pop()));
     }
 
     /// Returns the current object's counters for modification, and records how to undo the change.
     pub(super) fn counters(&mut self) -> &mut Counters {
-        let old = self.changing().counters;
+        let old = self.object_mut().counters;
         self.on_failure(move |object| object.counters = old);
-        &mut self.changing().counters
+        &mut self.object_mut().counters
     }
 
-    fn changing(&mut self) -> &mut Instance {
+    /// Returns the current object for modification. Aborts the call in a query.
+    fn object_mut(&mut self) -> &mut Instance {
         if self.is_query {
-            end("read_only", "a getter cannot change anything");
+            abort("read_only", "a getter cannot change anything");
         }
         let address = self.frame().object;
         Arc::make_mut(&mut self.shard).object(&address)
     }
 
+    /// Registers `undo` to run on the current object if the call is rolled back.
     fn on_failure(&mut self, undo: impl FnOnce(&mut Instance) + 'static) {
         let address = self.frame().object;
         self.undo.push(Box::new(move |shard| undo(shard.object(&address))));
@@ -345,5 +372,5 @@ impl Machine {
 
 /// Aborts the running call. Outside a call, where a test prepares its data, this panics instead.
 pub(super) fn fail(kind: &str, text: &str) -> ! {
-    if is_running() { end(kind, text) } else { panic!("{kind}: {text}") }
+    if is_running() { abort(kind, text) } else { panic!("{kind}: {text}") }
 }

@@ -1,5 +1,8 @@
-//! Safe wrappers around the host functions that a WebAssembly module imports from the node. The
-//! module `stand_in` has the same functions for unit tests, and documents what each does.
+//! Safe wrappers around the functions that a program's WebAssembly module imports from the *host*,
+//! the node that runs it. The rest of the SDK is built on them. `stand_in.rs` has the same
+//! functions for unit tests, and documents those that have no comment here.
+//!
+//! An *entry* is a key-value pair of the object's state.
 
 use core::cell::RefCell;
 
@@ -9,6 +12,8 @@ use crate::data::Address;
 /// The longest text that the host accepts for a log line or a panic, in bytes.
 const LOG_BYTES_MAX: usize = 4096;
 
+/// The raw imports. `at` points to an input of `len` bytes, and `to` points to an output buffer,
+/// whose size is `room` if that is given.
 mod smt {
     use super::Address;
 
@@ -96,6 +101,7 @@ mod smt {
 
 // SAFETY, in all functions: the host reads and writes only the ranges that it is given.
 
+/// Defines wrappers for the imports that return an address, a hash or a seed of 32 bytes.
 macro_rules! of_32_bytes {
     ($($name:ident)+) => { $(
         pub fn $name() -> [u8; 32] {
@@ -120,26 +126,35 @@ pub fn ordinal() -> u64 {
     unsafe { smt::ordinal() }
 }
 
+/// Fetches the bytes that the host holds for the program, whose length must be `len`. At first
+/// these are the call's arguments. Later the host also passes results in this way: see `invoke` and
+/// `receive`.
 pub(crate) fn arguments(len: usize) -> Vec<u8> {
     let mut bytes = vec![0; len];
     unsafe { smt::arguments(bytes.as_mut_ptr()) };
     bytes
 }
 
+/// Passes the call's encoded answer or error to the host.
 pub(crate) fn answer(bytes: &[u8]) {
     unsafe { smt::answer(bytes.as_ptr(), bytes.len()) }
 }
 
+/// Returns the value that the object's state has under `key`.
 pub fn read(key: &[u8]) -> Option<Vec<u8>> {
     receive(|to, room| unsafe { smt::read(key.as_ptr(), key.len(), to, room) })
 }
 
+/// Returns the key and value of the first entry whose key is greater than `after` and begins with
+/// `prefix`. `after` must begin with `prefix` too, because only the prefix's length is passed on.
 pub fn next(prefix: &[u8], after: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
     split(receive(|to, room| unsafe {
         smt::next(after.as_ptr(), after.len(), prefix.len(), to, room)
     })?)
 }
 
+/// Returns the key and value of the last entry whose key is less than `before` and begins with
+/// `prefix`. `before` must begin with `prefix` too.
 pub fn previous(prefix: &[u8], before: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
     split(receive(|to, room| unsafe {
         smt::previous(before.as_ptr(), before.len(), prefix.len(), to, room)
@@ -162,6 +177,7 @@ pub fn log(text: &str) {
     unsafe { smt::log(text.as_ptr(), text.len().min(LOG_BYTES_MAX)) }
 }
 
+/// Aborts the call, and reports `text` as the panic's message.
 pub fn panicked(text: &str) -> ! {
     unsafe { smt::panicked(text.as_ptr(), text.len().min(LOG_BYTES_MAX)) }
 }
@@ -186,6 +202,8 @@ pub fn send(object: &Address, method: u32, bytes: &[u8]) {
     unsafe { smt::send(object, method, bytes.as_ptr(), bytes.len()) }
 }
 
+/// Names the method that will handle the reply to the payment or message that was just sent.
+/// `bytes` holds additional arguments for that method.
 pub fn then(method: u32, bytes: &[u8]) {
     unsafe { smt::then(method, bytes.as_ptr(), bytes.len()) }
 }
@@ -206,10 +224,14 @@ pub fn amount() -> u64 {
     unsafe { smt::amount() }
 }
 
+/// Calls another object. Returns the byte 0 followed by the answer, or the byte 1 followed by the
+/// error.
 pub fn invoke(object: &Address, method: u32, bytes: &[u8]) -> Vec<u8> {
     arguments(unsafe { smt::invoke(object, method, bytes.as_ptr(), bytes.len()) })
 }
 
+/// Schedules a call for `time`, and returns a number for `cancel`. `every` is the period in
+/// milliseconds, or 0 to run the call once.
 pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
     unsafe { smt::schedule(time, every, method, bytes.as_ptr(), bytes.len()) }
 }
@@ -228,6 +250,7 @@ pub fn sha256(bytes: &[u8]) -> [u8; 32] {
     hash
 }
 
+/// Defines wrappers for the imports that check whether a signature is valid.
 macro_rules! of_signature {
     ($($name:ident)+) => { $(
         pub fn $name(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
@@ -239,12 +262,14 @@ macro_rules! of_signature {
 
 of_signature!(ed25519_verify p256_verify);
 
+/// Returns the Poseidon hash of 1 to 12 big-endian field elements.
 pub fn poseidon(inputs: &[[u8; 32]]) -> [u8; 32] {
     let mut hash = [0; 32];
     unsafe { smt::poseidon(inputs.as_ptr(), inputs.len(), &mut hash) };
     hash
 }
 
+/// Returns whether a Groth16 proof is valid for this verifying key and these public inputs.
 pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[[u8; 32]]) -> bool {
     unsafe {
         smt::groth16_verify(
@@ -258,6 +283,7 @@ pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[[u8; 32]]) -> bool {
     }
 }
 
+/// Runs `act` on the variables that the SDK keeps for the duration of one call.
 pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
     // A static needs no reset, because each call begins with fresh memory.
     thread_local!(static SCRATCH: RefCell<Scratch> = const { RefCell::new(Scratch::NEW) });

@@ -1,5 +1,6 @@
-//! The host functions for proofs in a unit test. They also work outside a call, so that a test can
-//! prepare its data.
+//! Stand-ins for the node's Poseidon hash and Groth16 verifier, used when a program runs natively
+//! in a unit test. They apply the node's limits and fuel prices. They also work outside a call of
+//! an object, so that a test can prepare its data.
 
 #[cfg(feature = "zk")]
 mod permutation;
@@ -8,7 +9,7 @@ use super::limits::*;
 use super::machine::{fail, is_running, with};
 use crate::zk::elements::{Element, is_element};
 
-/// The Poseidon hash.
+/// Returns the Poseidon hash of 1 to 12 field elements. Aborts the call on any other input.
 pub fn poseidon(inputs: &[Element]) -> Element {
     if !(1..=POSEIDON_INPUTS_MAX).contains(&inputs.len()) {
         fail(
@@ -16,11 +17,13 @@ pub fn poseidon(inputs: &[Element]) -> Element {
             &format!("Poseidon takes 1 to {POSEIDON_INPUTS_MAX} inputs, not {}", inputs.len()),
         );
     }
-    admit(inputs, POSEIDON_FUEL * (inputs.len() as u64 + 1), 32);
+    charge_and_check(inputs, POSEIDON_FUEL * (inputs.len() as u64 + 1), 32);
     arithmetic::poseidon(inputs)
 }
 
-/// Whether the proof is valid.
+/// Returns whether the proof is valid for these public inputs. Aborts the call if the key or an
+/// input is invalid. The fuel depends on the inputs' set bits, because each costs the verifier one
+/// point addition.
 pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[Element]) -> bool {
     if [key, proof, inputs.as_flattened()].iter().any(|bytes| bytes.len() > ARGUMENT_BYTES_MAX) {
         fail(
@@ -29,7 +32,7 @@ pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[Element]) -> bool {
         );
     }
     let bits: u64 = inputs.as_flattened().iter().map(|byte| u64::from(byte.count_ones())).sum();
-    admit(
+    charge_and_check(
         inputs,
         PROOF_FUEL + INPUT_FUEL * inputs.len() as u64 + INPUT_BIT_FUEL * bits,
         key.len() + proof.len(),
@@ -37,16 +40,18 @@ pub fn groth16_verify(key: &[u8], proof: &[u8], inputs: &[Element]) -> bool {
     arithmetic::verify(key, proof, inputs).unwrap_or_else(|text| fail("bad_verifying_key", &text))
 }
 
-/// Charges fuel if a call is running, and checks that each input is below the modulus.
-fn admit(inputs: &[Element], price: u64, other_bytes: usize) {
+/// Checks that each input is below the field's modulus. If a call is running, first charges `price`
+/// and the fuel for copying the inputs and `other_bytes` more bytes.
+fn charge_and_check(inputs: &[Element], price: u64, other_bytes: usize) {
     if is_running() {
-        with(|machine| machine.pay(price, size_of_val(inputs) + other_bytes));
+        with(|machine| machine.charge(price, size_of_val(inputs) + other_bytes));
     }
     if let Some(index) = inputs.iter().position(|input| !is_element(input)) {
         fail("bad_element", &format!("input {index} is not below the modulus of BN254"));
     }
 }
 
+/// The computations themselves, on inputs that have already been checked.
 #[cfg(feature = "zk")]
 mod arithmetic {
     use ark_bn254::Fr;
@@ -73,6 +78,7 @@ mod arithmetic {
     }
 }
 
+/// Stubs that tell the developer to enable the feature `zk`.
 #[cfg(not(feature = "zk"))]
 mod arithmetic {
     const ADVICE: &str =

@@ -1,9 +1,10 @@
-//! What the SDK remembers during one call.
+//! The variables that the SDK keeps for the duration of one call of an object.
 
-/// SipHash-2-4.
+/// SipHash-2-4, from which the SDK draws random numbers.
 #[expect(deprecated, reason = "its successor takes no key, and may change its algorithm")]
 pub(crate) type Generator = core::hash::SipHasher;
 
+/// The variables of one call. Each call starts with `Scratch::NEW`.
 pub(crate) struct Scratch {
     pub(crate) is_getter: bool,
     /// The number of payments and messages that the call has sent.

@@ -1,4 +1,5 @@
-//! The in-memory shard that holds the objects of a unit test.
+//! The in-memory shard that holds the objects of a program's unit test. This file has only the
+//! data. `machine.rs` runs calls on it, and tests use it through `test::Local`.
 
 use std::collections::BTreeMap;
 
@@ -6,26 +7,34 @@ use crate::call::Result;
 use crate::data::Address;
 use crate::description::Method;
 
+/// All objects and programs of one test, with its clock and settings.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Shard {
     pub(crate) objects: BTreeMap<Address, Instance>,
     /// The published programs.
     pub(crate) programs: Vec<Program>,
+    /// The test's clock, in milliseconds since 1970.
     pub(crate) time: u64,
+    /// The ordinal of the latest operation.
     pub(crate) ordinal: u64,
+    /// The seed from which the random numbers of all calls are derived.
     pub(crate) seed: u64,
+    /// The fee for each payment.
     pub(crate) fee: u64,
 }
 
+/// A program that is compiled into the test as native code.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Program {
     pub(crate) hash: [u8; 32],
     pub(crate) methods: &'static [Method],
+    /// The function that runs a method, given its id and encoded arguments.
     pub(crate) handle: fn(u32, &[u8]) -> Result<Vec<u8>>,
 }
 
 impl Program {
-    /// Whether operations and other objects may call this method.
+    /// Returns whether operations and other objects are allowed to call this method. The id 0 is
+    /// reserved for the method that migrates the state in an upgrade.
     pub(crate) fn offers(&self, id: u32) -> bool {
         id != 0
             && self
@@ -38,12 +47,14 @@ impl Program {
         self.methods.iter().find(|method| method.id == id)
     }
 
-    /// Returns the id of the program's only method of this kind, which is `init` or `receiver`.
-    pub(crate) fn only(&self, kind: &str) -> Option<u32> {
+    /// Returns the id of the program's only method of this kind, which is `init` (the constructor)
+    /// or `receiver` (the handler of incoming payments).
+    pub(crate) fn method_of_kind(&self, kind: &str) -> Option<u32> {
         self.methods.iter().find(|method| method.kind == kind).map(|method| method.id)
     }
 }
 
+/// One shared object.
 #[derive(Debug, Clone)]
 pub(crate) struct Instance {
     pub(crate) program: Program,
@@ -52,7 +63,9 @@ pub(crate) struct Instance {
     /// The scheduled calls, by number.
     pub(crate) scheduled: BTreeMap<u64, Scheduled>,
     pub(crate) counters: Counters,
+    /// The name and encoded value of each event that the object has emitted.
     pub(crate) events: Vec<(String, Vec<u8>)>,
+    /// The payee and amount of each payment that the object has made.
     pub(crate) paid: Vec<(Address, u64)>,
     /// The object's messages whose replies have not been processed yet, by number.
     pub(crate) pending: BTreeMap<u64, Message>,
@@ -79,14 +92,16 @@ impl Instance {
     }
 }
 
+/// The scalar fields of an object that a call can change. A rollback restores them together.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Counters {
     pub(crate) balance: u64,
-    /// The number of the newest scheduled call or message.
+    /// The number that was assigned to the newest scheduled call or message.
     pub(crate) calls: u64,
     pub(crate) is_destroyed: bool,
 }
 
+/// A call of one of its own methods that an object has scheduled for `time`.
 #[derive(Debug, Clone)]
 pub(crate) struct Scheduled {
     pub(crate) time: u64,
@@ -98,6 +113,8 @@ pub(crate) struct Scheduled {
     pub(crate) failures: u32,
 }
 
+/// A payment or an asynchronous call that an object has sent. Its outcome returns to the sender as
+/// a *reply*.
 #[derive(Debug, Clone)]
 pub(crate) struct Message {
     pub(crate) to: Address,
@@ -105,18 +122,23 @@ pub(crate) struct Message {
     pub(crate) content: Content,
     /// The gas that the sender has declared, if any.
     pub(crate) gas: Option<u64>,
-    /// The method that takes the reply, and its further arguments.
+    /// The id of the sender's method that handles the reply, and that method's additional
+    /// arguments.
     pub(crate) then: Option<(u32, Vec<u8>)>,
     /// The outcome, once it is known.
     pub(crate) reply: Option<Result<Vec<u8>>>,
-    /// The ordinal of the operation that sent the message or its reply. It is `None` if the
-    /// `#[reply]` method that handles the reply has failed.
+    /// The position in the order of delivery: the ordinal of the operation that sent the message
+    /// or, once there is a reply, the reply. It is `None` if the method that handles the reply has
+    /// failed, which suspends delivery until the test retries it.
     pub(crate) turn: Option<u64>,
 }
 
+/// What a message carries besides money.
 #[derive(Debug, Clone)]
 pub(crate) enum Content {
+    /// The memo of a plain payment.
     Memo(String),
+    /// The id of the method to call, and its encoded arguments.
     Call(u32, Vec<u8>),
 }
 

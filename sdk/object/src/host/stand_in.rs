@@ -1,10 +1,18 @@
-//! The host functions in a unit test. They mirror the network's, but work on a shard in memory.
+//! Stand-ins for the host functions, which are the node's interface for programs. A program calls
+//! the stand-ins when it runs natively in a unit test. They apply the network's rules and fuel
+//! prices, but work on a shard in memory, which a `Machine` holds while a call runs.
+//!
+//! - An *entry* is a key-value pair of an object's state.
+//! - A *query* is a client's call of a getter.
+//! - A *message* is a call of another object that runs later. Its outcome returns as a *reply*, and
+//!   the sender stores the message as *pending* until it has processed the reply.
+//! - A *refusal* is the error of a call, with a kind and a text.
 
 use std::collections::btree_map::Range;
 use std::ops::Bound::{self, Excluded, Unbounded};
 
 use super::limits::*;
-use super::machine::{self, Failure, Machine, bound, digest, end, with};
+use super::machine::{self, Failure, Machine, abort, check_length, digest, with};
 use super::scratch::Scratch;
 use super::shard::{Content, Instance, Message, Scheduled};
 use crate::call::{Refusal, Result};
@@ -12,120 +20,128 @@ use crate::data::{Address, Data};
 use crate::ensure;
 use crate::reach::CALL_MARK;
 
+/// The registry's address in a test. No object is stored there: `call` simulates its methods.
 pub(crate) const REGISTRY: Address = Address(*b"the registry of a test's objects");
 
-fn paying<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T) -> T {
+/// Charges `price` and the fuel for copying `bytes` bytes, and then runs `act`.
+fn with_charge<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T) -> T {
     with(|machine| {
-        machine.pay(price, bytes);
+        machine.charge(price, bytes);
         act(machine)
     })
 }
 
-fn storing<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T) -> T {
-    paying(price + STORED_BYTE_FUEL * bytes as u64, 0, act)
+/// Charges `price` and the fuel for storing `bytes` bytes, and then runs `act`.
+fn with_storage_charge<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T) -> T {
+    with_charge(price + STORED_BYTE_FUEL * bytes as u64, 0, act)
 }
 
-/// The caller's address. Aborts a query that has no login.
+/// Returns the caller's address. Aborts a query that has no login.
 pub fn caller() -> [u8; 32] {
-    let caller = paying(HOST_FUEL, 32, |machine| machine.frame().caller);
+    let caller = with_charge(HOST_FUEL, 32, |machine| machine.frame().caller);
     caller
         .unwrap_or_else(|| {
-            end("login_required", "this getter asks who calls it: use `Local::get_as`")
+            abort("login_required", "this getter asks who calls it: use `Local::get_as`")
         })
         .0
 }
 
-/// The address of the object's owner.
+/// Returns the address of the object's owner.
 pub fn owner() -> [u8; 32] {
-    paying(HOST_FUEL, 32, |machine| machine.object().owner.0)
+    with_charge(HOST_FUEL, 32, |machine| machine.object().owner.0)
 }
 
-/// The object's address.
+/// Returns the object's address.
 pub fn object() -> [u8; 32] {
-    paying(HOST_FUEL, 32, |machine| machine.frame().object.0)
+    with_charge(HOST_FUEL, 32, |machine| machine.frame().object.0)
 }
 
-/// The call's seed, which is all zeros in a query.
+/// Returns the call's seed, which is all zeros in a query.
 pub fn seed() -> [u8; 32] {
-    paying(HOST_FUEL, 32, |machine| machine.frame().seed)
+    with_charge(HOST_FUEL, 32, |machine| machine.frame().seed)
 }
 
-/// The hash of the running program.
+/// Returns the hash of the running program.
 pub fn program() -> [u8; 32] {
-    paying(HOST_FUEL, 32, |machine| machine.object().program.hash)
+    with_charge(HOST_FUEL, 32, |machine| machine.object().program.hash)
 }
 
-/// The address of the shard's registry.
+/// Returns the address of the shard's registry.
 pub fn registry() -> [u8; 32] {
-    paying(HOST_FUEL, 32, |_| REGISTRY.0)
+    with_charge(HOST_FUEL, 32, |_| REGISTRY.0)
 }
 
-/// The current time, in milliseconds since 1970.
+/// Returns the current time, in milliseconds since 1970.
 pub fn time() -> u64 {
-    paying(HOST_FUEL, 0, |machine| machine.shard.time)
+    with_charge(HOST_FUEL, 0, |machine| machine.shard.time)
 }
 
-/// The call's deadline. It equals the current time, because the calls of a unit test cannot be
-/// delayed.
+/// Returns the call's deadline. It equals the current time, because the calls of a unit test cannot
+/// be delayed.
 pub fn deadline() -> u64 {
     time()
 }
 
-/// The number of the operation.
+/// Returns the ordinal of the operation.
 pub fn ordinal() -> u64 {
-    paying(HOST_FUEL, 0, |machine| machine.shard.ordinal)
+    with_charge(HOST_FUEL, 0, |machine| machine.shard.ordinal)
 }
 
-/// The value under this key.
+/// Returns the value under this key.
 pub fn read(key: &[u8]) -> Option<Vec<u8>> {
-    paying(READ_FUEL + KEY_FUEL, key.len(), |machine| {
+    with_charge(READ_FUEL + KEY_FUEL, key.len(), |machine| {
         machine
             .object()
             .state
             .get(key)
             .cloned()
-            .inspect(|value| machine.pay(decoding(value), 2 * value.len()))
+            .inspect(|value| machine.charge(decoding_fuel(value), 2 * value.len()))
     })
 }
 
-/// The first entry whose key is greater than `after` and begins with `prefix`. `after` must also
-/// begin with `prefix`.
+/// Returns the first entry whose key is greater than `after` and begins with `prefix`. `after` must
+/// also begin with `prefix`.
 pub fn next(prefix: &[u8], after: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
-    step(prefix, (Excluded(after), Unbounded), |mut entries| entries.next())
+    find_entry(prefix, (Excluded(after), Unbounded), |mut entries| entries.next())
 }
 
-/// The last entry whose key is less than `before` and begins with `prefix`. `before` must also
-/// begin with `prefix`.
+/// Returns the last entry whose key is less than `before` and begins with `prefix`. `before` must
+/// also begin with `prefix`.
 pub fn previous(prefix: &[u8], before: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
-    step(prefix, (Unbounded, Excluded(before)), |mut entries| entries.next_back())
+    find_entry(prefix, (Unbounded, Excluded(before)), |mut entries| entries.next_back())
 }
 
-fn step(
+/// Returns the key and value of the entry that `pick` selects within `bounds`, if the key begins
+/// with `prefix`. Charges fuel for the read.
+fn find_entry(
     prefix: &[u8],
     bounds: (Bound<&[u8]>, Bound<&[u8]>),
     pick: impl FnOnce(Range<'_, Vec<u8>, Vec<u8>>) -> Option<(&Vec<u8>, &Vec<u8>)>,
 ) -> Option<(Vec<u8>, Vec<u8>)> {
-    paying(READ_FUEL + KEY_FUEL, 0, |machine| {
+    with_charge(READ_FUEL + KEY_FUEL, 0, |machine| {
         let found = pick(machine.object().state.range::<[u8], _>(bounds))
             .filter(|(key, _)| key.starts_with(prefix));
         let found = found.map(|(key, value)| (key.clone(), value.clone()));
-        found.inspect(|(key, value)| machine.pay(decoding(value), 2 * (key.len() + value.len())))
+        found.inspect(|(key, value)| {
+            machine.charge(decoding_fuel(value), 2 * (key.len() + value.len()))
+        })
     })
 }
 
-/// Adds or replaces an entry. Ends the call in a getter.
+/// Adds or replaces an entry. Aborts the call in a query.
 pub fn write(key: &[u8], value: &[u8]) {
     set(key, Some(value));
 }
 
-/// Removes an entry, if there is one. Ends the call in a getter.
+/// Removes an entry, if there is one. Aborts the call in a query.
 pub fn remove(key: &[u8]) {
     set(key, None);
 }
 
+/// Writes an entry, or removes it if `value` is `None`, and charges fuel for the write.
 fn set(key: &[u8], value: Option<&[u8]>) {
     let bytes = value.unwrap_or_default();
-    storing(WRITE_FUEL + encoding(bytes), key.len() + bytes.len(), |machine| {
+    with_storage_charge(WRITE_FUEL + encoding_fuel(bytes), key.len() + bytes.len(), |machine| {
         machine.changed.insert(key.to_vec());
         machine.set(|object| &mut object.state, key.to_vec(), value.map(<[u8]>::to_vec));
     });
@@ -133,10 +149,10 @@ fn set(key: &[u8], value: Option<&[u8]>) {
 
 /// Sends an event to the clients that watch the object. The events of a query are discarded.
 pub fn emit(name: &str, event: &[u8]) {
-    bound("the name of an event", name.len(), 256);
-    storing(WRITE_FUEL + encoding(event), name.len() + event.len(), |machine| {
+    check_length("the name of an event", name.len(), 256);
+    with_storage_charge(WRITE_FUEL + encoding_fuel(event), name.len() + event.len(), |machine| {
         machine.event_bytes += name.len() + event.len();
-        bound("the events of a call", machine.event_bytes, EVENT_BYTES_MAX);
+        check_length("the events of a call", machine.event_bytes, EVENT_BYTES_MAX);
         if !machine.is_query {
             machine.push(|object| &mut object.events, (name.to_owned(), event.to_vec()));
         }
@@ -149,42 +165,46 @@ pub fn log(text: &str) {
     charge(HOST_FUEL + BYTE_FUEL * text.len() as u64);
 }
 
-/// The fuel that is left.
+/// Returns the fuel that is left.
 pub fn fuel() -> u64 {
-    paying(HOST_FUEL, 0, |machine| machine.fuel)
+    with_charge(HOST_FUEL, 0, |machine| machine.fuel)
 }
 
-/// The object's balance.
+/// Returns the object's balance.
 pub fn balance() -> u64 {
-    paying(READ_FUEL, 0, |machine| machine.object().counters.balance)
+    with_charge(READ_FUEL, 0, |machine| machine.object().counters.balance)
 }
 
-/// The fee of a payment.
+/// Returns the fee of a payment.
 pub fn fee() -> u64 {
-    paying(HOST_FUEL, 0, |machine| machine.shard.fee)
+    with_charge(HOST_FUEL, 0, |machine| machine.shard.fee)
 }
 
-/// The gas that is left to pay for the object's calls.
+/// Returns the gas that is left to pay for the object's calls.
 pub fn gas() -> u64 {
-    paying(READ_FUEL, 0, |machine| machine.object().gas)
+    with_charge(READ_FUEL, 0, |machine| machine.object().gas)
 }
 
 /// Adds a member whose calls the object pays for, or removes one.
 pub fn sponsor(member: &Address, is_member: bool) {
-    storing(WRITE_FUEL, member.0.len(), |machine| {
+    with_storage_charge(WRITE_FUEL, member.0.len(), |machine| {
         machine.set(|object| &mut object.members, *member, is_member.then_some(()));
     });
 }
 
-/// The money that has come with the call.
+/// Returns the money that has come with the call.
 pub fn amount() -> u64 {
-    paying(HOST_FUEL, 0, |machine| machine.frame().amount)
+    with_charge(HOST_FUEL, 0, |machine| machine.frame().amount)
 }
 
-/// Pays `amount` to `payee`. The memo may encode a method call. Aborts the running call if the
-/// payment is invalid or the balance is too low.
+/// Pays `amount` to `payee`. Aborts the running call if the payment is invalid or the balance does
+/// not cover the amount and the fee.
+///
+/// A memo that begins with `CALL_MARK` encodes a method call: the method's id follows in 4 bytes,
+/// and then the arguments. A payment of 0 costs no fee and is not delivered, but `then` can still
+/// follow it.
 pub fn pay(payee: &Address, amount: u64, memo: &[u8]) {
-    storing(SEND_FUEL, memo.len(), |machine| {
+    with_storage_charge(SEND_FUEL, memo.len(), |machine| {
         let (balance, fee) = (machine.counters().balance, machine.shard.fee);
         let (content, max) =
             match memo.strip_prefix(&[CALL_MARK]).and_then(<[u8]>::split_first_chunk) {
@@ -194,16 +214,16 @@ pub fn pay(payee: &Address, amount: u64, memo: &[u8]) {
                 None => (Content::Memo(String::from_utf8_lossy(memo).into_owned()), 64),
             };
         if amount == 0 {
-            return post(machine, *payee, 0, content, false);
+            return record_sent(machine, *payee, 0, content, false);
         }
         if memo.len() > max || *payee == machine.frame().object {
-            end(
+            abort(
                 "bad_payment",
                 "a memo has at most 64 bytes and a call 1 KiB, and an object cannot pay itself",
             );
         }
         let Some(rest) = amount.checked_add(fee).and_then(|cost| balance.checked_sub(cost)) else {
-            end(
+            abort(
                 "insufficient_funds",
                 format!("the object has {balance} and cannot pay {amount} and the fee of {fee}"),
             );
@@ -213,33 +233,39 @@ pub fn pay(payee: &Address, amount: u64, memo: &[u8]) {
         let is_object =
             *payee == Address::of_object(payee.0) || machine.shard.objects.contains_key(payee);
         let is_object = is_object || *payee == REGISTRY;
-        post(machine, *payee, amount, content, is_object);
+        record_sent(machine, *payee, amount, content, is_object);
     });
 }
 
-/// Sends a message.
+/// Sends a message without money, which calls `method` of `object` with the arguments in `bytes`.
 pub fn send(object: &Address, method: u32, bytes: &[u8]) {
-    bound("a message", bytes.len(), SENT_BYTES_MAX);
-    storing(SEND_FUEL + encoding(bytes), bytes.len(), |machine| {
-        post(machine, *object, 0, Content::Call(method, bytes.to_vec()), true);
+    check_length("a message", bytes.len(), SENT_BYTES_MAX);
+    with_storage_charge(SEND_FUEL + encoding_fuel(bytes), bytes.len(), |machine| {
+        record_sent(machine, *object, 0, Content::Call(method, bytes.to_vec()), true);
     });
 }
 
 /// Records a payment or message as the latest one that the call has sent.
 ///
-/// If it calls a program, it is also stored as *pending*, which means that it awaits a reply. A
-/// payment to a key needs no reply, because it always succeeds. It becomes pending only if `then`
-/// later names a method that should receive the outcome.
-fn post(machine: &mut Machine, to: Address, amount: u64, content: Content, calls_program: bool) {
+/// If `calls_program` is true, the message is also stored as pending. A payment to a key needs no
+/// reply, because it always succeeds. It becomes pending only if `then` later names a method that
+/// should receive the outcome.
+fn record_sent(
+    machine: &mut Machine,
+    to: Address,
+    amount: u64,
+    content: Content,
+    calls_program: bool,
+) {
     let (reply, turn) = ((!calls_program).then(|| Ok(().to_bytes())), Some(machine.shard.ordinal));
     let message = Message { to, amount, content, gas: None, then: None, reply, turn };
-    let number = calls_program.then(|| keep(machine, None, message.clone()));
+    let number = calls_program.then(|| store_pending(machine, None, message.clone()));
     machine.frame().latest = Some((number, message));
 }
 
 /// Stores a pending message under `number`, or under a new number if that is `None`. Returns the
 /// number.
-fn keep(machine: &mut Machine, number: Option<u64>, message: Message) -> u64 {
+fn store_pending(machine: &mut Machine, number: Option<u64>, message: Message) -> u64 {
     let number = number.unwrap_or_else(|| {
         machine.counters().calls += 1;
         machine.object().counters.calls
@@ -250,9 +276,9 @@ fn keep(machine: &mut Machine, number: Option<u64>, message: Message) -> u64 {
 
 /// Sets the gas for the message that the call has just sent. That message must carry no money.
 pub fn declare_gas(gas: u64) {
-    paying(READ_FUEL, 0, |machine| {
+    with_charge(READ_FUEL, 0, |machine| {
         if !DECLARED_GAS.contains(&gas) {
-            end(
+            abort(
                 "bad_gas",
                 format!("a message has {} to {} gas", DECLARED_GAS.start(), DECLARED_GAS.end()),
             );
@@ -260,21 +286,22 @@ pub fn declare_gas(gas: u64) {
         let Some((number @ Some(_), message @ Message { amount: 0, gas: None, .. })) =
             &mut machine.frame().latest
         else {
-            end("bad_gas", "gas can be declared once, right after a message without money");
+            abort("bad_gas", "gas can be declared once, right after a message without money");
         };
         message.gas = Some(gas);
         let (number, message) = (*number, message.clone());
-        keep(machine, number, message);
+        store_pending(machine, number, message);
     });
 }
 
-/// Names the method that takes the reply to the call's latest payment or message.
+/// Names the method that will handle the reply to the call's latest payment or message. `bytes`
+/// holds additional arguments for that method.
 pub fn then(method: u32, bytes: &[u8]) {
-    storing(WRITE_FUEL + encoding(bytes), bytes.len(), |machine| {
+    with_storage_charge(WRITE_FUEL + encoding_fuel(bytes), bytes.len(), |machine| {
         if bytes.len() > SENT_BYTES_MAX
             || machine.object().program.method(method).is_none_or(|found| found.kind != "reply")
         {
-            end(
+            abort(
                 "bad_then",
                 format!("`then` needs a method `#[reply({method})]`, and takes at most 1 KiB"),
             );
@@ -283,18 +310,18 @@ pub fn then(method: u32, bytes: &[u8]) {
             .frame()
             .latest
             .take()
-            .unwrap_or_else(|| end("bad_then", "`then` must follow a payment or message"));
-        keep(machine, number, Message { then: Some((method, bytes.to_vec())), ..message });
+            .unwrap_or_else(|| abort("bad_then", "`then` must follow a payment or message"));
+        store_pending(machine, number, Message { then: Some((method, bytes.to_vec())), ..message });
     });
 }
 
 /// Calls another object. Returns the byte 0 followed by the answer, or the byte 1 followed by the
 /// refusal.
 pub fn invoke(object: &Address, method: u32, bytes: &[u8]) -> Vec<u8> {
-    bound("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
+    check_length("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
     with(|machine| {
-        machine.pay(
-            READ_FUEL + CHANGE_FUEL * machine.changed.len() as u64 + encoding(bytes),
+        machine.charge(
+            READ_FUEL + CHANGE_FUEL * machine.changed.len() as u64 + encoding_fuel(bytes),
             bytes.len(),
         )
     });
@@ -302,15 +329,17 @@ pub fn invoke(object: &Address, method: u32, bytes: &[u8]) -> Vec<u8> {
         Ok(answer) => [vec![0], answer].concat(),
         Err(Refusal { kind, text }) => [vec![1], (kind, text).to_bytes()].concat(),
     };
-    paying(HOST_FUEL + decoding(&result), result.len(), |_| result)
+    with_charge(HOST_FUEL + decoding_fuel(&result), result.len(), |_| result)
 }
 
+/// Runs the nested call for `invoke`, after checking that it is not reentrant or too deep, and that
+/// the method exists. Simulates the registry's methods `storage` (id 17) and `create` (id 3).
 fn call(object: Address, method: u32, bytes: &[u8]) -> Result<Vec<u8>> {
     let caller = with(|machine| {
         let is_new = machine.frames.iter().all(|frame| frame.object != object);
         ensure!(is_new, "reentrant", "an object occurs only once in a chain of calls");
         if machine.frames.len() >= CHAIN_MAX {
-            end("too_deep", format!("a chain of calls has at most {CHAIN_MAX} objects"));
+            abort("too_deep", format!("a chain of calls has at most {CHAIN_MAX} objects"));
         }
         let is_offered =
             machine.shard.objects.get(&object).is_none_or(|found| found.program.offers(method));
@@ -336,9 +365,12 @@ fn call(object: Address, method: u32, bytes: &[u8]) -> Result<Vec<u8>> {
     machine::enter(object, Some(caller), || machine::handle(method, bytes)).map_err(seen_by_caller)
 }
 
+/// Simulates the registry's `create`. `bytes` encodes the program's hash and the arguments for its
+/// constructor, `init`. Returns the encoded address of the new object, which has the same owner as
+/// the calling object.
 fn create(caller: Address, bytes: &[u8]) -> Result<Vec<u8>> {
     let (hash, arguments): ([u8; 32], Vec<u8>) = Data::from_bytes(bytes)?;
-    let (address, new) = paying(CREATE_FUEL, 0, |machine| {
+    let (address, new) = with_charge(CREATE_FUEL, 0, |machine| {
         ensure!(
             machine.frames.iter().all(|frame| !frame.is_init),
             "not_allowed",
@@ -360,7 +392,7 @@ fn create(caller: Address, bytes: &[u8]) -> Result<Vec<u8>> {
 fn seen_by_caller(failure: Failure) -> Refusal {
     let refusal = Refusal::from(failure);
     match refusal.kind.as_str() {
-        "out_of_fuel" | "too_deep" => end(&refusal.kind, refusal.text),
+        "out_of_fuel" | "too_deep" => abort(&refusal.kind, refusal.text),
         "panicked" | "invalid_arguments" => {
             Refusal::new("call_failed", format!("in the other object: {}", refusal.text))
         }
@@ -371,14 +403,14 @@ fn seen_by_caller(failure: Failure) -> Refusal {
 /// Schedules a call, and returns its number. `every` is the period in milliseconds, or 0 to run the
 /// call once.
 pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
-    bound("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
-    storing(SEND_FUEL + encoding(bytes), bytes.len(), |machine| {
+    check_length("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
+    with_storage_charge(SEND_FUEL + encoding_fuel(bytes), bytes.len(), |machine| {
         machine.counters().calls += 1;
         if !machine.object().program.offers(method) {
-            end("bad_schedule", format!("the program has no mutator {method} to schedule"));
+            abort("bad_schedule", format!("the program has no mutator {method} to schedule"));
         }
         if machine.object().scheduled.len() >= SCHEDULED_MAX {
-            end(
+            abort(
                 "too_many_calls",
                 format!("at most {SCHEDULED_MAX} scheduled calls wait at an object"),
             );
@@ -392,19 +424,22 @@ pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
 
 /// Cancels a scheduled call.
 pub fn cancel(number: u64) {
-    paying(2 * WRITE_FUEL, 0, |machine| machine.set(|object| &mut object.scheduled, number, None));
+    with_charge(2 * WRITE_FUEL, 0, |machine| {
+        machine.set(|object| &mut object.scheduled, number, None)
+    });
 }
 
 /// Removes the object once the call has succeeded.
 pub fn destroy() {
-    storing(SEND_FUEL, 0, |machine| {
+    with_storage_charge(SEND_FUEL, 0, |machine| {
         if machine.frame().is_init {
-            end("not_allowed", "`init` cannot destroy its object: return an error instead");
+            abort("not_allowed", "`init` cannot destroy its object: return an error instead");
         }
         machine.counters().is_destroyed = true;
     });
 }
 
+/// Runs `act` on the variables that the SDK keeps for the running call.
 pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
     with(|machine| act(&mut machine.frame().scratch))
 }
@@ -412,6 +447,6 @@ pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
 /// Charges `fuel`, if a call is running.
 pub(crate) fn charge(fuel: u64) {
     if machine::nest(0).is_some() {
-        paying(fuel, 0, |_| ());
+        with_charge(fuel, 0, |_| ());
     }
 }

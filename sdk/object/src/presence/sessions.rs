@@ -1,7 +1,9 @@
-//! A user's presence sessions, and the state entries that are derived from them.
+//! Stores the sessions of users in an object's key-value state, for the `Presence` field that
+//! tracks who is online.
 //!
-//! A *session* is one connection of a user, with a lease that the client renews. The *sweep* is the
-//! scheduled call that expires leases and forgets absent users.
+//! A *session* is one connection of a user, with a lease that the client renews. A user with an
+//! open session is *present*. When the last session ends, a call of the program's `#[left]` method
+//! is scheduled. The *sweep* is the scheduled call that expires leases and forgets absent users.
 
 use crate::data::Address;
 use crate::host;
@@ -14,9 +16,9 @@ pub(super) const LEASE_MS: u64 = 60_000;
 /// client has signed have expired.
 const MEMORY_MS: u64 = 120_000;
 
-/// The maximum number of open sessions of a user. `ENDED_MAX` limits the ended ones that are
-/// remembered.
+/// The maximum number of open sessions of a user.
 const OPEN_MAX: usize = 8;
+/// The maximum number of ended sessions that are remembered for a user.
 const ENDED_MAX: usize = 16;
 
 /// The storage that is reserved for each present user, in bytes. When the user leaves, the object
@@ -30,13 +32,17 @@ const SESSIONS: u8 = b's';
 const RESERVE: u8 = b'r';
 const DUE: u8 = b'd';
 
+/// An open session.
 #[derive(crate::Data)]
 struct Session {
     id: u64,
+    /// The end of the lease, in milliseconds since 1970.
     until: u64,
+    /// The encoded value that the session shows to other users, such as a status.
     value: Vec<u8>,
 }
 
+/// The stored record of one user.
 #[derive(crate::Data, Default)]
 pub(super) struct Sessions {
     /// The open sessions, in the order in which they last changed their values.
@@ -76,6 +82,8 @@ impl Sessions {
         self.open.push(Session { id, until, value });
     }
 
+    /// Closes a session whose client has left, and remembers its id so that it cannot be renewed.
+    /// Forgets the oldest such id if the list is full.
     pub(super) fn end(&mut self, id: u64) {
         self.open.retain(|open| open.id != id);
         if self.ended.len() == ENDED_MAX {
@@ -91,11 +99,12 @@ impl Sessions {
     }
 }
 
-/// The entries of the presence field with this name.
+/// Access to the state entries of the presence field with this name.
 #[derive(Clone, Copy)]
-pub(super) struct Roster(pub(super) &'static str);
+pub(super) struct SessionStore(pub(super) &'static str);
 
-impl Roster {
+impl SessionStore {
+    /// Returns the number of users who are present.
     pub(super) fn len(self) -> u32 {
         read(&key(self.0, &[])).unwrap_or(0)
     }
@@ -104,7 +113,9 @@ impl Roster {
         read(&self.key(SESSIONS, user)).unwrap_or_default()
     }
 
-    /// Stores a user's sessions, and updates the other entries to match.
+    /// Stores a user's sessions, and updates the entries that are derived from them: the number of
+    /// present users, the reserved storage, the user's visible value, and the time of the sweep's
+    /// next visit. `was_present` tells whether the user was present before the change.
     pub(super) fn store(self, user: &Address, mut sessions: Sessions, was_present: bool, now: u64) {
         let is_present = sessions.is_present();
         if is_present && !was_present {
@@ -142,10 +153,13 @@ impl Roster {
         ))
     }
 
+    /// Returns the key of the user's entry with the tag byte `kind`.
     pub(super) fn key(self, kind: u8, user: &Address) -> Vec<u8> {
         key(self.0, &[&[kind], &user.0[..]].concat())
     }
 
+    /// Returns the key that queues `user` for the sweep at the time `due`. The time is big-endian,
+    /// so these keys sort by time.
     fn due_key(self, due: u64, user: &Address) -> Vec<u8> {
         key(self.0, &[&[DUE], &due.to_be_bytes()[..], &user.0].concat())
     }

@@ -1,6 +1,9 @@
 //! The types that table methods accept in place of a key: references, `&str`, the leading parts of
 //! a tuple, and ranges of these.
 //!
+//! A key has two encodings here. It is first written as CBOR. `order::encode` then converts the
+//! CBOR into the *ordered encoding*, whose bytes sort like the keys and which tables store.
+//!
 //! The type parameter `How` exists only to keep the trait implementations from overlapping. The
 //! compiler infers it.
 
@@ -30,8 +33,8 @@ pub trait AsKey<K, How> {
 pub trait KeyPrefix<K, How> {
     /// The type of the parts that the prefix consists of.
     const PARTS: &'static Type;
-    /// Appends the encoded prefix. A key begins with these bytes if and only if it has these
-    /// leading parts.
+    /// Appends the prefix in the ordered encoding. A key begins with these bytes if and only if it
+    /// has these leading parts.
     fn write_prefix(&self, to: &mut Writer);
 }
 
@@ -42,7 +45,7 @@ pub trait KeyPrefix<K, How> {
             `prefix(a).range(1..5)`"
 )]
 pub trait KeyRange<K, How> {
-    /// Returns the lower and the upper bound as encoded prefixes.
+    /// Returns the lower and the upper bound as prefixes in the ordered encoding.
     fn ends(&self) -> [Bound<Vec<u8>>; 2];
 }
 
@@ -58,12 +61,14 @@ pub(super) fn buffer() -> Writer {
     Writer(Vec::with_capacity(96))
 }
 
+/// Returns the CBOR of `key`.
 pub(super) fn cbor_of<K, How>(key: &impl AsKey<K, How>) -> Vec<u8> {
     let mut cbor = buffer();
     key.write_key(&mut cbor);
     cbor.0
 }
 
+/// Returns `prefix` in the ordered encoding.
 pub(super) fn bytes_of<K, How>(prefix: &impl KeyPrefix<K, How>) -> Vec<u8> {
     let mut bytes = buffer();
     prefix.write_prefix(&mut bytes);
@@ -102,6 +107,10 @@ impl<T: Data, const LEN: usize> AsKey<Vec<T>, Borrowed> for &[T; LEN] {
 
 /// Implements `AsKey` for tuples with borrowed parts. There is one implementation for each position
 /// of the first borrowed part, so that exactly one applies to any tuple.
+///
+/// Each line of input begins with the tuple's length. For each part it then lists the type in the
+/// key, the type that the caller passes, the position and the `How` marker. The markers in brackets
+/// are generic.
 macro_rules! borrowing {
     ($($len:literal: $($part:ident $given:ident $place:tt $how:ident),+ [$($free:ident)*];)+) => { $(
         impl<$($part, $given: AsKey<$part, $how>,)+ $($free),*> AsKey<($($part,)+), ($($how,)+)> for ($($given,)+) {
@@ -132,6 +141,8 @@ impl<K: Data, How, Q: AsKey<K, How>> KeyPrefix<K, (Parts<0>, How)> for Q {
     }
 }
 
+/// Implements `KeyPrefix` for the leading parts of tuples. Each line of input has a tuple's parts,
+/// and then the length and type of each of its prefixes.
 macro_rules! leading {
     ($($key:tt: $($count:literal $parts:ty),+;)+) => { $($(leading!(@one $key $count $parts);)+)+ };
     (@one ($($part:ident)+) $count:literal $parts:ty) => {
@@ -152,8 +163,11 @@ leading! {
     (A B C D E F): 1 A, 2 (A, B), 3 (A, B, C), 4 (A, B, C, D), 5 (A, B, C, D, E);
 }
 
-/// Appends the encoding of a tuple that starts with these `count` parts, but omits the tuple's end
-/// marker.
+/// Appends the bytes with which the ordered encoding of a tuple begins, given the CBOR and the type
+/// `of` of its first `count` parts.
+///
+/// A tuple is encoded as `SEQUENCE`, its parts, and an end marker. A single part is not a tuple, so
+/// `SEQUENCE` has to be added. Several parts are a tuple, whose end marker has to be removed.
 fn write_parts(count: usize, of: &Type, cbor: &[u8], to: &mut Writer) {
     if count == 1 {
         to.put(&[SEQUENCE]);

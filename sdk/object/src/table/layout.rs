@@ -1,23 +1,25 @@
-//! How a table is laid out as key-value entries in the object's state. Keys use the
-//! order-preserving encoding of [`order`].
+//! Lays a table out as key-value *entries* in the object's state, for the collections `Table` and
+//! `Map`. As in a database, a table has rows with unique keys, and can have secondary indexes. Keys
+//! use the order-preserving encoding of [`order`].
 //!
 //! Each entry's key begins with the name of the table's field and the byte `00`. The parts in the
 //! left column follow, concatenated:
 //!
 //! | rest of the key | value |
 //! | --- | --- |
-//! | nothing | the number of rows and the highest automatic key, in CBOR |
+//! | nothing | the number of rows and the highest auto-incremented key, in CBOR |
 //! | the row's key, `00` | the row, in CBOR |
 //! | `ff`, the index's name, `00`, the indexed fields, the row's key, `00` | the row's key |
 //!
-//! The last line describes an index entry. Its key omits the row's key if the indexed fields alone
-//! identify the row.
+//! The last line describes an index entry. The entry's key omits the row's key if the indexed
+//! fields alone identify the row.
 //!
 //! The trailing `00` makes it possible to name a position between entries. An entry's key without
 //! that byte sorts just before the entry, and with `ff` in its place just after it. Ranges use
 //! these positions as their bounds, so a bound never equals an entry's key.
 //!
-//! Nothing here is generic over the row type, so a module contains this code only once.
+//! The types here are not generic over the row type, so a compiled program contains their code only
+//! once.
 
 use super::key::buffer;
 use super::order::{self, BEYOND, END};
@@ -26,7 +28,7 @@ use crate::cbor::{Reader, Writer};
 use crate::data::Data;
 use crate::description::{Index, Type};
 use crate::host;
-use crate::state::{self, KEY_BYTES_MAX, VALUE_BYTES_MAX, known};
+use crate::state::{self, KEY_BYTES_MAX, VALUE_BYTES_MAX, expect_decoded};
 
 /// The layout of one table, which is identified by the name of its field.
 #[derive(Clone, Copy, Debug)]
@@ -57,6 +59,7 @@ impl Layout {
         self.slot_with(|entry| order::encode(of, cbor, entry))
     }
 
+    /// Returns the slot of the row whose key `write_key` appends, in the order-preserving encoding.
     pub(super) fn slot_with(self, write_key: impl FnOnce(&mut Writer)) -> Slot {
         let mut entry = self.prefix(None);
         write_key(&mut entry);
@@ -64,22 +67,24 @@ impl Layout {
         Slot { table: self, entry: entry.0 }
     }
 
-    /// The number of rows, and the highest automatic key so far.
+    /// Returns the number of rows, and the highest auto-incremented key so far.
     pub(super) fn counters(self) -> (u32, u64) {
         state::read(&self.prefix(None).0).unwrap_or_default()
     }
 
+    /// Stores the pair that `counters` returns. Two zeros are the default, and so need no entry.
     pub(super) fn set_counters(self, counters: (u32, u64)) {
         let key = self.prefix(None).0;
         if counters == (0, 0) { host::remove(&key) } else { state::write(&key, &counters) }
     }
 
     /// Adjusts the number of rows by `change`.
-    pub(super) fn count(self, change: i32) {
+    pub(super) fn adjust_len(self, change: i32) {
         let (len, highest) = self.counters();
         self.set_counters((len.saturating_add_signed(change), highest));
     }
 
+    /// Fails with `too_long` if `entry`, the full key of an entry, exceeds the size limit.
     pub(super) fn check_length(self, entry: &[u8]) -> Result<()> {
         if entry.len() <= KEY_BYTES_MAX {
             Ok(())
@@ -88,6 +93,7 @@ impl Layout {
         }
     }
 
+    /// Fails with `too_long` if an encoded row exceeds the size limit.
     pub(super) fn check_row(self, row: &[u8]) -> Result<()> {
         if row.len() <= VALUE_BYTES_MAX {
             Ok(())
@@ -96,6 +102,7 @@ impl Layout {
         }
     }
 
+    /// Builds the error for an oversized key or row. `what` precedes the table's name in the text.
     #[inline(never)]
     fn too_long(self, what: &str, bytes: &[u8], max: usize) -> Refusal {
         Refusal::new(
@@ -104,6 +111,7 @@ impl Layout {
         )
     }
 
+    /// Builds the error for a violation of a unique index.
     #[inline(never)]
     fn duplicate(self, Index { name, fields, .. }: &Index) -> Refusal {
         let (table, fields) = (self.0, fields.join(", "));
@@ -115,7 +123,7 @@ impl Layout {
 }
 
 impl Slot {
-    /// The row's key, in the encoding of [`order`].
+    /// Returns the row's key, in the encoding of [`order`].
     pub(super) fn key(&self) -> &[u8] {
         &self.entry[self.table.0.len() + 1..self.entry.len() - 1]
     }
@@ -127,17 +135,18 @@ impl Slot {
     }
 
     pub(super) fn get<T: Data>(&self) -> Option<T> {
-        self.read().map(|bytes| known(T::from_bytes(&bytes)))
+        self.read().map(|bytes| expect_decoded(T::from_bytes(&bytes)))
     }
 
     /// Removes a row that exists.
     pub(super) fn remove(&self) {
         host::remove(&self.entry);
-        self.table.count(-1);
+        self.table.adjust_len(-1);
     }
 
-    /// Updates the row's entries in the indexes whose fields have changed. On failure, nothing is
-    /// changed.
+    /// Updates the row's entries in the indexes whose fields have changed. Fails if a new entry's
+    /// key is too long or violates a unique index. All checks precede the first write, so a failure
+    /// changes nothing.
     ///
     /// `old` and `new` hold the CBOR of the indexed fields, with one item for each index. An empty
     /// or missing item means that the row is not in that index.
@@ -151,8 +160,10 @@ impl Slot {
         for (place, index) in
             indexes.iter().enumerate().filter(|(place, _)| old.get(*place) != new.get(*place))
         {
-            let (from, to) =
-                (self.entry_in(index, old.get(place)), self.entry_in(index, new.get(place)));
+            let (from, to) = (
+                self.index_entry_key(index, old.get(place)),
+                self.index_entry_key(index, new.get(place)),
+            );
             if let Some(to) = &to {
                 if to.len() > KEY_BYTES_MAX {
                     return Err(self.table.too_long(
@@ -179,7 +190,10 @@ impl Slot {
         Ok(())
     }
 
-    fn entry_in(&self, index: &Index, fields: Option<&Vec<u8>>) -> Option<Vec<u8>> {
+    /// Returns the key of this row's entry in `index`, given the CBOR of the indexed fields.
+    /// Returns `None` if `fields` is missing or empty, which means that the row is not in the
+    /// index.
+    fn index_entry_key(&self, index: &Index, fields: Option<&Vec<u8>>) -> Option<Vec<u8>> {
         let fields = fields.filter(|fields| !fields.is_empty())?;
         let mut entry = self.table.prefix(Some(index));
         order::encode(index.key, fields, &mut entry);
@@ -192,24 +206,25 @@ impl Slot {
 }
 
 thread_local! {
-    /// The number of index entries that this call has written. A running query can meet a row a
-    /// second time only if the row has moved within the index. So as long as this number is
-    /// unchanged, a query need not check for repeated rows.
+    /// The number of index entries that this call has written. A query that iterates over an index
+    /// can encounter a row a second time only if the row has moved within the index. So as long as
+    /// this number is unchanged, a query need not check for repeated rows.
     pub(super) static INDEX_WRITES: core::cell::Cell<u32> = const { core::cell::Cell::new(0) };
 }
 
-/// Decodes a key from the encoding of [`order`].
+/// Decodes a key from the encoding of [`order`], by way of CBOR. A native unit test cannot count
+/// instructions, so it is charged an estimate of the fuel.
 pub(super) fn decode<K: Data>(key: &[u8]) -> K {
     let mut cbor = buffer();
     #[cfg(not(target_arch = "wasm32"))]
     host::charge(host::limits::CONVERSION_FUEL);
-    known(order::decode(&mut Reader(key), &mut cbor).and_then(|()| K::from_bytes(&cbor.0)))
+    expect_decoded(order::decode(&mut Reader(key), &mut cbor).and_then(|()| K::from_bytes(&cbor.0)))
 }
 
-/// Unwraps `result`, and panics with the text of a refusal. It serves the table methods that do not
+/// Unwraps `result`, or panics with the error's text. This is for the table methods that do not
 /// return a `Result`.
 #[track_caller]
-pub(super) fn insist<T>(result: Result<T>) -> T {
+pub(super) fn or_panic<T>(result: Result<T>) -> T {
     match result {
         Ok(value) => value,
         Err(refusal) => panic!("{}", refusal.text),

@@ -1,10 +1,11 @@
-//! [`Map`]: a table whose keys are separate from its values.
+//! [`Map`], an ordered map that a program can use as a field of its object. Each value is a
+//! separate key-value entry of the object's state, so a call reads only the values that it uses.
 
 use core::marker::PhantomData;
 use core::ops::Bound;
 
 use super::key::{Borrowed, KeyPrefix, KeyRange, Parts};
-use super::layout::{Layout, Slot, insist};
+use super::layout::{Layout, Slot, or_panic};
 use super::order::is_ordered;
 use super::query::Query;
 use super::scan::Scan;
@@ -12,8 +13,8 @@ use crate::data::Data;
 use crate::description::{Keys, Kind};
 use crate::state::{self, Stored};
 
-/// Values in the order of their keys: a [`Table`](super::Table) without indexes, which needs no
-/// struct for its rows.
+/// A map that is ordered by its keys. It is stored like a [`Table`](super::Table) without indexes,
+/// but you need not declare a struct for its contents.
 #[derive(Debug)]
 pub struct Map<K, V> {
     layout: Layout,
@@ -21,33 +22,34 @@ pub struct Map<K, V> {
 }
 
 impl<K: Data, V: Data> Map<K, V> {
-    /// How many keys there are. This reads one entry.
+    /// Returns how many keys there are. The count is stored, so this takes one read.
     pub fn len(&self) -> u32 {
         self.layout.counters().0
     }
 
-    /// Whether there are no keys.
+    /// Returns whether there are no keys.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// The value under this key.
+    /// Returns the value under this key.
     pub fn get(&self, key: &K) -> Option<V> {
         self.slot(key).get()
     }
 
-    /// Whether there is a value under this key.
+    /// Returns whether there is a value under this key.
     pub fn contains(&self, key: &K) -> bool {
         self.slot(key).read().is_some()
     }
 
-    /// Adds the value, or replaces the one under this key. Panics if the key is too long.
+    /// Adds the value, or replaces the existing value under this key. Panics if the key is too
+    /// long.
     #[track_caller]
     pub fn insert(&mut self, key: &K, value: &V) {
         let slot = self.slot(key);
-        insist(self.layout.check_length(&slot.entry));
+        or_panic(self.layout.check_length(&slot.entry));
         if slot.read().is_none() {
-            self.layout.count(1);
+            self.layout.adjust_len(1);
         }
         state::write(&slot.entry, value);
     }
@@ -60,36 +62,38 @@ impl<K: Data, V: Data> Map<K, V> {
         }
     }
 
-    /// All keys with their values.
+    /// Returns all keys with their values.
     pub fn iter(&self) -> Query<K, (K, V)> {
         Query::new(Scan::new(self.layout, None), |found| Some((found.key(), found.row())))
     }
 
-    /// The entries after `key`, which need not be in the map.
+    /// Returns the entries after `key`, which need not be in the map.
     pub fn iter_after(&self, key: &K) -> Query<K, (K, V)> {
         self.range::<(Parts<0>, Borrowed)>((Bound::Excluded(key), Bound::Unbounded))
     }
 
-    /// All keys.
+    /// Returns all keys.
     pub fn keys(&self) -> Query<K, K> {
         self.iter().keys()
     }
 
-    /// See [`Query::range`].
+    /// Returns the entries whose keys are in `range`. See [`Query::range`].
     pub fn range<How>(&self, range: impl KeyRange<K, How>) -> Query<K, (K, V)> {
         self.iter().range(range)
     }
 
-    /// See [`Query::prefix`].
+    /// Returns the entries whose tuple keys begin with `parts`. See [`Query::prefix`].
     pub fn prefix<How>(&self, parts: impl KeyPrefix<K, How>) -> Query<K, (K, V)> {
         self.iter().prefix(parts)
     }
 
-    /// See [`Query::starts_with`].
+    /// Returns the entries whose keys begin with this text or these bytes. See
+    /// [`Query::starts_with`].
     pub fn starts_with<How>(&self, start: impl KeyPrefix<K, How>) -> Query<K, (K, V)> {
         self.iter().starts_with(start)
     }
 
+    /// Returns the location in the object's state at which the value for `key` belongs.
     fn slot(&self, key: &K) -> Slot {
         self.layout.slot(K::TYPE, &key.to_bytes())
     }

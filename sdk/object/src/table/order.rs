@@ -1,5 +1,6 @@
-//! The order-preserving encoding of keys. Compared as bytes, the keys of one type have the order of
-//! a derived `Ord`.
+//! Converts the keys of a program's tables between CBOR and an order-preserving encoding. The
+//! ledger sorts an object's state by bytes, but CBOR does not sort like the values that it encodes.
+//! In this encoding, the keys of one type sort as a derived `Ord` would sort them.
 //!
 //! | first byte | value | what follows |
 //! | --- | --- | --- |
@@ -8,27 +9,34 @@
 //! | `06` | an address or `[u8; N]` | the length in one byte, and the bytes |
 //! | `07` | a tuple, struct or collection | its parts; then `00` |
 //! | `08` | a variant | its number and its fields; then `00` |
-//! | `80` to `9b` | an integer from 0 | the encoding is the integer's CBOR with the first bit set |
+//! | `80` to `9b` | a non-negative integer | the encoding is the integer's CBOR with the first bit set |
 //! | `64` to `7f` | a negative integer n | the encoding is that of −1 − n with all bits inverted |
 //! | `63`, `9c` | an integer below or above CBOR's range | 16 bytes, big-endian |
 //!
-//! No key is a prefix of another, a wider integer type has the same bytes, and tools can decode a
-//! key without its type. The idea comes from FoundationDB's tuple layer. Keys are converted from
-//! and to CBOR, so every [`Data`](crate::Data) works without code of its own.
+//! No encoded key is a prefix of another. An integer has the same bytes whatever the width of its
+//! type. Tools can decode a key without knowing its type. The idea comes from FoundationDB's tuple
+//! layer.
 //!
-//! The engine charges fuel for the whole body of a function, so each case has a function of its
-//! own.
+//! Because the conversion starts from CBOR, no [`Data`](crate::Data) type needs extra code to be a
+//! key. Each `encode_` function reads one CBOR value from `from`, and appends its ordered encoding
+//! to `to`. The `decode_` functions do the reverse.
+//!
+//! The WebAssembly engine charges fuel for the whole body of a function, even for branches that are
+//! not taken. So each case has a function of its own.
 
 use crate::cbor::{self, Malformed, Reader, Writer};
 use crate::description::{Case, Named, Type};
 
-/// Ends a string or a sequence. It is less than the first byte of any value.
+/// The byte that ends a string or a sequence. It is less than the first byte of any value.
 pub(super) const END: u8 = 0;
 /// A byte that is greater than the first byte of any value.
 pub(super) const BEYOND: u8 = 0xff;
 /// The CBOR bytes of the values that are encoded as `01`, `02` and `03`.
 const SIMPLE: [u8; 3] = [cbor::NULL, cbor::FALSE, cbor::TRUE];
+/// The byte that escapes a 0 or a 1 within a string.
 const ESCAPE: u8 = 1;
+
+// The first bytes of values, as in the table above.
 const BYTES: u8 = 4;
 const TEXT: u8 = 5;
 const FIXED: u8 = 6;
@@ -40,9 +48,9 @@ const WIDE_NEGATIVE: u8 = !WIDE;
 
 type Done = Result<(), Malformed>;
 
-/// Whether a type can be a key. It must contain no float, and the discriminants of each enum must
-/// ascend. The reason is that a derived `Ord` compares discriminants, whereas a key stores the
-/// variant's position.
+/// Returns whether a type can be a key. It must contain no float, and the discriminants of each
+/// enum must ascend. The reason is that a derived `Ord` compares discriminants, whereas a key
+/// stores the variant's position.
 pub const fn is_ordered(of: &Type) -> bool {
     macro_rules! all {
         ($items:expr, $item:ident => $holds:expr) => {{
@@ -74,43 +82,51 @@ pub const fn is_ordered(of: &Type) -> bool {
 pub(super) fn encode(of: &Type, cbor: &[u8], to: &mut Writer) {
     #[cfg(not(target_arch = "wasm32"))]
     crate::host::charge(crate::host::limits::CONVERSION_FUEL);
-    value(of, &mut Reader(cbor), to).expect("a key does not have the type that describes it");
+    encode_value(of, &mut Reader(cbor), to)
+        .expect("a key does not have the type that describes it");
 }
 
-fn value(of: &Type, from: &mut Reader, to: &mut Writer) -> Done {
+/// Encodes one value of the type `of`. Dispatches on the CBOR major type, which is the top three
+/// bits of the first byte. Major type 7 holds null and the booleans.
+fn encode_value(of: &Type, from: &mut Reader, to: &mut Writer) -> Done {
     match (of, from.peek().ok_or(Malformed)? >> 5) {
-        (Type::Plain(_), cbor::UNSIGNED | cbor::NEGATIVE) => integer(from, to),
-        (Type::Plain(name), cbor::BYTES) => bytes(name, from, to),
-        (_, cbor::TEXT) => escaped(TEXT, cbor::TEXT, from, to),
-        (_, 7) => simple(from, to),
-        _ => composite(of, from, to),
+        (Type::Plain(_), cbor::UNSIGNED | cbor::NEGATIVE) => encode_integer(from, to),
+        (Type::Plain(name), cbor::BYTES) => encode_bytes(name, from, to),
+        (_, cbor::TEXT) => encode_escaped(TEXT, cbor::TEXT, from, to),
+        (_, 7) => encode_simple(from, to),
+        _ => encode_composite(of, from, to),
     }
 }
 
+/// Encodes a byte array, a collection, a tuple, a struct, an enum or the content of a `Some`.
 #[inline(never)]
-fn composite(of: &Type, from: &mut Reader, to: &mut Writer) -> Done {
+fn encode_composite(of: &Type, from: &mut Reader, to: &mut Writer) -> Done {
     match *of {
         Type::Plain(_) => Err(Malformed),
-        Type::Bytes(_) => fixed(from, to),
-        Type::Option(inner) => value(inner, from, to),
+        Type::Bytes(_) => encode_fixed(from, to),
+        Type::Option(inner) => encode_value(inner, from, to),
         Type::List(item) | Type::Array(item, _) | Type::Set(item) => {
-            sequence(from, to, |_, from, to| value(item, from, to))
+            encode_sequence(from, to, |_, from, to| encode_value(item, from, to))
         }
-        Type::Map(key, of) => sequence(from, to, |_, from, to| tuple(&[key, of], from, to)),
-        Type::Tuple(parts) => tuple(parts, from, to),
+        Type::Map(key, of) => {
+            encode_sequence(from, to, |_, from, to| encode_tuple(&[key, of], from, to))
+        }
+        Type::Tuple(parts) => encode_tuple(parts, from, to),
         Type::Record { fields, .. } => {
-            sequence(from, to, |place, from, to| value(fields[place].of, from, to))
+            encode_sequence(from, to, |place, from, to| encode_value(fields[place].of, from, to))
         }
-        Type::Choice { cases, .. } => variant(cases, from, to),
+        Type::Choice { cases, .. } => encode_variant(cases, from, to),
     }
 }
 
-fn tuple(parts: &[&Type], from: &mut Reader, to: &mut Writer) -> Done {
-    sequence(from, to, |place, from, to| value(parts[place], from, to))
+fn encode_tuple(parts: &[&Type], from: &mut Reader, to: &mut Writer) -> Done {
+    encode_sequence(from, to, |place, from, to| encode_value(parts[place], from, to))
 }
 
+/// Encodes a CBOR array as `SEQUENCE`, its items, and `END`. `part` encodes one item, given its
+/// index.
 #[inline(never)]
-fn sequence(
+fn encode_sequence(
     from: &mut Reader,
     to: &mut Writer,
     part: impl Fn(usize, &mut Reader, &mut Writer) -> Done,
@@ -121,37 +137,46 @@ fn sequence(
     Ok(())
 }
 
+/// Encodes a value of an enum with the variants `cases`: `VARIANT`, the variant's number as an
+/// integer, its fields, and `END`.
 #[inline(never)]
-fn variant(cases: &[Case], from: &mut Reader, to: &mut Writer) -> Done {
+fn encode_variant(cases: &[Case], from: &mut Reader, to: &mut Writer) -> Done {
     let (number, _) = from.variant()?;
     to.put(&[VARIANT]);
     let start = to.0.len();
     to.unsigned(number.into());
     to.0[start] |= ZERO;
-    cases[number as usize].fields.iter().try_for_each(|Named { of, .. }| value(of, from, to))?;
+    cases[number as usize]
+        .fields
+        .iter()
+        .try_for_each(|Named { of, .. }| encode_value(of, from, to))?;
     to.put(&[END]);
     Ok(())
 }
 
+/// Encodes null, `false` or `true` as `01`, `02` or `03`.
 #[inline(never)]
-fn simple(from: &mut Reader, to: &mut Writer) -> Done {
+fn encode_simple(from: &mut Reader, to: &mut Writer) -> Done {
     let [first] = from.chunk()?;
     to.put(&[SIMPLE.iter().position(|byte| byte == first).ok_or(Malformed)? as u8 + 1]);
     Ok(())
 }
 
+/// Encodes an integer within CBOR's range. A negative integer has all bits inverted, so that a
+/// larger magnitude sorts first.
 #[inline(never)]
-fn integer(from: &mut Reader, to: &mut Writer) -> Done {
+fn encode_integer(from: &mut Reader, to: &mut Writer) -> Done {
     let [first] = *from.chunk()?;
     let (short, mask) = (first & 31, if first >> 5 == cbor::NEGATIVE { 0xff } else { 0 });
     to.put(&[(ZERO | short) ^ mask]);
-    digits(short, mask, from, to)
+    copy_integer_bytes(short, mask, from, to)
 }
 
 /// Copies the bytes that follow the first byte of an integer, XORed with `mask`. `short` is the low
-/// five bits of the CBOR head, which determine how many bytes there are.
+/// five bits of the integer's first byte in CBOR. Below 24 it is the value itself, and 24 to 27
+/// mean that 1, 2, 4 or 8 bytes follow.
 #[inline(always)]
-fn digits(short: u8, mask: u8, from: &mut Reader, to: &mut Writer) -> Done {
+fn copy_integer_bytes(short: u8, mask: u8, from: &mut Reader, to: &mut Writer) -> Done {
     if short >= 24 {
         from.take(1 << (short & 3))?.iter().for_each(|byte| to.put(&[byte ^ mask]));
     }
@@ -162,24 +187,29 @@ fn digits(short: u8, mask: u8, from: &mut Reader, to: &mut Writer) -> Done {
 /// Only the first letter of the type's name is matched, because comparing whole names would cost
 /// more fuel than the encoding itself.
 #[inline(never)]
-fn bytes(name: &str, from: &mut Reader, to: &mut Writer) -> Done {
+fn encode_bytes(name: &str, from: &mut Reader, to: &mut Writer) -> Done {
     match name.as_bytes() {
-        [b'a', ..] => fixed(from, to),
-        [b'b', ..] => escaped(BYTES, cbor::BYTES, from, to),
-        _ => wide(name, from, to),
+        [b'a', ..] => encode_fixed(from, to),
+        [b'b', ..] => encode_escaped(BYTES, cbor::BYTES, from, to),
+        _ => encode_wide(name, from, to),
     }
 }
 
+/// Encodes a `u128` or `i128` outside CBOR's integer range, which arrives as 16 big-endian bytes.
+/// `name` is the type's name. The first byte sorts the number below or above all integers within
+/// that range.
 #[inline(never)]
-fn wide(name: &str, from: &mut Reader, to: &mut Writer) -> Done {
+fn encode_wide(name: &str, from: &mut Reader, to: &mut Writer) -> Done {
     let bytes = from.string(cbor::BYTES)?;
     to.put(&[if name == "i128" && bytes[0] >= 0x80 { WIDE_NEGATIVE } else { WIDE }]);
     to.put(bytes);
     Ok(())
 }
 
+/// Encodes an address or a byte array. All values of such a type have the same length, so they need
+/// no end marker and no escaping.
 #[inline(never)]
-fn fixed(from: &mut Reader, to: &mut Writer) -> Done {
+fn encode_fixed(from: &mut Reader, to: &mut Writer) -> Done {
     let bytes = from.string(cbor::BYTES)?;
     // One byte suffices for the length, because a longer array is too long for a key anyway.
     to.put(&[FIXED, bytes.len() as u8]);
@@ -187,8 +217,10 @@ fn fixed(from: &mut Reader, to: &mut Writer) -> Done {
     Ok(())
 }
 
+/// Encodes a text or byte string of the CBOR major type `major`: the byte `first`, the contents,
+/// and `END`. The bytes 0 and 1 are escaped, so that `END` cannot occur within the contents.
 #[inline(never)]
-fn escaped(first: u8, major: u8, from: &mut Reader, to: &mut Writer) -> Done {
+fn encode_escaped(first: u8, major: u8, from: &mut Reader, to: &mut Writer) -> Done {
     let mut rest = from.string(major)?;
     to.put(&[first]);
     while let Some(place) = rest.iter().position(|byte| *byte <= ESCAPE) {
@@ -213,6 +245,7 @@ pub(super) fn decode(from: &mut Reader, to: &mut Writer) -> Done {
     }
 }
 
+/// Decodes null, a boolean or an integer whose first byte, `first`, has already been read.
 #[inline(never)]
 fn decode_scalar(first: u8, from: &mut Reader, to: &mut Writer) -> Done {
     if let Some(simple) = SIMPLE.get(usize::from(first.wrapping_sub(1))) {
@@ -222,15 +255,18 @@ fn decode_scalar(first: u8, from: &mut Reader, to: &mut Writer) -> Done {
     let (major, mask) = if first < ZERO { (cbor::NEGATIVE, 0xff) } else { (cbor::UNSIGNED, 0) };
     let short = (first ^ mask) & 31;
     to.put(&[major << 5 | short]);
-    digits(short, mask, from, to)
+    copy_integer_bytes(short, mask, from, to)
 }
 
+/// Decodes an address, a byte array or a 16-byte integer into a CBOR byte string. `first` is the
+/// value's first byte, which has already been read.
 #[inline(never)]
 fn decode_fixed(first: u8, from: &mut Reader, to: &mut Writer) -> Done {
     let len = if first == FIXED { from.chunk::<1>()?[0] } else { 16 };
     from.take(len.into()).map(|bytes| to.string(cbor::BYTES, bytes))
 }
 
+/// Unescapes a string up to its `END`, and writes it with the CBOR major type `major`.
 #[inline(never)]
 fn decode_escaped(major: u8, from: &mut Reader, to: &mut Writer) -> Done {
     let mut bytes = Writer(Vec::with_capacity(from.0.len()));
@@ -244,6 +280,8 @@ fn decode_escaped(major: u8, from: &mut Reader, to: &mut Writer) -> Done {
     }
 }
 
+/// Decodes the parts of a sequence or variant up to its `END`, and writes them as a CBOR array. A
+/// variant without fields is the exception: its CBOR is only its number.
 #[inline(never)]
 fn decode_parts(first: u8, from: &mut Reader, to: &mut Writer) -> Done {
     let (mut parts, mut count) = (Writer(Vec::with_capacity(from.0.len())), 0);

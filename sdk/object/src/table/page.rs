@@ -1,4 +1,5 @@
-//! Splits long query results into pages.
+//! Splits the result of a query over a table into pages, so that a getter can return a long result
+//! over several calls. A *cursor* is an opaque byte string that marks a position in the result.
 
 use super::scan::{Found, Scan};
 use crate::cbor::Writer;
@@ -8,11 +9,11 @@ use crate::host;
 /// The maximum number of items in a page.
 pub const PAGE_ITEMS_MAX: u32 = 1_000;
 /// The maximum total size of a page's items, in bytes, unless the page has only one item. Two pages
-/// fit into an answer.
+/// fit into a getter's answer.
 pub const PAGE_BYTES_MAX: usize = 120 * 1024;
 
-/// Which page a client wants. Cursors come from [`Page::next`]. No cursor, even a forged one, leads
-/// outside the query.
+/// Which page a client wants. Cursors come from [`Page::next`]. Even a forged cursor cannot reach
+/// rows outside the query's range.
 #[derive(smt_object_macros::Data, Clone, Debug, PartialEq, Eq)]
 pub struct PageRange {
     /// The page begins after this cursor, or at the start of the query.
@@ -25,7 +26,7 @@ pub struct PageRange {
 }
 
 impl PageRange {
-    /// The first page.
+    /// Returns a request for the first page.
     pub fn first(limit: u32) -> Self {
         PageRange { after: None, until: None, limit }
     }
@@ -55,6 +56,11 @@ impl<T> Page<T> {
     }
 }
 
+/// Reads the page that `range` requests from `scan`, an iterator over a table's rows. `select`
+/// converts a row into an item, or returns `None` to skip it.
+///
+/// The page ends at the limit on items, bytes or fuel. It gets a `next` cursor only if another row
+/// follows.
 pub(super) fn collect<T: Data>(
     mut scan: Scan,
     range: PageRange,

@@ -1,4 +1,9 @@
-//! Queries: ranges of a table or an index, in either direction.
+//! Defines `Query`, with which a program iterates over a range of a table, a map or an index, in
+//! either direction.
+//!
+//! A query adds types to a `Scan`, which works on encoded keys whose bytes sort like the keys
+//! themselves. In that encoding, strings and tuples end with the byte `END` (0), and `BEYOND` is
+//! the highest byte.
 
 use core::marker::PhantomData;
 use core::ops::Bound::{self, Included};
@@ -21,6 +26,7 @@ use crate::state::KEY_BYTES_MAX;
 #[must_use = "a query reads nothing until you iterate over it"]
 pub struct Query<K, T, F = fn(&Found) -> Option<T>> {
     scan: Scan,
+    /// The function that converts a row into an item, or returns `None` to skip the row.
     select: F,
     of: PhantomData<fn(K) -> T>,
 }
@@ -31,7 +37,7 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
     }
 
     /// Restricts the query to a range of keys. The bounds may be leading parts of a key: with the
-    /// key `(due, id)`, `..=now` includes all that is due at `now`.
+    /// key `(due, id)`, `..=now` includes every row with `due <= now`, whatever its `id`.
     pub fn range<How>(mut self, range: impl KeyRange<K, How>) -> Self {
         let [low, high] = range.ends();
         self.scan.narrow(as_slice(&low), as_slice(&high));
@@ -40,8 +46,8 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
 
     /// Keeps the keys whose leading parts equal these: `prefix(owner)` or `prefix((owner, day))`.
     ///
-    /// If the whole key is one text, say what you mean with [`Query::starts_with`] or
-    /// [`Query::equal_to`]:
+    /// If the whole key is one string, `prefix` would be ambiguous and does not compile. Use
+    /// [`Query::starts_with`] or [`Query::equal_to`]:
     ///
     /// ```compile_fail,E0080
     /// smt_object::old::<smt_object::Map<String, u8>>("names").prefix("de").count();
@@ -59,7 +65,8 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         self.within(&bytes_of(&parts))
     }
 
-    /// Keeps the rows with exactly this key. An index can have many.
+    /// Keeps the rows with exactly this key. In an index that is not unique, many rows can share a
+    /// key.
     pub fn equal_to<How>(self, key: impl AsKey<K, How>) -> Self
     where
         K: Data,
@@ -67,7 +74,7 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         self.within(&bytes_of::<K, (Parts<0>, How)>(&key))
     }
 
-    /// The first item with exactly this key: a lookup in a unique index.
+    /// Returns the first item with exactly this key. Use it for a lookup in a unique index.
     pub fn get<How>(self, key: impl AsKey<K, How>) -> Option<T>
     where
         K: Data,
@@ -125,8 +132,8 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         Query::new(scan, move |found: &Found| select(found).and_then(&mut convert))
     }
 
-    /// The page that a client has asked for. It ends early at 1,000 items, at 120 KiB, or when it
-    /// has used half of the fuel that was left.
+    /// Returns the page that a client has asked for. It ends early at 1,000 items, at 120 KiB, or
+    /// when it has used half of the fuel that was left.
     pub fn page(self, range: PageRange) -> Page<T>
     where
         T: Data,
@@ -134,11 +141,14 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         page::collect(self.scan, range, self.select)
     }
 
+    /// Restricts the query to the keys that begin with the encoded `prefix`.
     fn within(mut self, prefix: &[u8]) -> Self {
         self.scan.narrow(Included(prefix), Included(prefix));
         self
     }
 
+    /// Returns the next item that `select` accepts, from the high end of the remaining range if
+    /// `is_down`, and otherwise from the low end.
     fn step(&mut self, is_down: bool) -> Option<T> {
         loop {
             if let Some(item) = (self.select)(&self.scan.step(is_down)?) {
@@ -157,7 +167,7 @@ impl<K, R: Row> Query<K, R> {
 }
 
 impl<K: Data, V> Query<K, (K, V)> {
-    /// The keys of a map, without decoding their values.
+    /// Returns the keys of a map, without decoding their values.
     pub fn keys(self) -> Query<K, K> {
         Query::new(self.scan, |found| Some(found.key()))
     }
@@ -185,6 +195,7 @@ const fn is_string(of: &Type) -> bool {
     matches!(of, Type::Plain(name) if matches!(name.as_bytes(), b"string" | b"bytes"))
 }
 
+/// Returns whether the type is a text or bytes, or a tuple that ends with such a type.
 const fn ends_in_string(of: &Type) -> bool {
     if let Type::Tuple([.., last]) = of { ends_in_string(last) } else { is_string(of) }
 }

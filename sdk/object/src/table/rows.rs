@@ -1,9 +1,13 @@
-//! [`Table`]: rows that contain their keys, with indexes.
+//! [`Table`], a collection like a database table that a program can use as a field of its object.
+//!
+//! Each *row* is a struct that contains its own primary key. A key that is marked `#[key(auto)]` is
+//! *automatic*: the table assigns it, counting up from 1. `Layout` maps the table to key-value
+//! entries in the object's state, and a `Slot` is the location of one row there.
 
 use core::marker::PhantomData;
 
 use super::key::{AsKey, KeyPrefix, KeyRange, cbor_of};
-use super::layout::{Layout, Slot, insist};
+use super::layout::{Layout, Slot, or_panic};
 use super::query::Query;
 use super::row::{Row, all_indexed, indexed, primary};
 use super::scan::Scan;
@@ -11,7 +15,7 @@ use crate::call::{Refusal, Result};
 use crate::data::Data;
 use crate::description::{Index, Kind};
 use crate::host;
-use crate::state::{Filled, Stored, known};
+use crate::state::{Filled, Stored, expect_decoded};
 
 /// Rows in the order of their keys, with indexes that are always up to date. A method reads only
 /// the rows that it asks for.
@@ -45,34 +49,34 @@ pub struct Table<R> {
 }
 
 impl<R: Row> Table<R> {
-    /// How many rows there are. This reads one entry.
+    /// Returns how many rows there are. The count is stored, so this takes one read.
     pub fn len(&self) -> u32 {
         self.layout.counters().0
     }
 
-    /// Whether there are no rows.
+    /// Returns whether there are no rows.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// The row with this key.
+    /// Returns the row with this key.
     pub fn get<How>(&self, key: impl AsKey<R::Key, How>) -> Option<R> {
         self.slot(&cbor_of(&key)).get()
     }
 
-    /// Whether a row has this key.
+    /// Returns whether a row has this key.
     pub fn contains<How>(&self, key: impl AsKey<R::Key, How>) -> bool {
         self.slot(&cbor_of(&key)).read().is_some()
     }
 
-    /// Adds the row, or replaces the one with its key, and returns the key. An automatic key must
-    /// be 0, and gets the next number.
+    /// Adds the row, or replaces the row with the same key, and returns the key. An automatic key
+    /// must be 0, and gets the next number.
     ///
     /// Panics if another row has the same fields in a unique index, if the row or a key is too
     /// long, or if an automatic key is not 0.
     #[track_caller]
     pub fn insert(&mut self, row: R) -> R::Key {
-        insist(if R::KEYS.is_auto { self.append(row) } else { self.put(&row, true) })
+        or_panic(if R::KEYS.is_auto { self.append(row) } else { self.put(&row, true) })
     }
 
     /// Adds a new row. Refuses with `duplicate` if its key or its fields in a unique index are
@@ -86,7 +90,7 @@ impl<R: Row> Table<R> {
     /// rows get higher numbers.
     #[track_caller]
     pub fn insert_with_key(&mut self, row: R) -> R::Key {
-        let key = insist(self.put(&row, true));
+        let key = or_panic(self.put(&row, true));
         if let (true, Ok(number)) = (R::KEYS.is_auto, u64::from_bytes(&key.to_bytes())) {
             let (len, highest) = self.layout.counters();
             self.layout.set_counters((len, highest.max(number)));
@@ -94,7 +98,7 @@ impl<R: Row> Table<R> {
         key
     }
 
-    /// Changes a row, and returns what the closure returns. `None` if there is no such row.
+    /// Changes a row, and returns what the closure returns, or `None` if there is no such row.
     ///
     /// Panics like [`Table::insert`], and if the closure changes the key.
     #[track_caller]
@@ -103,7 +107,7 @@ impl<R: Row> Table<R> {
         key: impl AsKey<R::Key, How>,
         change: impl FnOnce(&mut R) -> T,
     ) -> Option<T> {
-        insist(self.change(&cbor_of(&key), |row| Ok(change(row))))
+        or_panic(self.change(&cbor_of(&key), |row| Ok(change(row))))
     }
 
     /// Changes a row, unless the closure returns a refusal. Refuses with `not_found` if there is no
@@ -122,37 +126,39 @@ impl<R: Row> Table<R> {
     pub fn remove<How>(&mut self, key: impl AsKey<R::Key, How>) -> Option<R> {
         let slot = self.slot(&cbor_of(&key));
         let row = slot.get()?;
-        insist(slot.reindex(R::KEYS.indexes, &all_indexed(&row), &[]));
+        or_panic(slot.reindex(R::KEYS.indexes, &all_indexed(&row), &[]));
         slot.remove();
         Some(row)
     }
 
-    /// All rows, in the order of their keys.
+    /// Returns all rows, in the order of their keys.
     pub fn iter(&self) -> Query<R::Key, R> {
         self.query(None)
     }
 
-    /// All keys.
+    /// Returns all keys.
     pub fn keys(&self) -> Query<R::Key, R::Key> {
         self.iter().keys()
     }
 
-    /// See [`Query::range`].
+    /// Returns the rows whose keys are in `range`. See [`Query::range`].
     pub fn range<How>(&self, range: impl KeyRange<R::Key, How>) -> Query<R::Key, R> {
         self.iter().range(range)
     }
 
-    /// See [`Query::prefix`].
+    /// Returns the rows whose tuple keys begin with `parts`. See [`Query::prefix`].
     pub fn prefix<How>(&self, parts: impl KeyPrefix<R::Key, How>) -> Query<R::Key, R> {
         self.iter().prefix(parts)
     }
 
-    /// See [`Query::starts_with`].
+    /// Returns the rows whose keys begin with this text or these bytes. See [`Query::starts_with`].
     pub fn starts_with<How>(&self, start: impl KeyPrefix<R::Key, How>) -> Query<R::Key, R> {
         self.iter().starts_with(start)
     }
 
-    /// The rows in the order of an index with keys of the type `K`.
+    /// Returns the rows in the order of `index`, whose keys have the type `K`, or in the order of
+    /// their primary keys if `index` is `None`. The methods that `#[derive(Row)]` generates for
+    /// indexes call this.
     #[doc(hidden)]
     pub fn query<K>(&self, index: Option<&Index>) -> Query<K, R> {
         Query::new(Scan::new(self.layout, index), |found| Some(found.row()))
@@ -162,6 +168,7 @@ impl<R: Row> Table<R> {
         self.layout.slot(R::Key::TYPE, key)
     }
 
+    /// Assigns the next automatic key to a new row, stores the row, and returns the key.
     fn append(&mut self, mut row: R) -> Result<R::Key> {
         // Refuse a row whose automatic key is already set. The caller has probably read the row,
         // changed it and inserted it again, and would not want a second copy under a new key.
@@ -178,9 +185,11 @@ impl<R: Row> Table<R> {
         let key = primary(&row);
         store(&self.slot(&key), &[], &row)?;
         self.layout.set_counters((len + 1, number));
-        Ok(known(Data::from_bytes(&key)))
+        Ok(expect_decoded(Data::from_bytes(&key)))
     }
 
+    /// Stores a row under the key that it contains, and returns that key. If the key is taken,
+    /// replaces the old row if `may_replace`, and otherwise fails with `duplicate`.
     fn put(&mut self, row: &R, may_replace: bool) -> Result<R::Key> {
         let key = primary(row);
         let slot = self.slot(&key);
@@ -189,11 +198,13 @@ impl<R: Row> Table<R> {
             Some(_) => {
                 return Err(refuse("duplicate", self.layout, "already has a row with this key"));
             }
-            None => store(&slot, &[], row).map(|()| self.layout.count(1))?,
+            None => store(&slot, &[], row).map(|()| self.layout.adjust_len(1))?,
         }
-        Ok(known(Data::from_bytes(&key)))
+        Ok(expect_decoded(Data::from_bytes(&key)))
     }
 
+    /// Reads the row whose key has the CBOR `key`, applies `change`, and writes the row back.
+    /// Returns `None` if there is no such row. Writes nothing if `change` fails or alters the key.
     fn change<T>(
         &mut self,
         key: &[u8],
@@ -227,6 +238,7 @@ fn store<R: Row>(slot: &Slot, old: &[Vec<u8>], row: &R) -> Result<()> {
     Ok(())
 }
 
+/// Builds an error whose text begins with the table's name.
 #[inline(never)]
 fn refuse(kind: &str, Layout(name): Layout, text: &str) -> Refusal {
     Refusal::new(kind, format!("`{name}` {text}"))
@@ -239,6 +251,8 @@ impl<R: Row> Stored for Table<R> {
         Table { layout: Layout(name), of: PhantomData }
     }
 
+    /// Adds a batch of existing rows to an index that an upgrade of the program has introduced.
+    /// `prefix` is the start of the index's keys. Returns `None` if this table has no such index.
     fn fill_index(name: &'static str, prefix: &[u8], cursor: &[u8]) -> Option<Filled> {
         let place = R::KEYS
             .indexes
@@ -251,8 +265,8 @@ impl<R: Row> Stored for Table<R> {
 /// Adds the rows after `cursor` to index number `place`. Returns the cursor to continue from, or
 /// `None` at the end of the table.
 ///
-/// It stops after using a quarter of the call's fuel. A module never frees memory, so with large
-/// rows a longer run would exhaust the memory.
+/// It stops after using a quarter of the call's fuel. A program never frees memory during a call,
+/// so with large rows a longer run would exhaust the memory.
 fn fill<R: Row>(table: Layout, place: usize, cursor: &[u8]) -> Filled {
     let (mut scan, reserve) = (Scan::new(table, None), host::fuel() / 4 * 3);
     scan.resume(cursor, None);

@@ -1,4 +1,13 @@
-//! Walks through a range of a table's rows, or of one of its indexes.
+//! Iterates over a range of a table's rows, or of one of its indexes. `Query` is the typed
+//! interface that programs use on top of this.
+//!
+//! A table is stored as sorted key-value *entries* at the *host*, the node that runs the program.
+//! There is an entry for each row, whose value is the row. An index has an entry for each row in
+//! it, whose value is the row's primary key.
+//!
+//! An entry's key consists of a prefix that names the table and the index, the encoded key, and a
+//! zero byte. The middle part alone is the entry's *cursor*, from which a later scan can resume. No
+//! encoded value begins with the byte `BEYOND`, which sorts last.
 
 use core::ops::Bound;
 
@@ -7,10 +16,10 @@ use super::order::BEYOND;
 use crate::data::{Data, Malformed};
 use crate::description::Index;
 use crate::host;
-use crate::state::{KEY_BYTES_MAX, known};
+use crate::state::{KEY_BYTES_MAX, expect_decoded};
 
-/// A scan of the entries whose keys lie strictly between `low` and `high`. Each step queries the
-/// host afresh, so the table may change between steps.
+/// A scan of the entries whose keys lie strictly between `low` and `high`. Each step makes a new
+/// request to the host, so the program is free to change the table between steps.
 #[derive(Clone)]
 pub(super) struct Scan {
     table: Layout,
@@ -30,7 +39,9 @@ pub(super) struct Scan {
 
 /// A row that a query has found. In an index, the row itself has not been read yet.
 pub struct Found {
+    /// The location of the row's entry.
     pub(super) slot: Slot,
+    /// The encoded row, or `None` if the row was found through an index.
     bytes: Option<Vec<u8>>,
 }
 
@@ -39,8 +50,9 @@ impl Found {
         decode(self.slot.key())
     }
 
+    /// Decodes the row. If it was found through an index, reads it from the host first.
     pub(super) fn row<T: Data>(&self) -> T {
-        known(match &self.bytes {
+        expect_decoded(match &self.bytes {
             Some(bytes) => T::from_bytes(bytes),
             None => self.slot.get().ok_or(Malformed),
         })
@@ -48,6 +60,7 @@ impl Found {
 }
 
 impl Scan {
+    /// Starts a scan of all of `index`, or of all rows if `index` is `None`.
     pub(super) fn new(table: Layout, index: Option<&Index>) -> Scan {
         let (low, mut high) = (table.prefix(index).0, table.prefix(index));
         high.put(&[BEYOND]);
@@ -67,17 +80,17 @@ impl Scan {
         }
     }
 
-    /// Narrows the scan to the entries between two key prefixes. The range can only shrink, so the
-    /// bounds may be untrusted.
+    /// Narrows the scan to the entries between two key prefixes. The range can only shrink, so it
+    /// is safe to pass bounds from an untrusted client.
     pub(super) fn narrow(&mut self, low: Bound<&[u8]>, high: Bound<&[u8]>) {
         if let Bound::Included(prefix) | Bound::Excluded(prefix) = low {
             self.low = self
-                .place(prefix, matches!(low, Bound::Excluded(_)))
+                .position(prefix, matches!(low, Bound::Excluded(_)))
                 .max(core::mem::take(&mut self.low));
         }
         if let Bound::Included(prefix) | Bound::Excluded(prefix) = high {
             self.high = self
-                .place(prefix, matches!(high, Bound::Included(_)))
+                .position(prefix, matches!(high, Bound::Included(_)))
                 .min(core::mem::take(&mut self.high));
         }
         let rest = self.low[self.base..].iter().zip(&self.high[self.base..]);
@@ -85,12 +98,12 @@ impl Scan {
     }
 
     /// Returns the position just before all entries that start with `prefix`, or just after them if
-    /// `is_behind`. The prefix must end on the boundary between two encoded values.
-    fn place(&self, prefix: &[u8], is_behind: bool) -> Vec<u8> {
+    /// `is_after`. The prefix must end on the boundary between two encoded values.
+    fn position(&self, prefix: &[u8], is_after: bool) -> Vec<u8> {
         let mut place = super::key::buffer();
         place.put(&self.low[..self.base]);
         place.put(prefix);
-        if is_behind {
+        if is_after {
             place.put(&[BEYOND]);
         }
         // No key is longer than this, so further bytes cannot affect a comparison.
@@ -108,7 +121,7 @@ impl Scan {
         if self.is_reversed { self.narrow(until, after) } else { self.narrow(after, until) }
     }
 
-    /// The cursor of the entry that [`Scan::next`] has just found.
+    /// Returns the cursor of the entry that [`Scan::next`] has just found.
     pub(super) fn cursor(&self) -> &[u8] {
         let entry = if self.is_reversed { &self.high } else { &self.low };
         &entry[self.base..entry.len() - 1]
@@ -118,6 +131,8 @@ impl Scan {
         self.step(self.is_reversed)
     }
 
+    /// Returns the next row from the high end of the range if `is_down`, and otherwise from the low
+    /// end. In an index, skips the rows that this scan has already returned.
     pub(super) fn step(&mut self, is_down: bool) -> Option<Found> {
         loop {
             let value = self.advance(is_down)?;
@@ -160,6 +175,7 @@ struct Visited {
     /// until such a write, so these keys are sorted into `keys` only then. A scan that only reads
     /// thus never pays for comparing keys.
     unsorted: Vec<Vec<u8>>,
+    /// The value of `INDEX_WRITES`, the counter of writes to index entries, when the scan began.
     writes: u32,
 }
 
@@ -173,6 +189,7 @@ impl Visited {
         true
     }
 
+    /// Moves any unsorted keys into `keys`, and then inserts `key`. Returns whether `key` is new.
     #[inline(never)]
     fn insert_sorted(&mut self, key: Vec<u8>) -> bool {
         let mut insert = |key| {

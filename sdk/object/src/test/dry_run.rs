@@ -1,5 +1,8 @@
-//! Runs one call of the real module on the state of a unit test. The ledger's `objects/dry_run.rs`
-//! documents the format of the request.
+//! Lets a unit test measure the exact fuel of a call. Unit tests normally run a program as native
+//! code, which only gives an estimate. A dry run instead has `smt-node` run the compiled
+//! WebAssembly module on a copy of the test object's state.
+//!
+//! The ledger's `objects/dry_run.rs` documents the format of the request.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -13,7 +16,8 @@ use crate::reach::Arguments;
 impl<T: Object> Local<T> {
     /// Compiles the package that is being tested, and calls a method of its module in the node's
     /// engine, on a copy of this object. Returns the answer and the exact fuel, including all
-    /// instructions. The copy has no other objects beside it, and draws different random numbers.
+    /// instructions. The copy cannot reach the test's other objects, and draws different random
+    /// numbers than this object would.
     ///
     /// # Panics
     /// If `smt-node` is not in the `PATH`, the module does not compile, or the answer is not an
@@ -37,6 +41,7 @@ impl<T: Object> Local<T> {
         let output = node.wait_with_output().expect("the process has started");
         assert!(sent.is_ok() && output.status.success(), "`smt-node object dry-run` has failed");
 
+        // The command prints its reply in hex.
         let byte = |digits| u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok();
         let reply: Vec<u8> = output.stdout.chunks_exact(2).map_while(byte).collect();
         let (fuel, answer, failure): (u64, Vec<u8>, Option<(String, String)>) =
@@ -50,6 +55,8 @@ impl<T: Object> Local<T> {
         }
     }
 
+    /// Encodes this object's state and one call as the input of `smt-node object dry-run`. It is
+    /// public for a test of the ledger.
     #[doc(hidden)]
     pub fn dry_run_request(&self, caller: Address, method: u32, arguments: &[u8]) -> Vec<u8> {
         let object = self.object();

@@ -1,5 +1,10 @@
-//! An object in a unit test. Each `Local` owns a shard in memory, which also holds any other
-//! objects that the test or the object adds.
+//! Defines `Local`, with which a program's unit tests create an object, call it and inspect it.
+//! Each `Local` owns a shard in memory, which also holds any other objects that the test or the
+//! object adds.
+//!
+//! A call can fail in two ways. The program can return an error, a *refusal*, which is passed on to
+//! the test. Or the call is *aborted*, because the program panics or breaks a rule of the network.
+//! Methods such as `by` and `get` then panic, while their `try_` variants return an error.
 
 use core::cell::Cell;
 use core::marker::PhantomData;
@@ -30,11 +35,12 @@ impl<T: Object> Local<T> {
         Self::create(owner, ()).expect("`init` has failed; `Local::create` passes arguments to it")
     }
 
-    /// Creates an object owned by `owner`, and passes `arguments` to its `init`.
+    /// Creates an object owned by `owner`, and passes `arguments` to its constructor, `init`. The
+    /// test's clock starts on 1 January 2026.
     pub fn create(owner: Address, arguments: impl Arguments) -> Result<Self> {
         let (address, program, arguments) =
             (Address::of_object([0xff; 32]), program::<T>(), arguments.array());
-        let mut local = Self::within(
+        let mut local = Self::in_shard(
             address,
             Shard { time: 1_767_225_600_000, programs: vec![program], ..Shard::default() },
         );
@@ -72,7 +78,7 @@ impl<T: Object> Local<T> {
     /// call. If it returns an error or panics, nothing that it changed is kept.
     ///
     /// # Panics
-    /// If the mutator panics, or if the network would end the call, as with `out_of_fuel`.
+    /// If the mutator panics, or if the network would abort the call, as with `out_of_fuel`.
     #[track_caller]
     pub fn by<A: Outcome>(&mut self, caller: Address, mutator: impl FnOnce(&mut T) -> A) -> A {
         or_panic(self.try_by(caller, mutator))
@@ -87,8 +93,8 @@ impl<T: Object> Local<T> {
         self.change(caller, 0, mutator)
     }
 
-    /// Like [`Local::by`], but the call carries `amount` to a payable mutator, and so has the fuel
-    /// of a payment. After an error the money is returned to the caller.
+    /// Like [`Local::by`], but the call carries `amount` to a payable mutator, and so has a
+    /// payment's lower fuel limit, `FEE_GAS`. After an error the money is returned to the caller.
     #[track_caller]
     pub fn by_paying<A: Outcome>(
         &mut self,
@@ -99,6 +105,9 @@ impl<T: Object> Local<T> {
         or_panic(self.change(caller, amount, mutator))
     }
 
+    /// Runs `mutator` as one operation that carries `amount`. Returns `Err` only if the call is
+    /// aborted. A refusal also rolls the call back, but is returned within the mutator's own
+    /// result, `A`.
     fn change<A: Outcome>(
         &mut self,
         caller: Address,
@@ -114,7 +123,7 @@ impl<T: Object> Local<T> {
         };
         let fuel = if amount > 0 { FEE_GAS } else { FUEL_MAX };
         match self.operate_with(fuel, || machine::enter(address, Some(caller), change)) {
-            Err(Failure::Ended(reason)) => Err(reason),
+            Err(Failure::Aborted(reason)) => Err(reason),
             _ => Ok(answer.expect("the mutator has returned")),
         }
     }
@@ -137,7 +146,8 @@ impl<T: Object> Local<T> {
     }
 
     /// Runs a method by its id. `arguments` is an encoded array, and the answer is returned
-    /// encoded. Unlike a client, a test can call the upgrade method.
+    /// encoded. Unlike a client, a test can call the method with the id 0, which migrates the state
+    /// in an upgrade.
     pub fn call(&mut self, caller: Address, method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
         crate::ensure!(
             method == 0 || program::<T>().offers(method),
@@ -147,14 +157,16 @@ impl<T: Object> Local<T> {
         Ok(self.handle(self.address, caller, method, arguments)?)
     }
 
-    /// Joins the object's `Presence` with a session of `user`, or renews that session's lease.
-    /// Nothing renews it automatically, so it ends after 60 seconds.
+    /// Marks `user` as online in the object's `Presence` field, by opening or renewing a session,
+    /// which represents one connection. Nothing renews the session automatically, so it expires
+    /// after 60 seconds.
     pub fn join(&mut self, user: Address, session: u64, value: impl Data) -> Result<()> {
         self.call(user, JOIN, &(session, value).array()).map(drop)
     }
 
-    /// Ends a session of `user`, and runs the scheduled calls that are due, including `#[left]`.
-    /// Returns their refusals, as [`Local::pass`] does.
+    /// Ends a session of `user`, and runs the scheduled calls that are due, including the program's
+    /// `#[left]` method if the user is now offline. Returns their refusals, as [`Local::pass`]
+    /// does.
     #[track_caller]
     pub fn leave(&mut self, user: Address, session: u64) -> Vec<Refusal> {
         or_panic(self.call(user, LEAVE, &(session,).array()));
@@ -168,7 +180,7 @@ impl<T: Object> Local<T> {
     pub fn pass(&mut self, milliseconds: u64) -> Vec<Refusal> {
         let refusals = self.run_scheduled(milliseconds).into_iter().map(|failure| match failure {
             Failure::Refused(refusal) => Ok(refusal),
-            Failure::Ended(reason) => Err(reason),
+            Failure::Aborted(reason) => Err(reason),
         });
         or_panic(refusals.collect())
     }
@@ -184,50 +196,50 @@ impl<T: Object> Local<T> {
         self.receive(self.address, payer, amount, None, &Content::Memo(memo.to_owned())).map(drop)
     }
 
-    /// The object's address.
+    /// Returns the object's address.
     pub fn address(&self) -> Address {
         self.address
     }
 
-    /// The test's clock, in milliseconds since 1970.
+    /// Returns the test's clock, in milliseconds since 1970.
     pub fn now(&self) -> u64 {
         self.shard.time
     }
 
-    /// An estimate of the last call's fuel, without the program's own instructions.
+    /// Returns an estimate of the last call's fuel, without the program's own instructions.
     pub fn fuel_used(&self) -> u64 {
         self.fuel_used.get()
     }
 
-    /// Whether the object has destroyed itself. Calls then end with `unknown_object`.
+    /// Returns whether the object has destroyed itself. Calls then fail with `unknown_object`.
     pub fn is_destroyed(&self) -> bool {
         self.object().counters.is_destroyed
     }
 
-    /// What the object can spend.
+    /// Returns the object's balance.
     pub fn balance(&self) -> u64 {
         self.object().counters.balance
     }
 
-    /// Whether the program has made this address a member with [`sponsor`](crate::sponsor), and has
-    /// not dismissed it.
+    /// Returns whether the program has made this address a member with [`sponsor`](crate::sponsor),
+    /// and has not dismissed it.
     pub fn is_member(&self, address: Address) -> bool {
         self.object().members.contains_key(&address)
     }
 
-    /// The payee and amount of each payment that the program has made, oldest first.
+    /// Returns the payee and amount of each payment that the program has made, oldest first.
     pub fn paid(&self) -> &[(Address, u64)] {
         &self.object().paid
     }
 
-    /// All events with this name, oldest first.
+    /// Returns all events with this name, oldest first.
     pub fn events<E: Data>(&self, name: &str) -> Vec<E> {
         let events = self.object().events.iter().filter(|(of, _)| of == name);
         events.map(|(_, bytes)| E::from_bytes(bytes).expect("an event of another type")).collect()
     }
 
-    /// Publishes another program, and returns the hash with which this object can create objects of
-    /// it.
+    /// Publishes another program, and returns the hash with which this object can create objects
+    /// that run that program.
     pub fn publish<U: Object>(&mut self) -> [u8; 32] {
         self.shard().programs.push(program::<U>());
         program::<U>().hash
@@ -269,7 +281,7 @@ impl<T: Object> Local<T> {
             U::NAME
         );
         let mut other =
-            Local::within(address, Arc::unwrap_or_clone(std::mem::take(&mut self.shard)));
+            Local::in_shard(address, Arc::unwrap_or_clone(std::mem::take(&mut self.shard)));
         let answer = work(&mut other);
         self.shard = other.shard;
         answer
@@ -287,10 +299,11 @@ impl<T: Object> Local<T> {
             U::NAME
         );
         let (objects, programs) = ([(address, object)].into(), self.shard.programs.clone());
-        Local::within(address, Shard { objects, programs, ..*self.shard })
+        Local::in_shard(address, Shard { objects, programs, ..*self.shard })
     }
 
-    fn within(address: Address, shard: Shard) -> Self {
+    /// Returns a `Local` for the object at `address` in `shard`.
+    fn in_shard(address: Address, shard: Shard) -> Self {
         Local { shard: Arc::new(shard), address, fuel_used: Cell::new(0), of: PhantomData }
     }
 
@@ -302,10 +315,12 @@ impl<T: Object> Local<T> {
         &self.shard.objects[&self.address]
     }
 
+    /// Runs `act` as the shard's next operation, with the maximum fuel.
     pub(super) fn operate<A>(&mut self, act: impl FnOnce() -> A) -> A {
         self.operate_with(FUEL_MAX, act)
     }
 
+    /// Runs `act` as the shard's next operation with a limit of `fuel`, and records the fuel used.
     pub(super) fn operate_with<A>(&mut self, fuel: u64, act: impl FnOnce() -> A) -> A {
         self.shard().ordinal += 1;
         let (answer, fuel) = machine::run(&mut self.shard, false, fuel, act);
@@ -313,6 +328,8 @@ impl<T: Object> Local<T> {
         answer
     }
 
+    /// Runs `getter` as a read-only call, and records the fuel used. `caller` is `None` for a
+    /// client without a login.
     fn query<A>(&self, caller: Option<Address>, getter: impl FnOnce(&T) -> A) -> Result<A> {
         let view = || machine::enter(self.address, caller, || Ok(dispatch::view(getter)));
         let (answer, fuel) = machine::run(&mut self.shard.clone(), true, FUEL_MAX, view);
@@ -320,6 +337,8 @@ impl<T: Object> Local<T> {
         Ok(answer?)
     }
 
+    /// Runs a method of any object in the shard as one operation. `bytes` holds the encoded
+    /// arguments.
     fn handle(
         &mut self,
         object: Address,
@@ -330,6 +349,11 @@ impl<T: Object> Local<T> {
         self.operate(|| machine::enter(object, Some(caller), || machine::handle(method, bytes)))
     }
 
+    /// Advances the clock by `milliseconds`, runs the scheduled calls that become due in order of
+    /// time, and returns their failures.
+    ///
+    /// A periodic call is rescheduled after each run. Its delay doubles with each consecutive
+    /// failure after the first, up to `BACK_OFF_MS_MAX`, but is never shorter than its period.
     fn run_scheduled(&mut self, milliseconds: u64) -> Vec<Failure> {
         let (end, mut failures) = (self.now() + milliseconds, Vec::new());
         while let Some((time, number, object)) =
@@ -367,11 +391,14 @@ impl<T: Object> Local<T> {
     }
 }
 
+/// Returns the program of `T`. A test has no WebAssembly module to hash, so the hash is derived
+/// from the type's name.
 fn program<T: Object>() -> Program {
     let handle = dispatch::handle::<T>;
     Program { hash: machine::digest(core::any::type_name::<T>()), methods: T::METHODS, handle }
 }
 
+/// Unwraps `result`, or fails the test with the error's kind and text.
 #[track_caller]
 fn or_panic<A>(result: Result<A>) -> A {
     match result {

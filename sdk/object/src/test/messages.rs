@@ -1,4 +1,12 @@
 //! Delivers the messages between the objects of a unit test, and their replies.
+//!
+//! A *message* is a payment or an asynchronous call from one object to another. It is delivered in
+//! two steps. First it runs at the recipient, and the outcome becomes its *reply*. Then the reply
+//! runs at the sender, in the `#[reply]` method that the sender has named with `then`, if any.
+//! Until both steps are done, the sender stores the message as *pending*.
+//!
+//! A plain payment calls the recipient's `#[receiver]` method. If a message fails, its money is
+//! refunded with the reply.
 
 use super::local::Local;
 use crate::call::{Refusal, Result};
@@ -25,8 +33,8 @@ impl<T: Object> Local<T> {
         steps.into_iter().filter_map(Result::err).collect()
     }
 
-    /// Runs only the oldest message or reply, so that a test can act between two. Returns whether
-    /// there was one.
+    /// Runs only the oldest message or reply, so that a test can act between two deliveries.
+    /// Returns `false` if there was nothing to deliver.
     pub fn deliver_next(&mut self) -> bool {
         self.step().is_some()
     }
@@ -40,7 +48,7 @@ impl<T: Object> Local<T> {
     pub fn fail_next(&mut self, kind: &str) {
         let (sender, number, _) =
             self.oldest(|message| message.reply.is_none()).expect("no message waits");
-        self.answer(sender, number, Err(Refusal::new(kind, "the test has failed this message")));
+        self.set_reply(sender, number, Err(Refusal::new(kind, "the test has failed this message")));
     }
 
     /// Reruns the replies whose methods have failed, and then continues like [`Local::deliver`].
@@ -64,14 +72,15 @@ impl<T: Object> Local<T> {
         waiting.filter_map(call).collect()
     }
 
-    /// How many messages and payments of this object are pending, because their replies have not
-    /// run or have failed.
+    /// Returns how many messages and payments of this object are pending, because their replies
+    /// have not run or have failed.
     pub fn pending(&self) -> usize {
         self.object().pending.len()
     }
 
     /// Returns the oldest runnable message that satisfies `is_wanted`, with its sender and its
-    /// number.
+    /// number. A message's `turn` is its position in the order of delivery, or `None` while it
+    /// waits for `retry`.
     fn oldest(&self, is_wanted: impl Fn(&Message) -> bool) -> Option<(Address, u64, Message)> {
         let objects = self.shard.objects.iter();
         let all = objects.flat_map(|(sender, object)| {
@@ -91,7 +100,7 @@ impl<T: Object> Local<T> {
         let Some(reply) = message.reply.clone() else {
             let outcome =
                 self.receive(message.to, sender, message.amount, message.gas, &message.content);
-            self.answer(sender, number, outcome);
+            self.set_reply(sender, number, outcome);
             return Some(Ok(()));
         };
         let returned = if reply.is_err() { message.amount } else { 0 };
@@ -131,7 +140,7 @@ impl<T: Object> Local<T> {
         let Some((method, further)) = &message.then else {
             let receiver = self.shard.objects[&sender]
                 .program
-                .only("receiver")
+                .method_of_kind("receiver")
                 .filter(|_| reply.is_err() && message.amount > 0)?;
             let memo = if let Content::Memo(memo) = &message.content {
                 memo.clone()
@@ -146,12 +155,14 @@ impl<T: Object> Local<T> {
         let refusal =
             reply.as_ref().err().map(|refusal| (refusal.kind.clone(), refusal.text.clone()));
         let reply = Reply { answer: reply.unwrap_or_default(), refusal }.to_bytes();
-        // Prepend the reply to the further arguments. The first byte of their CBOR array holds its
-        // length, so increment that.
+        // Prepend the reply to the arguments that were passed to `then`. The first byte of their
+        // CBOR array holds its length, so increment that.
         Some((*method, [&[further[0] + 1], &reply[..], &further[1..]].concat()))
     }
 
-    fn answer(&mut self, sender: Address, number: u64, outcome: Result<Vec<u8>>) {
+    /// Stores `outcome` as the reply to a pending message of `sender`, and queues the reply for
+    /// delivery.
+    fn set_reply(&mut self, sender: Address, number: u64, outcome: Result<Vec<u8>>) {
         let turn = Some(self.shard.ordinal);
         let message = self
             .shard()
@@ -162,7 +173,9 @@ impl<T: Object> Local<T> {
         (message.reply, message.turn) = (Some(outcome), turn);
     }
 
-    /// Runs a message at its receiver, with as much fuel as it has gas.
+    /// Runs a message at its recipient `object`, and returns the encoded answer. The fuel limit is
+    /// the message's gas, up to `FUEL_MAX`. `declared` is the gas that the sender has chosen, if
+    /// any.
     pub(super) fn receive(
         &mut self,
         object: Address,
@@ -171,7 +184,8 @@ impl<T: Object> Local<T> {
         declared: Option<u64>,
         content: &Content,
     ) -> Result<Vec<u8>> {
-        // In a test, the registry accepts every purchase and returns no change.
+        // A payment to the registry buys gas or storage. In a test it always succeeds, and nothing
+        // is refunded.
         if object == REGISTRY && amount > 0 {
             return Ok(().to_bytes());
         }
@@ -192,7 +206,7 @@ impl<T: Object> Local<T> {
                     machine::handle(*method, arguments)?
                 }
                 Content::Memo(memo) => {
-                    let receiver = program.only("receiver").ok_or_else(|| {
+                    let receiver = program.method_of_kind("receiver").ok_or_else(|| {
                         Refusal::new("no_receiver", "the program takes no plain payments")
                     })?;
                     machine::handle(

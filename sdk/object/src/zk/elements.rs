@@ -1,4 +1,5 @@
-//! The numbers that circuits compute with.
+//! Field elements, the numbers that zero-knowledge circuits compute with. Programs use these
+//! conversions to prepare the inputs of Poseidon hashes and the public inputs of proofs.
 
 use crate::call::{Refusal, Result};
 
@@ -11,7 +12,7 @@ const MODULUS: [[u8; 16]; 2] = [
     0x2833e84879b9709143e1f593f0000001_u128.to_be_bytes(),
 ];
 
-/// A number as an element.
+/// Converts a number to an element.
 pub fn element(number: u128) -> Element {
     let mut bytes = [0; 32];
     bytes[16..].copy_from_slice(&number.to_be_bytes());
@@ -24,22 +25,23 @@ pub fn halves(bytes: &[u8; 32]) -> [Element; 2] {
     [0, 1].map(|half| element(u128::from_be_bytes(bytes.as_chunks().0[half])))
 }
 
-/// Whether the number is below the modulus.
+/// Returns whether the number is below the modulus.
 pub fn is_element(number: &[u8; 32]) -> bool {
     number.as_slice() < MODULUS.as_flattened()
 }
 
-/// Reads a public signal as snarkjs writes it. Refuses any other form with `bad_element`, so each
-/// element has only one text.
+/// Parses a proof's public input as snarkjs writes it: in decimal, below the modulus, and without
+/// sign or leading zeros. Refuses any other form with `bad_element`, so that no two strings give
+/// the same element.
 pub fn element_from_decimal(text: &str) -> Result<Element> {
-    let number = number(text).filter(is_element);
+    let number = parse_decimal(text).filter(is_element);
     number.ok_or_else(|| {
         Refusal::new("bad_element", "expected a decimal number below the modulus of BN254")
     })
 }
 
 /// Parses a decimal number below 2^256, without sign or leading zeros, into big-endian bytes.
-pub(super) fn number(text: &str) -> Option<[u8; 32]> {
+pub(super) fn parse_decimal(text: &str) -> Option<[u8; 32]> {
     if matches!(text.as_bytes(), [] | [b'0', _, ..]) {
         return None;
     }

@@ -1,5 +1,5 @@
-//! The verifier behind the host function `groth16_verify`. The ledger compiles this file too, so
-//! tests and replicas cannot disagree.
+//! Verifies Groth16 proofs over BN254 when a program calls `groth16_verify`. The ledger and the
+//! SDK's support for unit tests both compile this file, so tests and replicas cannot disagree.
 //!
 //! | item | encoding |
 //! | --- | --- |
@@ -68,8 +68,8 @@ impl Key {
 }
 
 impl PreparedKey {
-    /// Whether `proof` is valid for these public inputs. Fails if the key is for another number of
-    /// inputs.
+    /// Returns whether `proof` is valid for these public inputs. Fails if the key is for another
+    /// number of inputs.
     pub fn verify(&self, proof: &[u8], inputs: &[Fr]) -> Result<bool, String> {
         let Some((constant, points)) =
             self.ic.split_first().filter(|(_, points)| points.len() == inputs.len())
@@ -90,12 +90,12 @@ impl PreparedKey {
     }
 }
 
-/// The bytes of a point of G1, for provers that use arkworks.
+/// Returns the bytes of a point of G1, for provers that use arkworks.
 pub fn g1_bytes(point: &G1Affine) -> Vec<u8> {
     [point.x, point.y].map(|number| number.into_bigint().to_bytes_be()).concat()
 }
 
-/// The bytes of a point of G2.
+/// Returns the bytes of a point of G2.
 pub fn g2_bytes(point: &G2Affine) -> Vec<u8> {
     [point.x.c0, point.x.c1, point.y.c0, point.y.c1]
         .map(|number| number.into_bigint().to_bytes_be())
@@ -117,26 +117,32 @@ fn weighted_sum(points: &[G1Affine], weights: &[Fr]) -> G1Projective {
     sum
 }
 
+/// Reads the points A, B and C. Returns `None` if a point is invalid or bytes are left over.
 fn read_proof(mut bytes: &[u8]) -> Option<(G1Affine, G2Affine, G1Affine)> {
     let points = (g1(&mut bytes)?, g2(&mut bytes)?, g1(&mut bytes)?);
     bytes.is_empty().then_some(points)
 }
 
+/// Consumes a point of G1 from the start of `bytes`, and validates it.
 fn g1(bytes: &mut &[u8]) -> Option<G1Affine> {
     point(coordinate(bytes)?, coordinate(bytes)?)
 }
 
+/// Consumes a point of G2 from the start of `bytes`, and validates it.
 fn g2(bytes: &mut &[u8]) -> Option<G2Affine> {
     let mut pair = || Some(Fq2::new(coordinate(bytes)?, coordinate(bytes)?));
     point(pair()?, pair()?)
 }
 
+/// Returns the point (x, y) if it is finite, on the curve and in the subgroup of prime order.
 fn point<C: SWCurveConfig>(x: C::BaseField, y: C::BaseField) -> Option<Affine<C>> {
     let point = Affine::<C>::new_unchecked(x, y);
     (!point.is_zero() && point.is_on_curve() && point.is_in_correct_subgroup_assuming_on_curve())
         .then_some(point)
 }
 
+/// Consumes a big-endian coordinate of 32 bytes. Returns `None` if the input is too short or the
+/// number is not below the modulus.
 fn coordinate(bytes: &mut &[u8]) -> Option<Fq> {
     let mut limbs = [0; 4];
     for (limb, part) in limbs.iter_mut().rev().zip(bytes.split_off(..32)?.as_chunks().0) {

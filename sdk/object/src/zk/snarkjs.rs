@@ -1,13 +1,12 @@
-//! Converts the JSON files of snarkjs into the bytes that the host takes.
+//! Converts verifying keys and proofs from the JSON of the prover snarkjs into the bytes that
+//! `groth16_verify` accepts. The program does this itself, so that the node needs no text parser as
+//! part of consensus.
 //!
 //! All coordinates are decimal strings, so it is enough to collect the strings that follow each
-//! field's name. A JSON parser would double the size of a program, and the host checks the points
+//! field's name. A JSON parser would double the size of a program, and the node checks the points
 //! anyway.
-//!
-//! The SDK reads this JSON and gives the host plain coordinates, so that no text parser is part of
-//! consensus.
 
-use super::elements::number;
+use super::elements::parse_decimal;
 use crate::call::{Refusal, Result};
 use crate::data::Bytes;
 
@@ -16,8 +15,8 @@ use crate::data::Bytes;
 const G1: &[&str] = &["1"];
 const G2: &[&str] = &["1", "0"];
 
-/// Reads the text of `verification_key.json`, or refuses with `bad_verifying_key`. To save fuel, do
-/// so in `init` and store the result.
+/// Reads the text of `verification_key.json`, or refuses with `bad_verifying_key`. To save fuel,
+/// call this once in the object's constructor, `init`, and store the result.
 pub fn key_from_json(json: &str) -> Result<Bytes> {
     let fields =
         [("vk_alpha_1", G1), ("vk_beta_2", G2), ("vk_gamma_2", G2), ("vk_delta_2", G2), ("IC", G1)];
@@ -29,6 +28,9 @@ pub fn proof_from_json(json: &str) -> Result<Bytes> {
     read(json, &[("pi_a", G1), ("pi_b", G2), ("pi_c", G1)], "bad_proof")
 }
 
+/// Returns the concatenated coordinates of the points in the JSON's `fields`. Each field is given
+/// by its name and by `G1` or `G2`. `kind` is the kind of the error for a missing or malformed
+/// field.
 fn read(json: &str, fields: &[(&str, &[&str])], kind: &str) -> Result<Bytes> {
     let strings: Vec<&str> = json.split('"').skip(1).step_by(2).collect();
     let mut bytes = Bytes::new();
@@ -41,8 +43,9 @@ fn read(json: &str, fields: &[(&str, &[&str])], kind: &str) -> Result<Bytes> {
     Ok(bytes)
 }
 
-/// Returns the x and y coordinates of the points in the field `name`. `one` is the third coordinate
-/// that each point must have.
+/// Returns the x and y coordinates of the points in the field `name`. `strings` holds all quoted
+/// strings of the JSON, so the field ends at the next string that begins with a letter. `one` is
+/// the third coordinate that each point must have.
 fn points(strings: &[&str], name: &str, one: &[&str]) -> Option<Vec<[u8; 32]>> {
     let rest = strings.splitn(2, |string| *string == name).nth(1)?;
     let numbers = rest
@@ -51,7 +54,7 @@ fn points(strings: &[&str], name: &str, one: &[&str]) -> Option<Vec<[u8; 32]>> {
     let mut coordinates = Vec::with_capacity(numbers.len());
     for point in numbers.chunks(3 * one.len()) {
         for text in point.strip_suffix(one).filter(|affine| affine.len() == 2 * one.len())? {
-            coordinates.push(number(text)?);
+            coordinates.push(parse_decimal(text)?);
         }
     }
     (!coordinates.is_empty()).then_some(coordinates)

@@ -1,4 +1,5 @@
-//! The blocking form of a connection.
+//! A connection to a network, for applications that do not use `async`. Each method forwards to the
+//! asynchronous connection, and blocks until the result is ready.
 
 use super::runtime::block_on;
 use crate::{
@@ -18,106 +19,120 @@ impl From<crate::Connection> for Connection {
 }
 
 impl Connection {
+    /// Creates a connection that reads from any network, but signs only for a development network.
     /// See [`crate::Connection::new`].
     pub fn new(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Connection> {
         Connection::builder(endpoints).build()
     }
 
-    /// Prepares a connection with a genesis or a journal.
+    /// Returns a builder, with which you can set options such as the genesis hash and a journal.
     pub fn builder(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Builder<Connection> {
         Builder::new(endpoints)
     }
 
-    /// The same connection in its asynchronous form.
+    /// Returns the same connection in its asynchronous form.
     pub fn as_async(&self) -> &crate::Connection {
         &self.0
     }
 
-    /// See [`crate::Connection::with_timeout`].
+    /// Returns a handle to this connection whose functions give up after `timeout`. See
+    /// [`crate::Connection::with_timeout`].
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Connection {
         Connection(self.0.with_timeout(timeout))
     }
 
-    /// See [`crate::Connection::with_login`].
+    /// Returns a handle that logs in with `signer` when an endpoint requires a login. See
+    /// [`crate::Connection::with_login`].
     #[must_use]
     pub fn with_login(&self, signer: &dyn Signer) -> Connection {
         Connection(self.0.with_login(signer))
     }
 
-    /// See [`crate::Connection::near`].
+    /// Returns a handle that publishes programs and creates objects in the shard of `address`. See
+    /// [`crate::Connection::near`].
     #[must_use]
     pub fn near(&self, address: Address) -> Connection {
         Connection(self.0.near(address))
     }
 
-    /// See [`crate::Connection::with_own_gas`].
+    /// Returns a handle whose calls are paid with the signer's gas instead of the object's. See
+    /// [`crate::Connection::with_own_gas`].
     #[must_use]
     pub fn with_own_gas(&self) -> Connection {
         Connection(self.0.with_own_gas())
     }
 
-    /// The time that [`with_timeout`](Self::with_timeout) has set.
+    /// Returns the time that [`with_timeout`](Self::with_timeout) has set.
     pub fn timeout(&self) -> Option<Duration> {
         self.0.timeout()
     }
 
-    /// See [`crate::Connection::close`].
+    /// Closes the connection, so that all running calls and subscriptions fail. See
+    /// [`crate::Connection::close`].
     pub fn close(&self) {
         self.0.close();
     }
 
-    /// See [`crate::Connection::network`].
+    /// Returns the network, as its verified genesis describes it. See
+    /// [`crate::Connection::network`].
     pub fn network(&self) -> Result<Network> {
         block_on(self.0.network())
     }
 
-    /// See [`crate::Connection::prefix`].
+    /// Returns the prefix of the network's addresses. See [`crate::Connection::prefix`].
     pub fn prefix(&self) -> Result<Prefix> {
         block_on(self.0.prefix())
     }
 
-    /// See [`crate::Connection::call`].
+    /// Makes one attempt at a JSON-RPC call. See [`crate::Connection::call`].
     pub fn call(&self, method: &str, params: &Value) -> Result<Value> {
         block_on(self.0.call(method, params))
     }
 
-    /// See [`crate::Connection::insist`].
+    /// Retries a JSON-RPC call until it succeeds, fails permanently or times out. See
+    /// [`crate::Connection::insist`].
     pub fn insist(&self, method: &str, params: &Value) -> Result<Value> {
         block_on(self.0.insist(method, params))
     }
 
+    /// Lists the *open* calls: signed calls in the journal whose outcome no caller has received.
     /// See [`crate::Connection::open_calls`].
     pub fn open_calls(&self) -> Result<Vec<OpenCall>> {
         block_on(self.0.open_calls())
     }
 
-    /// See [`crate::Connection::finish_call`].
+    /// Resends an open call, and returns its outcome. See [`crate::Connection::finish_call`].
     pub fn finish_call(&self, call: &OpenCall) -> Result<Outcome> {
         block_on(self.0.finish_call(call))
     }
 
-    /// See [`crate::Connection::finish_calls`].
+    /// Resends all open calls, and returns each with its outcome. See
+    /// [`crate::Connection::finish_calls`].
     pub fn finish_calls(&self) -> Result<Vec<(OpenCall, Result<Outcome>)>> {
         block_on(self.0.finish_calls())
     }
 
-    /// See [`crate::Connection::registry`].
+    /// Returns the address of the registry at which this connection publishes programs. See
+    /// [`crate::Connection::registry`].
     pub fn registry(&self) -> Result<Address> {
         block_on(self.0.registry())
     }
 
-    /// See [`crate::Connection::publish`].
+    /// Publishes a WebAssembly module as a program, and returns its hash. See
+    /// [`crate::Connection::publish`].
     pub fn publish(&self, module: &[u8], signer: &dyn Signer) -> Result<Digest> {
         block_on(self.0.publish(module, signer))
     }
 
-    /// See [`crate::Connection::create`].
+    /// Creates an object of a published program, owned by the signer. See
+    /// [`crate::Connection::create`].
     pub fn create(&self, program: Digest, signer: &dyn Signer) -> Result<Address> {
         block_on(self.0.create(program, signer))
     }
 
-    /// See [`crate::Connection::create_with`].
+    /// Creates an object, and passes `init` as the arguments of the program's constructor. See
+    /// [`crate::Connection::create_with`].
     pub fn create_with(
         &self,
         program: Digest,
@@ -127,17 +142,18 @@ impl Connection {
         block_on(self.0.create_with(program, signer, init))
     }
 
-    /// See [`crate::Connection::gas`].
+    /// Returns the gas that an object or a key can use. See [`crate::Connection::gas`].
     pub fn gas(&self, address: Address) -> Result<Gas> {
         block_on(self.0.gas(address))
     }
 
-    /// See [`crate::Connection::give_gas`].
+    /// Transfers gas from the signer to `object`. See [`crate::Connection::give_gas`].
     pub fn give_gas(&self, object: Address, gas: u64, signer: &dyn Signer) -> Result<()> {
         block_on(self.0.give_gas(object, gas, signer))
     }
 
-    /// See [`crate::Connection::hand_over`].
+    /// Transfers the ownership of `object` from the signer to `owner`. See
+    /// [`crate::Connection::hand_over`].
     pub fn hand_over(&self, object: Address, owner: Address, signer: &dyn Signer) -> Result<()> {
         block_on(self.0.hand_over(object, owner, signer))
     }

@@ -1,4 +1,5 @@
-//! The blocking forms of an object, its answers and its streams.
+//! The client of a shared object, for applications that do not use `async`. Each method forwards to
+//! the asynchronous client, and blocks until the result is ready. Streams become iterators.
 
 use super::connection::Connection;
 use super::runtime::block_on;
@@ -29,12 +30,12 @@ impl SharedObject {
         SharedObject(crate::SharedObject::new(connection.as_async(), address, signer))
     }
 
-    /// The same object in its asynchronous form.
+    /// Returns the same object in its asynchronous form.
     pub fn as_async(&self) -> &crate::SharedObject {
         &self.0
     }
 
-    /// The object's address.
+    /// Returns the object's address.
     pub fn object_address(&self) -> Address {
         self.0.object_address()
     }
@@ -50,12 +51,13 @@ impl SharedObject {
         Answer(self.0.ask(method, arguments))
     }
 
-    /// See [`crate::SharedObject::change`].
+    /// Calls a mutator, and returns its answer. See [`crate::SharedObject::change`].
     pub fn change<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Result<T> {
         block_on(self.0.change(method, arguments))
     }
 
-    /// See [`crate::SharedObject::change_paying`].
+    /// Calls a payable mutator with the signer's money, and returns the verified answer. See
+    /// [`crate::SharedObject::change_paying`].
     pub fn change_paying<T: Data>(
         &self,
         method: u32,
@@ -65,64 +67,70 @@ impl SharedObject {
         block_on(self.0.change_paying(method, arguments, pay))
     }
 
-    /// See [`crate::SharedObject::simulate`].
+    /// Returns what a call would answer and cost, without changing anything. See
+    /// [`crate::SharedObject::simulate`].
     pub fn simulate<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Result<Simulation<T>> {
         block_on(self.0.simulate(method, arguments))
     }
 
-    /// See [`crate::SharedObject::operate`].
+    /// Calls a mutator, with arguments and answer in CBOR. See [`crate::SharedObject::operate`].
     pub fn operate(&self, method: u32, arguments: &[u8]) -> Result<Outcome> {
         block_on(self.0.operate(method, arguments))
     }
 
-    /// See [`crate::SharedObject::read`].
+    /// Calls a getter, with arguments and answer in CBOR. See [`crate::SharedObject::read`].
     pub fn read(&self, method: u32, arguments: &[u8], confirmed: bool) -> Result<Vec<u8>> {
         block_on(self.0.read(method, arguments, confirmed))
     }
 
-    /// See [`crate::SharedObject::proof_of`].
+    /// Fetches a proof for one key of the object's state, without verifying it. See
+    /// [`crate::SharedObject::proof_of`].
     pub fn proof_of(&self, key: impl AsRef<[u8]>) -> Result<Value> {
         block_on(self.0.proof_of(key))
     }
 
-    /// See [`crate::SharedObject::operations`].
+    /// Iterates over the object's operations from the ordinal `from`, or from now on. See
+    /// [`crate::SharedObject::operations`].
     pub fn operations(&self, from: Option<u64>) -> Result<Iter<Operation>> {
         block_on(self.0.operations(from)).map(Iter)
     }
 
-    /// See [`crate::SharedObject::events`].
+    /// Iterates over the object's events called `name`. See [`crate::SharedObject::events`].
     pub fn events<T: Data>(&self, name: &str, from: Option<u64>) -> Result<Iter<Event<T>>> {
         block_on(self.0.events(name, from)).map(Iter)
     }
 }
 
-/// The blocking form of [`crate::Answer`].
+/// A prepared call of a getter, which you can read once or watch. This is the blocking form of
+/// [`crate::Answer`].
 #[must_use = "only `get`, `confirmed` and `watch` ask the object"]
 pub struct Answer<T>(crate::Answer<T>);
 
 impl<T: Data> Answer<T> {
-    /// See [`crate::Answer::get`].
+    /// Calls the getter once. See [`crate::Answer::get`].
     pub fn get(self) -> Result<T> {
         block_on(self.0.get())
     }
 
-    /// See [`crate::Answer::confirmed`].
+    /// Calls the getter on a state that includes every operation whose outcome any client has
+    /// received. See [`crate::Answer::confirmed`].
     pub fn confirmed(self) -> Result<T> {
         block_on(self.0.confirmed())
     }
 
-    /// See [`crate::Answer::and`].
+    /// Combines two getters, so that both read the same state. See [`crate::Answer::and`].
     pub fn and<U: Data>(self, other: Answer<U>) -> Answer<(T, U)> {
         Answer(self.0.and(other.0))
     }
 
-    /// See [`crate::Answer::watch`].
+    /// Yields the getter's answer now and whenever it changes. See [`crate::Answer::watch`].
     pub fn watch(self) -> Iter<T> {
         Iter(self.0.watch())
     }
 }
 
-/// See [`crate::rows`].
+/// Iterates over all items of a paginated getter, fetching `size` items at a time. `query` prepares
+/// the call for one page. See [`crate::rows`].
 pub fn rows<T: Data>(
     size: u32,
     mut query: impl FnMut(PageRange) -> Answer<Page<T>> + Send + 'static,
@@ -130,7 +138,7 @@ pub fn rows<T: Data>(
     Iter(crate::rows(size, move |range| query(range).0))
 }
 
-/// The blocking form of a [`Watch`].
+/// An iterator that blocks until the next item of a stream, a [`Watch`], arrives.
 #[must_use = "a watch does nothing until it is read"]
 pub struct Iter<T>(Watch<T>);
 
@@ -141,7 +149,8 @@ impl<T> From<Watch<T>> for Iter<T> {
 }
 
 impl<T> Iter<T> {
-    /// See [`Watch::next_within`].
+    /// Returns the next item, or the error `timeout` if none arrives in time. See
+    /// [`Watch::next_within`].
     pub fn next_within(&mut self, timeout: Duration) -> Option<Result<T>> {
         block_on(self.0.next_within(timeout))
     }

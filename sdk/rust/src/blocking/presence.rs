@@ -1,4 +1,6 @@
-//! The blocking form of presence. The background thread renews the sessions.
+//! Presence, with which an object tracks who is online, for applications that do not use `async`. A
+//! user who joins gets a *session*, which expires unless it is renewed. The library's background
+//! thread renews it.
 
 use super::object::SharedObject;
 use super::runtime::block_on;
@@ -13,7 +15,8 @@ impl<T: Data> Presence<T> {
         Presence(crate::Presence::new(object.as_async()))
     }
 
-    /// See [`crate::Presence::join`].
+    /// Marks the client's key as online, with a value such as a status. See
+    /// [`crate::Presence::join`].
     pub fn join(&self, value: T) -> Result<PresenceSession<T>> {
         block_on(self.0.join(value)).map(PresenceSession)
     }
@@ -24,17 +27,18 @@ impl<T: Data> Presence<T> {
 pub struct PresenceSession<T>(crate::PresenceSession<T>);
 
 impl<T: Data> PresenceSession<T> {
-    /// See [`crate::PresenceSession::update`].
+    /// Changes the user's value. See [`crate::PresenceSession::update`].
     pub fn update(&self, value: T) -> Result<()> {
         block_on(self.0.update(value))
     }
 
-    /// See [`crate::PresenceSession::leave`].
+    /// Ends the session, and waits until the object has recorded that. See
+    /// [`crate::PresenceSession::leave`].
     pub fn leave(self) -> Result<()> {
         block_on(self.0.leave())
     }
 
-    /// See [`crate::PresenceSession::error`].
+    /// Returns the error of the last renewal, if it failed. See [`crate::PresenceSession::error`].
     pub fn error(&self) -> Option<Error> {
         self.0.error()
     }

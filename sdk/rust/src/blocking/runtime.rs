@@ -13,8 +13,9 @@ use tokio::runtime::{Builder, Runtime};
 /// runtime's thread, though, so prefer the asynchronous client there.
 pub fn block_on<T>(future: impl Future<Output = T>) -> T {
     let _entered = runtime().enter();
-    // Opt out of tokio's cooperative budget. A surrounding task cannot yield while we block, so its
-    // budget would never be renewed.
+    // Opt out of tokio's cooperative budget. A task that has used up that budget makes no progress
+    // until it yields. If a task has called this function, it cannot yield while we block, so the
+    // future would never finish.
     let mut future = Box::pin(tokio::task::coop::unconstrained(future));
     let waker = Waker::from(Arc::new(Unpark(thread::current())));
     loop {
@@ -25,6 +26,7 @@ pub fn block_on<T>(future: impl Future<Output = T>) -> T {
     }
 }
 
+/// A waker that unparks the thread that waits in `block_on`.
 struct Unpark(Thread);
 
 impl Wake for Unpark {

@@ -1,4 +1,5 @@
-//! The blocking form of a wallet, and of a connection's functions for payments.
+//! The wallet, and a connection's functions for payments, for applications that do not use `async`.
+//! Each method forwards to its asynchronous counterpart, and blocks until the result is ready.
 
 use super::connection::Connection;
 use super::object::Iter;
@@ -18,59 +19,65 @@ impl From<crate::Wallet> for Wallet {
 }
 
 impl Wallet {
-    /// See [`crate::Wallet::new`].
+    /// Creates a wallet with its journal in `folder`, or in the default folder. See
+    /// [`crate::Wallet::new`].
     pub fn new(connection: &Connection, signer: &dyn Signer, folder: Option<&Path>) -> Wallet {
         Wallet(crate::Wallet::new(connection.as_async(), signer, folder))
     }
 
-    /// See [`crate::Wallet::in_memory`].
+    /// Creates a wallet whose journal is only in memory. See [`crate::Wallet::in_memory`].
     pub fn in_memory(connection: &Connection, signer: &dyn Signer) -> Wallet {
         Wallet(crate::Wallet::in_memory(connection.as_async(), signer))
     }
 
-    /// The same wallet in its asynchronous form.
+    /// Returns the same wallet in its asynchronous form.
     pub fn as_async(&self) -> &crate::Wallet {
         &self.0
     }
 
-    /// See [`crate::Wallet::with_timeout`].
+    /// Returns a copy of this wallet whose functions give up after `timeout`. See
+    /// [`crate::Wallet::with_timeout`].
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Wallet {
         Wallet(self.0.with_timeout(timeout))
     }
 
-    /// See [`crate::Wallet::with_idempotency_period`].
+    /// Returns a copy of this wallet that searches the payments of the last `period` for
+    /// idempotency keys. See [`crate::Wallet::with_idempotency_period`].
     #[must_use]
     pub fn with_idempotency_period(&self, period: Duration) -> Wallet {
         Wallet(self.0.with_idempotency_period(period))
     }
 
-    /// See [`crate::Wallet::address`].
+    /// Returns the address of the wallet's account. See [`crate::Wallet::address`].
     pub fn address(&self) -> Result<Address> {
         block_on(self.0.address())
     }
 
-    /// See [`crate::Wallet::balance`].
+    /// Returns the account's balance, according to the endpoint. See [`crate::Wallet::balance`].
     pub fn balance(&self) -> Result<u64> {
         block_on(self.0.balance())
     }
 
-    /// See [`crate::Wallet::fee`].
+    /// Returns the fee for each payment. See [`crate::Wallet::fee`].
     pub fn fee(&self) -> Result<u64> {
         block_on(self.0.fee())
     }
 
-    /// See [`crate::Wallet::payable`].
+    /// Returns the largest amount that can be paid now: the balance minus the fee. See
+    /// [`crate::Wallet::payable`].
     pub fn payable(&self) -> Result<u64> {
         block_on(self.0.payable())
     }
 
-    /// See [`crate::Wallet::faucet`].
+    /// Requests money from the faucet of a development or test network. See
+    /// [`crate::Wallet::faucet`].
     pub fn faucet(&self, amount: u64) -> Result<()> {
         block_on(self.0.faucet(amount))
     }
 
-    /// See [`crate::Wallet::pay`].
+    /// Makes a payment, verifies its receipt, and waits until it has reached the stage `wait`. See
+    /// [`crate::Wallet::pay`].
     pub fn pay(
         &self,
         payee: Address,
@@ -81,7 +88,8 @@ impl Wallet {
         block_on(self.0.pay(payee, amount, memo, wait))
     }
 
-    /// See [`crate::Wallet::pay_once`].
+    /// Pays like `pay`, but all calls with the same idempotency key result in one payment. See
+    /// [`crate::Wallet::pay_once`].
     pub fn pay_once(
         &self,
         idempotency_key: &str,
@@ -93,64 +101,70 @@ impl Wallet {
         block_on(self.0.pay_once(idempotency_key, payee, amount, memo, wait))
     }
 
-    /// See [`crate::Wallet::pay_many`].
+    /// Makes many payments, and returns a result for each. See [`crate::Wallet::pay_many`].
     pub fn pay_many(&self, payouts: &[Payout]) -> Result<Vec<Result<Payment>>> {
         block_on(self.0.pay_many(payouts))
     }
 
-    /// See [`crate::Wallet::buy_gas`].
+    /// Spends `amount` on gas for `holder`. See [`crate::Wallet::buy_gas`].
     pub fn buy_gas(&self, holder: Address, amount: u64) -> Result<Payment> {
         block_on(self.0.buy_gas(holder, amount))
     }
 
-    /// See [`crate::Wallet::buy_storage`].
+    /// Spends up to `amount` on storage for `holder`. See [`crate::Wallet::buy_storage`].
     pub fn buy_storage(&self, holder: Address, amount: u64) -> Result<Payment> {
         block_on(self.0.buy_storage(holder, amount))
     }
 
-    /// See [`crate::Wallet::open_payments`].
+    /// Lists the *open* payments: signed payments whose outcome no caller has received. See
+    /// [`crate::Wallet::open_payments`].
     pub fn open_payments(&self) -> Result<Vec<OpenPayment>> {
         block_on(self.0.open_payments())
     }
 
-    /// See [`crate::Wallet::finish_payments`].
+    /// Resends the open payments, and returns each with its outcome. See
+    /// [`crate::Wallet::finish_payments`].
     pub fn finish_payments(&self) -> Result<Vec<(OpenPayment, Result<Payment>)>> {
         block_on(self.0.finish_payments())
     }
 
-    /// See [`crate::Wallet::reach`].
+    /// Waits until a payment has reached the stage `wait`. See [`crate::Wallet::reach`].
     pub fn reach(&self, payment: &Payment, wait: Stage) -> Result<()> {
         block_on(self.0.reach(payment, wait))
     }
 
-    /// See [`crate::Wallet::receipt`].
+    /// Fetches and verifies the receipt of the payment with this id. See
+    /// [`crate::Wallet::receipt`].
     pub fn receipt(&self, id: &str) -> Result<Payment> {
         block_on(self.0.receipt(id))
     }
 
-    /// See [`crate::Wallet::history`].
+    /// Iterates over the account's payments, newest first. See [`crate::Wallet::history`].
     pub fn history(&self) -> Result<Iter<HistoryEntry>> {
         block_on(self.0.history()).map(Iter::from)
     }
 
-    /// See [`crate::Wallet::incoming`].
+    /// Iterates over the verified payments to the account, oldest first, and waits for new
+    /// payments. See [`crate::Wallet::incoming`].
     pub fn incoming(&self, after: Option<&str>) -> Result<Iter<Payment>> {
         block_on(self.0.incoming(after)).map(Iter::from)
     }
 }
 
 impl Connection {
-    /// See [`crate::Connection::verify_receipt`].
+    /// Verifies a receipt, and returns the payment that it proves. See
+    /// [`crate::Connection::verify_receipt`].
     pub fn verify_receipt(&self, receipt: &[u8]) -> Result<Payment> {
         block_on(self.as_async().verify_receipt(receipt))
     }
 
-    /// See [`crate::Connection::history`].
+    /// Iterates over the account's payments, newest first. See [`crate::Connection::history`].
     pub fn history(&self, address: Address) -> Iter<HistoryEntry> {
         self.as_async().history(address).into()
     }
 
-    /// See [`crate::Connection::incoming`].
+    /// Iterates over the verified payments to the account, oldest first, and waits for new
+    /// payments. See [`crate::Connection::incoming`].
     pub fn incoming(&self, address: Address, after: Option<&str>) -> Iter<Payment> {
         self.as_async().incoming(address, after).into()
     }

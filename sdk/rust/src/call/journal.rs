@@ -1,5 +1,8 @@
-//! The journal of *open* calls, which are signed calls whose outcome no caller has received. Each
-//! has a file, `FOLDER/GENESIS/ID.call`, with the signed operation.
+//! Stores signed calls of shared objects on disk, so that a client can resend them after a crash
+//! instead of signing them twice.
+//!
+//! A signed call is *open* until a caller has received its outcome. Each open call has a file with
+//! the signed operation, `<folder>/<genesis hash>/<operation id>.call`.
 //!
 //! The process that sends a call holds a lock on its file, which the system releases when that
 //! process dies. The lock only hides the call from other processes that list open calls. Safety
@@ -14,10 +17,11 @@ use std::path::{Path, PathBuf};
 
 const EXTENSION: &str = "call";
 
-/// The open calls in one network.
+/// The directory with the open calls of one network.
 pub(super) struct Journal(PathBuf);
 
-/// A call that this process is sending. Dropping it leaves the call open.
+/// The file of a call that this process is sending. Dropping the record releases the lock, but
+/// leaves the call open.
 pub(super) struct Record {
     path: PathBuf,
     _locked: File,
@@ -28,7 +32,8 @@ impl Journal {
         Journal(folder.join(genesis.to_hex()))
     }
 
-    /// Stores a call durably.
+    /// Stores a call durably, and returns its locked record. The file is written under a temporary
+    /// name and then renamed, so that no process can list it while it is incomplete.
     pub(super) async fn insert(self, signed: &SignedOperation) -> Result<Record> {
         let (path, bytes) = (self.path(signed), signed.to_bytes());
         self.on_disk(move |folder| {
@@ -48,7 +53,8 @@ impl Journal {
         .await
     }
 
-    /// Returns the record of an open call, or `None` if the call has been finished.
+    /// Opens and tries to lock the file of an open call, before the call is resent. Returns `None`
+    /// if the file cannot be opened, normally because the call has been finished.
     pub(super) fn claim(&self, signed: &SignedOperation) -> Option<Record> {
         let path = self.path(signed);
         let file = File::open(&path).ok()?;
@@ -58,7 +64,7 @@ impl Journal {
         Some(Record { path, _locked: file })
     }
 
-    /// The calls that no process is sending, in the order in which they were signed.
+    /// Returns the calls that no process is sending, in the order in which they were signed.
     pub(super) async fn list(self) -> Result<Vec<SignedOperation>> {
         self.on_disk(|folder| {
             let entries = match fs::read_dir(folder) {
@@ -84,6 +90,8 @@ impl Journal {
         self.0.join(signed.operation.id().0.to_hex()).with_extension(EXTENSION)
     }
 
+    /// Runs `work` with the journal's directory on a thread for blocking I/O. Reports a failure as
+    /// an error of the kind `store`.
     async fn on_disk<T: Send + 'static>(
         self,
         work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,

@@ -1,4 +1,5 @@
-//! The options of a connection.
+//! The builder with which an application configures a connection: the URLs of its endpoints, the
+//! genesis that it trusts, and its journal.
 
 use super::{Connection, Inner};
 use crate::{Digest, Error, Network, Result};
@@ -20,11 +21,12 @@ pub struct Builder<C = Connection> {
 }
 
 impl<C: From<Connection>> Builder<C> {
+    /// Starts a builder for these URLs. An invalid URL is reported later, by `build`.
     pub(crate) fn new(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         let endpoints = endpoints
             .into_iter()
             .zip(1..)
-            .map(|(url, place)| endpoint(url.as_ref(), place))
+            .map(|(url, place)| parse_endpoint(url.as_ref(), place))
             .collect();
         Builder {
             endpoints,
@@ -36,8 +38,9 @@ impl<C: From<Connection>> Builder<C> {
         }
     }
 
-    /// Names the network by its genesis hash. The connection uses no endpoint of another network,
-    /// and signs for no other. Get the hash from a source that you trust, not from an endpoint.
+    /// Sets the network's genesis hash. The connection then uses only endpoints of that network,
+    /// and signs only for that network. Get the hash from a source that you trust, not from an
+    /// endpoint.
     pub fn genesis(self, hash: Digest) -> Self {
         Builder { genesis: Ok(Some(hash)), ..self }
     }
@@ -49,26 +52,30 @@ impl<C: From<Connection>> Builder<C> {
         Builder { genesis: hash.map(Some), ..self }
     }
 
-    /// The content of the genesis file, which saves fetching a long one. It is verified against the
-    /// hash.
+    /// Supplies the contents of the genesis file, so that a large file need not be downloaded. The
+    /// contents are verified against the genesis hash.
     pub fn genesis_file(self, file: Vec<u8>) -> Self {
         Builder { genesis_file: Some(file), ..self }
     }
 
-    /// A network that is verified already, so that the connection need not fetch its genesis.
+    /// Supplies a network that is already verified, so that the connection need not fetch its
+    /// genesis.
     pub fn network(self, network: Network) -> Self {
         Builder { network: Some(network), ..self }
     }
 
-    /// Stores each call in this folder before sending it, and keeps it until the caller has the
-    /// outcome, so that [`finish_calls`](Connection::finish_calls) can finish it after a restart.
-    /// Each call then waits for a disk write. Calls with money are payments, which a
-    /// [`Wallet`](crate::Wallet) with the same folder finishes.
+    /// Makes the connection store each signed call of an object in this folder before sending it,
+    /// and keep it until the caller has the outcome, so that
+    /// [`finish_calls`](Connection::finish_calls) can finish it after a restart. Each call then
+    /// waits for a disk write. Calls with money are payments, which a [`Wallet`](crate::Wallet)
+    /// with the same folder finishes.
     pub fn journal(self, folder: impl Into<PathBuf>) -> Self {
         Builder { journal: Some(folder.into()), ..self }
     }
 
-    /// Makes the connection, or fails with `invalid_value`. The first call connects.
+    /// Builds the connection, which opens its socket on the first call. Fails with `invalid_value`
+    /// if there is no endpoint, if a URL or the genesis hash is malformed, or if that hash does not
+    /// match the supplied network.
     pub fn build(self) -> Result<C> {
         let (endpoints, named, known) =
             (self.endpoints?, self.genesis?, self.network.as_ref().map(Network::hash));
@@ -107,7 +114,7 @@ impl<C: From<Connection>> Builder<C> {
 
 /// Parses an endpoint's URL into a WebSocket URL. The error names the endpoint by its position,
 /// `place`, because the URL may hold a secret.
-fn endpoint(text: &str, place: usize) -> Result<Uri> {
+fn parse_endpoint(text: &str, place: usize) -> Result<Uri> {
     let url = text
         .strip_prefix("http")
         .map_or(text.to_owned(), |rest| format!("ws{rest}"))

@@ -1,4 +1,5 @@
-//! Downloads a long genesis file in parts, and resumes after a lost connection or a timeout.
+//! Downloads a genesis file in parts, when it is too large for one JSON-RPC reply. The client's
+//! connection keeps the parts, so that it can resume after a lost socket or a timeout.
 
 use crate::error::{hex_field, unreadable};
 use crate::{Digest, Result};
@@ -17,7 +18,9 @@ pub(super) struct Downloads(Mutex<BTreeMap<String, (Digest, Vec<u8>)>>);
 
 impl Downloads {
     /// Downloads the rest of the genesis file from the endpoint at `url`, and returns the whole
-    /// file, unverified. `ask` calls `smt_getGenesis` on that endpoint.
+    /// file, unverified. `ask` calls `smt_getGenesis` on that endpoint. `genesis` and `length` are
+    /// the hash and the file size that the endpoint has reported. The download starts over if the
+    /// hash has changed.
     pub(super) async fn finish<F>(
         &self,
         url: &str,

@@ -1,5 +1,6 @@
-//! Calls for interactive tools, such as `smt-node wallet`. They make one *round*, in which each
-//! endpoint is tried once, and then report the failure instead of retrying until a deadline.
+//! JSON-RPC calls that fail fast, for interactive tools such as `smt-node wallet`. They try each of
+//! the connection's endpoints once, and then report the failure instead of retrying until a
+//! deadline. In this file, a *round* is one such pass over the endpoints.
 
 use super::{Connection, FAILOVER_KINDS};
 use crate::endpoint::{Endpoint, Query};
@@ -16,22 +17,24 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// The longest time that a call waits out an endpoint's rate limit, which other clients at the same
-/// address may have used up.
-const RATE_PATIENCE: Duration = Duration::from_secs(5);
+/// IP address may have used up.
+const RATE_LIMIT_WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// An [`Endpoint`] for a [`Sender`](crate::send::Sender). After a wrong answer or a permanent error
-/// it fails over, and it gives up once every endpoint has been tried.
+/// An [`Endpoint`] for a [`Sender`](crate::send::Sender), which makes payments. After a wrong
+/// answer or a permanent error the round fails over, and it gives up once every endpoint has been
+/// tried.
 #[derive(Debug)]
 pub struct Round {
     connection: Connection,
-    /// The connection's failover counter at the time of the last request.
+    /// The connection's failover counter at the time of the last request. It prevents a second
+    /// failover if another user of the connection has already failed over.
     turn: AtomicU64,
     /// The number of endpoints that have not been tried yet.
     others: AtomicUsize,
 }
 
 impl Round {
-    /// A round that begins at the connection's current endpoint.
+    /// Creates a round that begins at the connection's current endpoint.
     pub fn new(connection: &Connection) -> Round {
         let (turn, others) = (connection.turn().into(), (connection.endpoint_count() - 1).into());
         Round { connection: connection.clone(), turn, others }
@@ -39,6 +42,8 @@ impl Round {
 }
 
 impl Endpoint for Round {
+    /// Sends `query`. A submission or a wait for an outcome gets one attempt, and any other query
+    /// gets one attempt for each endpoint.
     fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, Result<Value>> {
         let (method, params) = query.request();
         let attempt = async move {
@@ -56,6 +61,7 @@ impl Endpoint for Round {
         attempt.boxed()
     }
 
+    /// Switches to the next endpoint. Returns `false` once every endpoint has been tried.
     fn fail_over(&self) -> bool {
         self.connection.fail_over(self.turn.load(Relaxed));
         self.others.fetch_update(Relaxed, Relaxed, |others| others.checked_sub(1)).is_ok()
@@ -64,12 +70,12 @@ impl Endpoint for Round {
 
 impl Connection {
     /// Makes a JSON-RPC call. After an error that another endpoint might not return, it retries at
-    /// the next one, with at most one attempt per endpoint. All methods but the faucet are safe to
-    /// retry.
+    /// the next endpoint, with at most one attempt per endpoint. All methods but the faucet are
+    /// safe to retry.
     ///
     /// # Errors
     /// The last endpoint's error. If no endpoint accepts a connection, `details["cause"]` has the
-    /// kind of their failures, or `several`.
+    /// kind of their failures, or `several` if the kinds differ.
     pub async fn call_each<T: DeserializeOwned>(&self, method: &str, params: &Value) -> Result<T> {
         let malformed =
             |error| bad_reply(format!("the endpoint's reply to {method} is malformed: {error}"));
@@ -79,9 +85,9 @@ impl Connection {
         .await
     }
 
-    /// Fetches the genesis and verifies it against the hash that the endpoint names. Unless the
-    /// connection names its genesis, the caller must compare that hash with a trusted one before it
-    /// passes the network to [`set_network`](Self::set_network).
+    /// Fetches the genesis and verifies it against the hash that the endpoint reports. Unless the
+    /// connection was configured with a genesis hash, the caller must compare the reported hash
+    /// with a trusted hash before it passes the network to [`set_network`](Self::set_network).
     pub async fn claimed_network(&self) -> Result<Network> {
         self.once_each(|| self.download_network()).await
     }
@@ -93,7 +99,8 @@ impl Connection {
 
     /// Switches to the first endpoint whose reply to `smt_nodeInfo` satisfies `is_wanted`, and
     /// returns 0. If none does, it switches to the first endpoint that answers, and returns the
-    /// number of endpoints that did not answer.
+    /// number of endpoints that did not answer. So a result above 0 means that a wanted endpoint
+    /// might exist but be unreachable.
     pub async fn prefer(&self, is_wanted: impl Fn(&Value) -> bool) -> Result<usize> {
         let mut seen = BTreeSet::new();
         loop {
@@ -108,8 +115,8 @@ impl Connection {
         }
     }
 
-    /// The position of the endpoint in use among those that the connection was made with. Connects
-    /// if necessary.
+    /// Returns the position of the endpoint in use among those that the connection was made with.
+    /// Connects if necessary.
     pub async fn endpoint_index(&self) -> Result<usize> {
         Ok(self.link().await?.index)
     }
@@ -120,6 +127,9 @@ impl Connection {
         self.fail_over(self.turn());
     }
 
+    /// Runs `attempt` at most once for each endpoint, until it succeeds or fails with an error that
+    /// neither a retry nor another endpoint could fix. At the last endpoint, it also waits out a
+    /// rate limit.
     async fn once_each<T, F: Future<Output = Result<T>>>(
         &self,
         attempt: impl Fn() -> F,
@@ -129,7 +139,7 @@ impl Connection {
             // Connecting tries every endpoint already, so its failure ends the round.
             self.link().await?;
             match attempt().await {
-                Err(error) if error.retryable || error.is(FAILOVER_KINDS) => self.leave(turn),
+                Err(error) if error.retryable || error.is(FAILOVER_KINDS) => self.drop_link(turn),
                 definite => return definite,
             }
         }
@@ -138,11 +148,11 @@ impl Connection {
 }
 
 /// Runs `attempt`, and retries it after `rate_limited` as long as the total wait stays within
-/// `RATE_PATIENCE`.
+/// `RATE_LIMIT_WAIT_MAX`.
 pub(super) async fn within_rate_limit<T, F: Future<Output = Result<T>>>(
     attempt: impl Fn() -> F,
 ) -> Result<T> {
-    let end = Instant::now() + RATE_PATIENCE;
+    let end = Instant::now() + RATE_LIMIT_WAIT_MAX;
     loop {
         let result = attempt().await;
         let refusal = result.as_ref().err().filter(|error| error.is(&["rate_limited"]));

@@ -1,8 +1,11 @@
-//! Where journals are kept: `networks/<number>/<address>` in a wallet's folder.
+//! Locates the payment journals in a wallet's folder. An account's journal is in
+//! `networks/<network number>/<address>`.
 //!
-//! A signature names its network only by its number, and `smt-node wallet sign` may know nothing
-//! else about it. So a network's directory is named after the number. The *pin*, `pin.json`, ties
-//! the directory to the first genesis that the wallet sees with that number.
+//! A signature names its network only by its number, and `smt-node wallet sign` might know nothing
+//! else about the network. So a network's directory is named after the number.
+//!
+//! But two networks can have the same number, and their journals must not be mixed. So the *pin*,
+//! `pin.json`, ties the directory to the first genesis that the wallet sees with that number.
 
 use super::{JournalError, Result};
 use crate::store::Store;
@@ -18,8 +21,9 @@ const PIN: &str = "pin.json";
 /// The maximum size of a pin file, in bytes.
 const PIN_BYTES_MAX: usize = 4_096;
 
-/// The user's wallet folder, which `smt-node wallet` and this library share: `SMT_WALLET_DIR`, or
-/// `smt/wallet` in the user's data directory. `None` for a user without a home.
+/// Returns the user's wallet folder, which `smt-node wallet` and this library share:
+/// `SMT_WALLET_DIR`, or `smt/wallet` in the user's data directory. Returns `None` if the
+/// environment names neither.
 pub fn default_folder() -> Option<PathBuf> {
     let set =
         |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
@@ -28,7 +32,7 @@ pub fn default_folder() -> Option<PathBuf> {
     set("SMT_WALLET_DIR").or_else(|| data.map(|data| data.join("smt/wallet")))
 }
 
-/// The directory of a network's data.
+/// Returns the directory of a network's data.
 pub fn network_dir(folder: &Path, network: NetworkId) -> PathBuf {
     folder.join("networks").join(network.to_string())
 }
@@ -42,6 +46,7 @@ pub struct Pin {
     pub file: Digest,
 }
 
+/// The contents of `pin.json`.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct PinFile {
@@ -50,13 +55,15 @@ struct PinFile {
     file_digest: String,
 }
 
+/// The one field of `pin.json` that every format version has.
 #[derive(Deserialize)]
 struct Versioned {
     version: u32,
 }
 
 impl Pin {
-    /// The pin in a network's directory.
+    /// Reads the pin in a network's directory, or returns `None` if there is none. Fails if the
+    /// file is damaged or has another format version.
     pub fn read(dir: &Path) -> Result<Option<Pin>> {
         let bytes = Store::on_disk(dir).read(PIN, PIN_BYTES_MAX);
         let Some(bytes) = bytes.map_err(|source| file_error(dir, source))? else { return Ok(None) };
@@ -91,7 +98,9 @@ impl Pin {
     }
 
     /// Returns the directory for this genesis in a wallet's folder. It is named after the network's
-    /// number, or `<number>-<hash>` if that directory is pinned to another genesis.
+    /// number, or `<number>-<hash>` if that directory is pinned to another genesis. An existing
+    /// `<number>-<hash>` always takes precedence. Otherwise this pins `<number>` if it has no pin
+    /// yet.
     pub(crate) fn directory(self, folder: &Path, network: NetworkId) -> Result<PathBuf> {
         let first = network_dir(folder, network);
         let other = first.with_file_name(format!("{network}-{}", self.hash.to_hex()));

@@ -1,5 +1,8 @@
-//! Chooses the seq, the account's sequence number, for a new payment. A seq is *settled* once the
-//! network has used or voided it.
+//! Chooses the seq at which a wallet signs its next payment, given the payments in its journal.
+//!
+//! A seq is *settled* once the network has used or voided it. A payment in the journal has an
+//! *outcome* once it is proven to be either *paid*, or *dead* because its seq was settled without
+//! it. Until then its state is `Signed`.
 
 use super::State;
 use smt_types::Seq;
@@ -44,7 +47,7 @@ pub enum PlanError {
 }
 
 impl PlanError {
-    /// The stable, machine-readable name of the error.
+    /// Returns the stable, machine-readable name of the error.
     pub fn kind(&self) -> &'static str {
         match self {
             PlanError::Gap { .. } => "seq_gap",
@@ -58,7 +61,7 @@ impl PlanError {
 ///
 /// All seqs below `next` are proven to be settled, and `next` is 0 if nothing is proven. `asked` is
 /// the seq that the user requested, if any. `held` has the payments in the journal. The chosen seq
-/// is never in `held`, and never one that a receipt or a seq proof shows to be settled.
+/// is never in `held`, and is never a seq that is proven to be settled.
 pub fn plan(next: Seq, asked: Option<Seq>, held: &BTreeMap<Seq, State>) -> Result<Plan, PlanError> {
     let settled =
         held.iter().rev().find(|(_, state)| **state != State::Signed).map(|(seq, _)| *seq);

@@ -1,8 +1,12 @@
-//! Submits recorded payments until each has a proven outcome.
+//! Submits payments to an endpoint, and retries until each has a proven outcome. `Sender` calls
+//! `deliver` once it has signed the payments and stored each as an `Entry` in the journal.
 //!
 //! A payment is *paid* once its receipt is verified. It is *dead* once a *seq proof*, signed by the
 //! payer's committee, shows that another payment took its seq or that the seq is void. An
 //! endpoint's unproven claims never settle a payment.
+//!
+//! A *stage* (`Progress`) is how far a payment has got, such as certified, final or credited.
+//! `Patience` holds the stage that the caller waits for, and the deadline.
 
 use super::outcome::Backoff;
 use super::{
@@ -19,8 +23,8 @@ use smt_types::receipt::MAX_RECEIPT_BYTES;
 use smt_types::{Canonical as _, Digest, Epoch, PaymentId, Receipt, Seq};
 use std::collections::BTreeMap;
 
-/// The error kinds with which an endpoint claims that the payment's seq is taken.
-const TAKEN: &[&str] = &["seq_used", "void", "seq_conflict", "pruned"];
+/// The error kinds with which an endpoint claims that the payment's seq is already used or void.
+const SEQ_TAKEN_KINDS: &[&str] = &["seq_used", "void", "seq_conflict", "pruned"];
 
 /// The time within which a final payment must appear in a signed state, in microseconds. If a state
 /// that is signed after this time lacks the payment, we conclude that the network was restarted.
@@ -32,30 +36,33 @@ const CALLS_MAX: usize = 400;
 
 /// The smallest size to which submissions shrink. A submission that fails as a whole may be too
 /// long for the endpoint, so the next one has half as many payments.
-const PART_MIN: usize = 16;
+const SUBMISSION_MIN: usize = 16;
 
-/// What a delivery has learned so far.
+/// The progress of one call of `deliver`.
 #[derive(Default)]
 struct Delivery {
     /// Each payment's outcome, or the error of its last attempt.
     results: BTreeMap<Seq, Result<Sent>>,
     /// The stages that an endpoint has reported for unfinished payments.
     stages: BTreeMap<Seq, Progress>,
-    /// The last receipt that was verified in full, and its epoch.
+    /// The last receipt whose signatures were verified, and its epoch. Further receipts from the
+    /// same batch are compared with it instead.
     verified: Option<(Receipt, Epoch)>,
     /// The verified receipts that are not yet stored in the journal.
     unstored: Vec<(Seq, Vec<u8>)>,
 }
 
 impl Delivery {
+    /// Returns whether the payment has reached the wanted stage or is dead.
     fn is_finished(&self, entry: &Entry) -> bool {
         matches!(self.results.get(&entry.seq()), Some(Ok(_) | Err(SendError::Dead { .. })))
     }
 }
 
 impl Sender<'_> {
-    /// Sends the same bytes until each payment has reached the wanted stage or is proven dead, or
-    /// the deadline passes. Returns the outcomes in seq order.
+    /// Resends the payments until each has reached the wanted stage or is proven dead, or until the
+    /// deadline. Returns the results in seq order. A payment that was never attempted or checked,
+    /// because another one was stuck, is reported as `Unfinished`.
     pub(super) async fn deliver(
         &self,
         mut entries: Vec<Entry>,
@@ -85,8 +92,12 @@ impl Sender<'_> {
         entries.into_iter().map(|entry| (entry.clone(), outcome(&entry))).collect()
     }
 
-    /// Submits the payments and retries, until all have an outcome or further attempts are
-    /// pointless. The results go into `delivery`. This fails only if the journal does.
+    /// Submits the payments and retries, until all have an outcome, the deadline passes, or only
+    /// permanent errors remain and no other endpoint is left. A payment is not sent if the journal
+    /// already has the wanted outcome.
+    ///
+    /// The results go into `delivery`. This function itself fails only after an error of the
+    /// journal.
     async fn submit_with_retries(
         &self,
         entries: &[Entry],
@@ -108,6 +119,7 @@ impl Sender<'_> {
             };
             delivery.results.insert(seq, known);
         }
+        // The receipts so far came from the journal, so they need not be stored again.
         delivery.unstored.clear();
         let journal = self.journal.clone();
         let mut pending =
@@ -120,7 +132,7 @@ impl Sender<'_> {
             for part in pending.chunks(size) {
                 let replies = self.submit_part(part, patience).await;
                 if replies.as_ref().is_err_and(|error| !error.is(&["rate_limited"])) {
-                    size = PART_MIN.max(part.len() / 2);
+                    size = SUBMISSION_MIN.max(part.len() / 2);
                 }
                 let replies = replies.unwrap_or_else(|error| vec![Err(error); part.len()]);
                 if !self.process_replies(part, replies, delivery, patience).await? {
@@ -133,20 +145,21 @@ impl Sender<'_> {
             else {
                 return Ok(());
             };
-            let may_pass = delivery.results.values().any(|result| match result {
+            let is_transient = delivery.results.values().any(|result| match result {
                 Err(SendError::Unfinished { .. }) => true,
-                // `pruned` is not worth waiting out, because data that a node has deleted will not
-                // come back.
+                // The endpoint claims that the seq is taken, and a proof may appear later. That is
+                // not so after `pruned`, because data that a node has deleted will not come back.
                 Err(SendError::Unshown { said, .. }) => said != "pruned",
                 _ => false,
             });
-            if !(self.endpoint.fail_over() || may_pass) || !backoff.pause().await {
+            if !(self.endpoint.fail_over() || is_transient) || !backoff.pause().await {
                 return self.give_up(first, delivery).await;
             }
         }
     }
 
-    /// Submits payments in one request, and returns the endpoint's reply for each.
+    /// Submits payments in one request, and returns the endpoint's reply for each. The outer error
+    /// means that a request with several payments has failed as a whole.
     async fn submit_part(
         &self,
         part: &[Entry],
@@ -167,7 +180,8 @@ impl Sender<'_> {
     }
 
     /// Verifies the replies to one submission, and stores their receipts. Returns whether it is
-    /// worth submitting later payments.
+    /// worth submitting later payments. It is not if one of these payments is stuck, because the
+    /// network applies an account's payments in seq order.
     async fn process_replies(
         &self,
         part: &[Entry],
@@ -182,7 +196,7 @@ impl Sender<'_> {
         for (entry, reply) in part.iter().zip(replies).rev() {
             let needs_proof = reply
                 .as_ref()
-                .map_or_else(|error| error.is(TAKEN), |reply| reply["receipt"].is_null());
+                .map_or_else(|error| error.is(SEQ_TAKEN_KINDS), |reply| reply["receipt"].is_null());
             if needs_proof && has_proof_failed {
                 continue;
             }
@@ -197,12 +211,12 @@ impl Sender<'_> {
             has_proof_failed |= needs_proof && !delivery.is_finished(entry);
             is_stuck |= !needs_proof && !delivery.is_finished(entry);
         }
-        self.store(delivery).await.map(|()| !is_stuck)
+        self.store_receipts(delivery).await.map(|()| !is_stuck)
     }
 
-    /// Stores the new receipts. If that fails, their payments stay open, so they must not count as
-    /// finished.
-    async fn store(&self, delivery: &mut Delivery) -> Result<()> {
+    /// Writes the newly verified receipts to the journal. If that fails, their payments' results
+    /// are discarded, so that the caller is not told of an outcome that the journal lacks.
+    async fn store_receipts(&self, delivery: &mut Delivery) -> Result<()> {
         let (journal, receipts) = (self.journal.clone(), std::mem::take(&mut delivery.unstored));
         let seqs: Vec<_> = receipts.iter().map(|(seq, _)| *seq).collect();
         let stored = off_thread(move || journal.finish(&receipts)).await;
@@ -231,7 +245,7 @@ impl Sender<'_> {
             },
             Err(cause) => cause,
         };
-        if cause.is(TAKEN) {
+        if cause.is(SEQ_TAKEN_KINDS) {
             return self.verify_seq_taken(entry, &cause, delivery).await;
         }
         let stage = cause.stage.as_deref().and_then(Progress::parse);
@@ -241,9 +255,14 @@ impl Sender<'_> {
         })
     }
 
-    /// Reads a successful reply to a submission, and verifies the receipt if the payment is final.
-    /// The inner result has the payment with the stage that it has reached. It is an error if the
-    /// reply is malformed, lacks an obtainable receipt, or reports that the payment has failed.
+    /// Parses a successful reply to a submission, and verifies the receipt if the payment is final.
+    /// Returns:
+    ///
+    /// - `Ok(Ok(_))` with the stage that the payment has reached;
+    /// - `Ok(Err(_))` if the reply is malformed or reports a failure, or if no receipt can be
+    ///   fetched. The caller treats this like an error from the endpoint;
+    /// - `Err(_)` if the reply is about another payment, the receipt is invalid, or the journal
+    ///   fails.
     async fn read_progress(
         &self,
         entry: &Entry,
@@ -273,7 +292,7 @@ impl Sender<'_> {
             return Ok(Ok(Sent::new(entry, stage)));
         }
         let receipt = if reply["receipt"].is_null() {
-            self.receipt(id).await
+            self.fetch_receipt(id).await
         } else {
             hex_field(reply, "receipt")
         };
@@ -284,8 +303,8 @@ impl Sender<'_> {
     }
 
     /// Checks an endpoint's `claim` that the payment's seq is taken. The payment is paid if a
-    /// receipt proves it, and dead if the committee has signed that something else took the seq.
-    /// Otherwise its outcome is unknown.
+    /// receipt proves it, and dead if a seq proof shows that the seq is void or went to another
+    /// payment. With neither proof, the outcome is unknown, and the error is `Unshown`.
     async fn verify_seq_taken(
         &self,
         entry: &Entry,
@@ -295,13 +314,15 @@ impl Sender<'_> {
         let (seq, id) = (entry.seq(), entry.id());
         let receipt = match self.journal.receipt(seq)? {
             Some(receipt) => Ok(receipt),
-            None => self.receipt(id).await,
+            None => self.fetch_receipt(id).await,
         };
         if let Ok(receipt) = receipt {
             return self.verify_receipt(entry, Progress::Final, receipt, delivery);
         }
         let used_by =
             claim.details.get("used_by").and_then(|text| Digest::from_hex(text)).map(PaymentId);
+        // A seq proof is requested by a payment's id. Try our payment, and then the payment that
+        // the endpoint claims has used the seq.
         for known in [Some(id), used_by].into_iter().flatten() {
             let Ok(reply) = self.endpoint.ask(Query::SeqProof(known)).await else { continue };
             match self.network.fate(self.endpoint, &entry.signed.payment.slot(), &reply).await {
@@ -319,12 +340,13 @@ impl Sender<'_> {
         Err(SendError::Unshown { seq, id, is_passed: false, said: claim.kind.clone() })
     }
 
-    async fn receipt(&self, id: PaymentId) -> crate::Result<Vec<u8>> {
+    /// Fetches the receipt of the payment `id`, without verifying it.
+    async fn fetch_receipt(&self, id: PaymentId) -> crate::Result<Vec<u8>> {
         hex_field(&self.endpoint.ask(Query::Receipt(id)).await?, "receipt")
     }
 
-    /// Verifies a payment's receipt. The receipts of one batch share their signatures, which are
-    /// verified only once.
+    /// Verifies a payment's receipt, queues it for the journal, and returns the payment as paid.
+    /// The receipts of one batch share their signatures, which are verified only once.
     fn verify_receipt(
         &self,
         entry: &Entry,
@@ -339,12 +361,12 @@ impl Sender<'_> {
             }
             _ => {
                 let unproven = |cause| SendError::Unproven { seq, id, cause };
-                let (verified, shown) = self.network.verify(&receipt).map_err(unproven)?;
-                if shown.id() != id {
-                    return Err(SendError::Confused { seq, id, found: shown.id() });
+                let (verified, proven) = self.network.verify(&receipt).map_err(unproven)?;
+                if proven.id() != id {
+                    return Err(SendError::Confused { seq, id, found: proven.id() });
                 }
-                delivery.verified = verified.map(|verified| (verified, shown.epoch()));
-                shown.epoch()
+                delivery.verified = verified.map(|verified| (verified, proven.epoch()));
+                proven.epoch()
             }
         };
         delivery.unstored.push((seq, receipt.clone()));
@@ -352,9 +374,9 @@ impl Sender<'_> {
         Ok(Sent { paid: Some(paid), ..Sent::new(entry, stage) })
     }
 
-    /// Completes the error of a payment's last attempt, once no retries are left. It makes a few
-    /// more queries, so that the error can say whether the seq is settled or why the payment is
-    /// stuck.
+    /// Adds a diagnosis to the error of a payment's last attempt, once no retries are left. It
+    /// makes a few more queries to find out whether the account has moved past the seq
+    /// (`is_passed`), or why the payment is stuck (`waits`).
     async fn give_up(&self, entry: &Entry, delivery: &mut Delivery) -> Result<()> {
         let Some(Err(error)) = delivery.results.remove(&entry.seq()) else { return Ok(()) };
         let stage = delivery.stages.get(&entry.seq()).copied();
@@ -376,7 +398,7 @@ impl Sender<'_> {
                 // The payment is reported as final but has not reached the wanted stage. Store its
                 // receipt if that is valid, so that it counts as paid.
                 if stage >= Some(Progress::Final)
-                    && let Ok(receipt) = self.receipt(id).await
+                    && let Ok(receipt) = self.fetch_receipt(id).await
                 {
                     if let Err(error) =
                         self.verify_receipt(entry, Progress::Final, receipt, delivery)
@@ -384,7 +406,7 @@ impl Sender<'_> {
                         delivery.results.insert(seq, Err(error));
                         return Ok(());
                     }
-                    self.store(delivery).await?;
+                    self.store_receipts(delivery).await?;
                 }
                 let waits = if is_certified { None } else { self.why_stuck(entry).await? };
                 SendError::Unfinished { seq, id, stage, waits, cause }
@@ -395,8 +417,11 @@ impl Sender<'_> {
         Ok(())
     }
 
-    /// Determines whether the payment is stuck for good, because of a gap in the seqs or because a
-    /// development network was restarted.
+    /// Returns the reason why the payment would wait forever, if it can find one:
+    ///
+    /// - `OtherNetwork`: the journal has a receipt for a seq that a much later state shows as
+    ///   unused. So this development network was restarted, and has lost its payments.
+    /// - `Missing`: an earlier seq is unused, and the journal has no payment for it.
     async fn why_stuck(&self, entry: &Entry) -> Result<Option<Waits>> {
         let Some(next) = self.proven_next_seq(&entry.signed.payment.payer.address()).await else {
             return Ok(None);
@@ -422,12 +447,12 @@ impl Sender<'_> {
     }
 }
 
-/// Whether `bytes` is a valid receipt for `entry` from the same batch as `verified`, which is a
-/// fully verified receipt of the same account.
+/// Returns whether `bytes` is a valid receipt for `entry` from the same batch as `verified`, which
+/// is a fully verified receipt of the same account.
 ///
-/// This needs no signature checks. The entry's own signature is known to be valid, so if all other
-/// signed parts equal those of `verified`, only the Merkle path and the signers' bits are left to
-/// check.
+/// This needs no signature checks. The payment's own signature is known to be valid, and all other
+/// signed parts must equal those of `verified`. Two checks remain: the Merkle path must place the
+/// payment in the batch, and each replica's applied record must have the payment's bit set.
 fn is_receipt_from_same_batch(verified: &Receipt, bytes: &[u8], entry: &Entry) -> bool {
     Receipt::from_bytes(bytes, MAX_RECEIPT_BYTES).is_ok_and(
         |Receipt { header, payment, path, applied, hand_overs }| {

@@ -1,7 +1,11 @@
-//! The requests, results and errors of the sender of payments.
+//! The requests, results and errors of `Sender`, which signs a wallet's payments and sends them.
 //!
-//! A *seq* is a payment's sequence number in the payer's account. A payment's *terms* are its
-//! payee, amount and memo.
+//! - An `Entry` is a signed payment in the wallet's journal.
+//! - A payment's *terms* are its payee, amount and memo. Requests with the same terms are *equal*.
+//! - A payment's *stage* is how far it has got, such as certified, final or credited.
+//! - A seq is *settled* once the network has applied a payment at it, or has made it void.
+//! - A payment's *outcome* is either *paid*, or *dead* if its seq is settled without it. The
+//!   payment is *open* until a caller has received that outcome.
 
 use crate::endpoint::Progress;
 use crate::journal::{Entry, JournalError, MAX_KEY_BYTES, PlanError, State};
@@ -42,14 +46,15 @@ pub struct Request {
     /// How far back to search for a payment that another device has made with the idempotency key.
     /// Zero turns the search off.
     pub idempotency_period: Duration,
-    /// Whether to pay again even if an equal request without an idempotency key is unfinished.
+    /// Whether to make a new payment even if an equal one without an idempotency key is still open.
+    /// By default, the request counts as a retry of that payment.
     pub again: bool,
     /// The seq to use; chosen automatically if `None`.
     pub seq: Option<Seq>,
 }
 
 impl Request {
-    /// A request without an idempotency key, at the next seq.
+    /// Creates a request without an idempotency key, for the account's next seq.
     pub fn new(payee: Address, amount: Amount, memo: Vec<u8>) -> Request {
         let idempotency_period = IDEMPOTENCY_PERIOD;
         Request {
@@ -78,8 +83,9 @@ impl Request {
         Ok(check_form(payer, &self.payee, self.amount, &self.memo)?)
     }
 
-    /// Returns `entry`, the payment with this request's idempotency key, if it matches the request.
-    /// Fails with `Mismatch` if it has other terms, or another seq than the request names.
+    /// Checks that `entry`, the existing payment with this request's idempotency key, matches the
+    /// request, and returns it. Fails with `Mismatch` if the terms differ, or if the request asks
+    /// for a different seq.
     pub(super) fn accept(&self, entry: Entry) -> Result<Entry, SendError> {
         let fits = self.is_for(&entry) && self.seq.is_none_or(|seq| seq == entry.seq());
         if fits { Ok(entry) } else { Err(SendError::Mismatch { seq: entry.seq(), id: entry.id() }) }
@@ -102,7 +108,8 @@ pub struct Patience {
 }
 
 impl Patience {
-    /// Waits for `wait`, at most `timeout` from now.
+    /// Sets the stage to wait for, and a deadline of `timeout` from now. The timeout is capped, so
+    /// that the deadline cannot overflow.
     pub fn new(wait: Progress, timeout: Duration) -> Patience {
         Patience {
             wait,
@@ -110,7 +117,7 @@ impl Patience {
         }
     }
 
-    /// The time until the deadline.
+    /// Returns the time that is left until the deadline.
     pub fn left(&self) -> Duration {
         self.deadline.saturating_duration_since(Instant::now())
     }
@@ -165,7 +172,7 @@ pub enum SendError {
     Refused {
         /// A stable, machine-readable name of the error.
         kind: &'static str,
-        /// A description for people.
+        /// A human-readable description.
         message: String,
     },
     /// The endpoint did not answer. Nothing was signed.
@@ -174,7 +181,7 @@ pub enum SendError {
     /// The signer has failed, or its signature is invalid. Nothing was stored or sent.
     #[error("{0}; nothing was signed")]
     Signer(#[source] Error),
-    /// The idempotency key belongs to a payment with other terms. Nothing was signed.
+    /// The idempotency key belongs to a payment with different terms. Nothing was signed.
     #[error(
         "the idempotency key belongs to payment {id} at seq {seq}, which has other terms; nothing \
          was signed"
@@ -185,7 +192,8 @@ pub enum SendError {
         /// The id of the payment that has the key.
         id: PaymentId,
     },
-    /// Another device may have paid with the idempotency key. Nothing was signed.
+    /// The search of the account's earlier payments is incomplete, so another device may already
+    /// have paid with the idempotency key. Nothing was signed.
     #[error(
         "nothing was signed, because another device may have paid with this idempotency key: the \
          search of the account's payments stopped at seq {seq} ({cause}). Try again, or use a \
@@ -225,8 +233,8 @@ pub enum SendError {
         /// The next seq in the newest signed state.
         shown: Seq,
     },
-    /// An open payment with the same terms exists at another seq than the requested one. Nothing
-    /// was signed.
+    /// The request asks for a specific seq, but an open payment with the same terms exists at a
+    /// different seq. Nothing was signed.
     #[error(
         "the outcome of the equal payment {id} at seq {seq} is unknown, so a payment at seq \
          {asked} might pay twice; nothing was signed"
@@ -241,7 +249,7 @@ pub enum SendError {
     },
     /// The payment is signed and stored, but has not reached the wanted stage yet. Repeating the
     /// request resumes it.
-    #[error("payment {id} at seq {seq} is {}, but has not reached the wanted stage: {cause}", word(*stage))]
+    #[error("payment {id} at seq {seq} is {}, but has not reached the wanted stage: {cause}", stage_name(*stage))]
     Unfinished {
         /// The payment's seq.
         seq: Seq,
@@ -259,7 +267,7 @@ pub enum SendError {
     /// proves this.
     #[error(
         "payment {id} at seq {seq} will never be applied: {} (signed by the shard's committee)",
-        taken_by(fate)
+        describe_fate(fate)
     )]
     Dead {
         /// The payment's seq.
@@ -323,7 +331,7 @@ pub enum SendError {
         #[source]
         cause: ProofError,
     },
-    /// The receipt belongs to another payment.
+    /// The endpoint's reply or receipt is about a different payment.
     #[error("asked for payment {id} at seq {seq}, the endpoint answered with payment {found}")]
     Confused {
         /// The requested payment's seq.
@@ -333,7 +341,7 @@ pub enum SendError {
         /// The payment in the answer.
         found: PaymentId,
     },
-    /// The journal refuses or cannot be used.
+    /// The journal has refused the payment, or cannot be locked, read or written.
     #[error(transparent)]
     Journal(#[from] JournalError),
     /// No seq can be chosen.
@@ -346,21 +354,24 @@ pub enum SendError {
 pub enum Waits {
     /// The payment waits for this earlier seq, at which this wallet has signed nothing.
     Missing(Seq),
-    /// The network does not know a payment for which this wallet has a receipt.
+    /// The network does not know a payment for which this wallet has a receipt. This happens when a
+    /// development network is restarted from scratch.
     OtherNetwork {
         /// The seq of the payment that the network does not know.
         paid: Seq,
     },
 }
 
-fn taken_by(fate: &Fate) -> String {
+/// Describes what happened to a dead payment's seq, for the error message.
+fn describe_fate(fate: &Fate) -> String {
     match fate {
         Fate::Payment(other) => format!("its seq went to payment {other}"),
         Fate::Void => "two payments were signed at its seq, so neither was applied".to_owned(),
     }
 }
 
-fn word(stage: Option<Progress>) -> &'static str {
+/// Returns the name of a stage for an error message, or "signed" if no node has reported one.
+fn stage_name(stage: Option<Progress>) -> &'static str {
     stage.map_or("signed", Progress::word)
 }
 
@@ -380,8 +391,8 @@ impl SendError {
         }
     }
 
-    /// The seq of the request's payment, if this error is its proven outcome: it is dead, or an
-    /// object has refused it.
+    /// Returns the seq of the request's payment if this error is a proven outcome, which means that
+    /// the payment is dead or that an object has refused it.
     pub fn settled(&self) -> Option<Seq> {
         if let SendError::Dead { seq, .. } | SendError::Returned { seq, .. } = self {
             Some(*seq)

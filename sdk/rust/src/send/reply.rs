@@ -1,4 +1,8 @@
 //! Waits for the reply with which an object accepts or refuses a payment.
+//!
+//! A payment to an object becomes final before the object's program sees it. The object then
+//! replies with an answer, or with a refusal that refunds the amount. A wallet needs the receipt of
+//! that reply to know which of the two has happened.
 
 use super::outcome::Backoff;
 use super::{Patience, Progress, Result, SendError, Sender, Sent, off_thread};
@@ -8,8 +12,9 @@ use crate::journal::Entry;
 use crate::{Address, Error, Network, Payment};
 use smt_types::PaymentId;
 
-/// Waits for the reply of `object` to the payment `id`, and verifies its receipt. The result has
-/// either an answer or a refusal.
+/// Waits for the reply of `object` to the payment `id`, and verifies its receipt. The reply is
+/// returned as a `Payment` from the object, with either `answer` or `refusal` set. `patience`
+/// supplies the deadline.
 ///
 /// # Errors
 /// The last attempt's error, once the deadline has passed or no endpoint is left to ask.
@@ -21,8 +26,10 @@ pub async fn await_reply(
 ) -> crate::Result<Payment> {
     let mut backoff = Backoff::new(patience);
     loop {
-        let said = endpoint.ask(Query::Outcome(id, object, patience.left())).await;
-        match said.and_then(|said| network.reply_to(id, object, &hex_field(&said, "receipt")?)) {
+        let response = endpoint.ask(Query::Outcome(id, object, patience.left())).await;
+        match response
+            .and_then(|response| network.reply_to(id, object, &hex_field(&response, "receipt")?))
+        {
             Err(error) if (endpoint.fail_over() || error.retryable) && backoff.pause().await => {}
             end => return end,
         }
@@ -32,7 +39,11 @@ pub async fn await_reply(
 impl Sender<'_> {
     /// If the payee is an object, waits for its verified reply and adds the answer to `sent`. A
     /// refusal becomes `SendError::Returned`.
-    pub(crate) async fn answered(&self, sent: Result<Sent>, patience: Patience) -> Result<Sent> {
+    pub(crate) async fn await_object_reply(
+        &self,
+        sent: Result<Sent>,
+        patience: Patience,
+    ) -> Result<Sent> {
         let sent = sent?;
         let entry = &sent.entry;
         if !entry.signed.payment.payee.is_object() {

@@ -1,19 +1,22 @@
-//! Searches an account's earlier seqs for payments with given idempotency keys, which another
-//! device may have made.
+//! Finds out whether another device has already paid with an idempotency key.
 //!
-//! An idempotency key determines its payment's nonce, so the search looks for nonces. It walks back
-//! from the seq that would be signed next. It *passes* a seq only when it knows for certain how
-//! that seq was settled: either this journal has paid it, or a verified receipt or proof shows
-//! which payment used it or that it is void. What is known about passed seqs is cached in the
-//! journal as *spans* of consecutive seqs.
+//! A wallet's journal knows only the keys that were used on this device. So before `Sender` signs a
+//! payment with a new key, it searches the account's earlier payments on the network. A payment
+//! does not contain its key, but its nonce is derived from the key, so the search looks for nonces.
+//!
+//! The search walks back from the seq that would be signed next. It *passes* a seq only when it
+//! knows for certain how that seq was *settled*: which payment used it, or that it is void. The
+//! evidence is this journal, or a verified receipt or proof. The results are cached in the journal
+//! as *spans* of consecutive seqs.
 //!
 //! The search ends at seq 0, or at a payment that is older than the *idempotency period*, the time
 //! for which the user wants keys to be remembered.
 //!
 //! A payment's age is counted in epochs, because the device's clock may be wrong and a gateway can
-//! backdate its batch. A receipt gives an upper bound on the epoch of its payment, and so of all
-//! earlier seqs. A signed header gives a lower bound on the current epoch. So a lying endpoint can
-//! only make a payment look younger than it is, which merely makes the search longer.
+//! backdate its batch. The age is the current epoch minus the payment's epoch. A signed header
+//! gives a lower bound on the current epoch. A receipt gives an upper bound on the epoch of its
+//! payment, and so of all earlier seqs. A lying endpoint can therefore only make a payment look
+//! younger than it is, which merely makes the search longer.
 
 use super::outcome::{Backoff, IDEMPOTENCY_PERIOD};
 use super::{Patience, Result, SendError, Sender};
@@ -33,20 +36,21 @@ const SPANS_MAX: usize = 10_000;
 /// The maximum number of receipts in a reply.
 const PAGE_MAX: u64 = 64;
 
-/// The shortest span of the journal's own payments that is worth storing. Checking fewer payments
-/// again is cheaper than the write.
+/// The minimum length at which a span of the journal's own payments justifies writing the cache.
+/// For a shorter span, checking the payments again is cheaper than the write.
 const OWN_WORTH_STORING: u64 = 16;
 
-/// How often endpoints have to answer `pruned` before the search fails.
+/// The number of `pruned` errors after which the search fails. That error means that the endpoint
+/// has deleted the requested receipts.
 const PRUNED_TRIES: usize = 6;
 
 /// A final payment and its verified receipt.
 type Found = (SignedPayment, Vec<u8>);
 
-/// What earlier searches have proven.
+/// The cache of what earlier searches have proven. The journal stores it as JSON.
 #[derive(Default, Serialize, Deserialize)]
 struct Searched {
-    /// The latest epoch that is proven to have passed.
+    /// The highest epoch seen in a verified header, which is a lower bound on the current epoch.
     epoch: u64,
     /// The spans that were passed, by their first seqs.
     spans: BTreeMap<u64, Span>,
@@ -58,7 +62,7 @@ struct Searched {
 struct Span {
     /// The seq after the span's last one.
     end: u64,
-    /// An epoch by which all seqs before the span were settled.
+    /// An epoch by which all seqs before the span were settled, or `u64::MAX` if none is known.
     epoch: u64,
     /// The payment's nonce, if the span is a payment of another device.
     nonce: Option<u64>,
@@ -69,6 +73,7 @@ struct Search<'a> {
     sender: &'a Sender<'a>,
     payer: Address,
     searched: Searched,
+    /// Whether `searched` has gained enough to be written back to the journal.
     is_worth_storing: bool,
     /// The lowest seq that the search has passed. All higher ones are passed too.
     reached: u64,
@@ -77,10 +82,12 @@ struct Search<'a> {
     /// The fetched payments that have a wanted nonce, by seq. They move to `found` once the search
     /// reaches them.
     fetched: BTreeMap<u64, Found>,
+    /// The search's results so far, by nonce.
     found: BTreeMap<u64, Found>,
 }
 
-/// The nonce of the payment with an idempotency key.
+/// Derives a payment's nonce from its payer and idempotency key, so that every device computes the
+/// same nonce.
 pub(super) fn nonce(payer: &PublicKey, key: &str) -> u64 {
     let [a, b, c, d, e, f, g, h, ..] =
         hash::hash(Domain::IdempotencyKey, &[payer.as_bytes(), key.as_bytes()].concat()).0;
@@ -90,6 +97,9 @@ pub(super) fn nonce(payer: &PublicKey, key: &str) -> u64 {
 impl Sender<'_> {
     /// Searches the seqs below `next` for payments with the `wanted` nonces, and returns those that
     /// it finds, by nonce. The other nonces are then proven to be unused within `period`.
+    ///
+    /// It retries until the deadline in `patience`, and fails with `Unsearched` if the search is
+    /// still incomplete. Its progress is cached even then.
     pub(super) async fn search(
         &self,
         next: Slot,
@@ -121,8 +131,8 @@ impl Sender<'_> {
                 end => break end,
             };
             pruned += usize::from(cause.is(&["pruned"]));
-            let may_pass = self.endpoint.fail_over() || cause.retryable;
-            if !may_pass || pruned >= PRUNED_TRIES || !backoff.pause().await {
+            let can_retry = self.endpoint.fail_over() || cause.retryable;
+            if !can_retry || pruned >= PRUNED_TRIES || !backoff.pause().await {
                 break Err(search.failed(cause.to_string()));
             }
         };
@@ -136,11 +146,15 @@ impl Sender<'_> {
 
     /// Returns an upper bound on the number of epochs that can pass in `period`.
     ///
-    /// Epochs can pass faster than the configured epoch length suggests:
+    /// Epochs can pass faster than the configured epoch length suggests, for three reasons:
     ///
+    /// - While a shard's time is ahead of the real time, an epoch lasts at most a second, whatever
+    ///   is configured. So the formula caps the length at one second.
     /// - If the replicas' clocks differ, two epochs can pass per epoch length.
-    /// - While a shard's time is ahead of the real time, the epoch length is at most a second.
-    /// - A shard can cut early. That adds a few epochs at once, and then one every two seconds.
+    /// - A shard can end epochs early: a few in a burst, and then one every two seconds. That adds
+    ///   at most half an epoch per epoch length.
+    ///
+    /// So the bound is 2.5 epochs per epoch length, plus 8 for the burst.
     fn epochs_in(&self, period: Duration) -> u64 {
         let epoch_ms = u128::from(self.network.genesis().epoch_ms.clamp(1, 1_000));
         u64::try_from(5 * period.as_millis() / (2 * epoch_ms) + 8).unwrap_or(u64::MAX)
@@ -163,6 +177,8 @@ impl Search<'_> {
                 .range(..self.reached)
                 .next_back()
                 .map(|(first, span)| (*first, *span));
+            // The cache knows nothing about the seqs `floor..reached`. If that range is empty, the
+            // span `below` covers the next seq to check. Otherwise the `None` arms fill the gap.
             let floor = below.map_or(0, |(_, span)| span.end);
             match below.filter(|_| floor >= self.reached) {
                 Some((seq, Span { nonce: Some(nonce), .. })) if self.wanted.contains(&nonce) => {
@@ -185,7 +201,7 @@ impl Search<'_> {
                 Some((first, span)) => {
                     (self.reached, settled_by, passed) = (first, span.epoch, passed + 1)
                 }
-                None if self.pass_own(floor)? => {}
+                None if self.add_own_span(floor)? => {}
                 // Learn the current epoch before fetching more receipts. The span that we passed
                 // last may then turn out to be older than the idempotency period, which ends the
                 // search.
@@ -199,22 +215,23 @@ impl Search<'_> {
     /// Adds a span for this journal's own paid payments directly below `reached`, down to `floor`
     /// at most. They need no fetching, because the journal knows their idempotency keys. Returns
     /// whether there were any.
-    fn pass_own(&mut self, floor: u64) -> Result<bool> {
+    fn add_own_span(&mut self, floor: u64) -> Result<bool> {
         let (Sender { journal, network, .. }, end) = (self.sender, self.reached);
         let mut first = end;
         while first > floor && journal.is_own_and_paid(Seq(first - 1))? {
             first -= 1;
         }
         if first < end {
-            let shown =
+            let proven =
                 journal.receipt(Seq(first))?.and_then(|receipt| network.verify(&receipt).ok());
-            let epoch = shown.map_or(u64::MAX, |(_, shown)| shown.epoch().0);
+            let epoch = proven.map_or(u64::MAX, |(_, proven)| proven.epoch().0);
             self.searched.spans.insert(first, Span { end, epoch, nonce: None });
             self.is_worth_storing |= end - first >= OWN_WORTH_STORING;
         }
         Ok(first < end)
     }
 
+    /// Updates the lower bound on the current epoch, from the signed header of an account proof.
     async fn learn_epoch(&mut self) -> Result<()> {
         let (sender, payer) = (self.sender, &self.payer);
         let reply = sender
@@ -222,10 +239,10 @@ impl Search<'_> {
             .ask(Query::Proof(sender.with_prefix(payer)))
             .await
             .map_err(SendError::Call)?;
-        let shown =
+        let proven =
             sender.network.next_seq(sender.endpoint, payer, &reply).await.map_err(unproven)?;
         (self.searched.epoch, self.is_worth_storing) =
-            (self.searched.epoch.max(shown.epoch.0), true);
+            (self.searched.epoch.max(proven.epoch.0), true);
         Ok(())
     }
 
@@ -248,8 +265,8 @@ impl Search<'_> {
         };
         for text in list(&reply, "receipts", limit as usize).map_err(SendError::Call)? {
             let receipt = text.as_str().and_then(|text| hex::decode(text).ok()).unwrap_or_default();
-            let (_, shown) = sender.network.verify(&receipt).map_err(unproven)?;
-            let payment = &shown.payment().payment;
+            let (_, proven) = sender.network.verify(&receipt).map_err(unproven)?;
+            let payment = &proven.payment().payment;
             if payment.slot() != (Slot { payer: self.payer, seq: Seq(seq - 1) }) {
                 return Err(SendError::Call(bad_reply(
                     "the endpoint has sent the receipt of another seq",
@@ -257,13 +274,14 @@ impl Search<'_> {
             }
             self.searched.spans.insert(
                 seq - 1,
-                Span { end: seq, epoch: shown.epoch().0, nonce: Some(payment.nonce) },
+                Span { end: seq, epoch: proven.epoch().0, nonce: Some(payment.nonce) },
             );
             seq -= 1;
             if self.wanted.contains(&payment.nonce) {
-                self.fetched.insert(seq, (shown.payment().clone(), receipt));
+                self.fetched.insert(seq, (proven.payment().clone(), receipt));
             }
         }
+        // The endpoint has sent no receipt, so it must prove that the seq is void.
         if seq == self.reached {
             let slot = Slot { payer: self.payer, seq: Seq(seq - 1) };
             if sender
@@ -280,6 +298,8 @@ impl Search<'_> {
         Ok(())
     }
 
+    /// Returns whether this wallet signed a payment at `seq` before the network was restarted with
+    /// a new genesis. Such payments are in the journals of the earlier networks, the ancestors.
     fn was_signed_before_restart(&self, seq: Seq) -> Result<bool> {
         let Sender { journal, network, .. } = self.sender;
         journal
@@ -288,6 +308,8 @@ impl Search<'_> {
             .try_fold(false, |found, old| Ok(found || old.entry(seq)?.is_some()))
     }
 
+    /// Builds the error for an incomplete search, which names the highest seq that is still
+    /// unchecked.
     fn failed(&self, cause: String) -> SendError {
         SendError::Unsearched { seq: Seq(self.reached.saturating_sub(1)), cause }
     }
@@ -315,6 +337,8 @@ impl Searched {
     }
 }
 
+/// Converts an invalid proof into an error of the endpoint, so that the search can fail over and
+/// retry.
 fn unproven(error: ProofError) -> SendError {
     SendError::Call(bad_reply(error.to_string()))
 }

@@ -1,11 +1,15 @@
-//! Pays a list of payees in *runs*, which are groups of payments with consecutive seqs that are
-//! signed, stored and submitted together.
+//! Implements `Wallet::pay_many`, which pays a long list of payees. It splits the list into *runs*,
+//! which are groups of payments with consecutive seqs that are signed, stored and submitted
+//! together.
 //!
 //! Each payout needs an idempotency key. To continue an interrupted list, the caller simply submits
 //! the same list again, and the keys prevent double payments. The payments are ordinary ones, so
 //! nodes, receipts and circuits know nothing of runs.
+//!
+//! A payment stays *open* in the wallet's journal until the caller receives its outcome, and is
+//! then *closed*.
 
-use super::{Relay, Wallet, error_before_signing, into_caller_result};
+use super::{Wallet, WalletEndpoint, error_before_signing, into_caller_result};
 use crate::send::{RUN_MAX, Request, Run, Sender};
 use crate::signer::Checked;
 use crate::{Address, Error, Payment, Result};
@@ -32,8 +36,11 @@ impl Wallet {
     /// idempotency key is paid twice.
     ///
     /// Up to 1,000 payments are signed, stored and submitted at once, and each such group gets the
-    /// whole timeout. A signed payment cannot be withdrawn, so finish a list with the journal that
-    /// began it. Wait two minutes after that before you use its keys with another journal.
+    /// whole timeout.
+    ///
+    /// A signed payment cannot be withdrawn, so finish a list with the journal that began it. After
+    /// that, wait two minutes before you use the list's idempotency keys with another journal.
+    /// Until then, an outdated endpoint could hide the latest payments from that journal's wallet.
     ///
     /// # Errors
     /// The call as a whole fails only if it has signed nothing. It first checks each payout, and
@@ -41,7 +48,7 @@ impl Wallet {
     /// have its `index`.
     pub async fn pay_many(&self, payouts: &[Payout]) -> Result<Vec<Result<Payment>>> {
         let (requests, signer) = (self.requests(payouts).await?, Checked::new(&*self.signer));
-        let (mut results, mut has_signed, mut ended) = (Vec::new(), false, Vec::new());
+        let (mut results, mut has_signed, mut to_close) = (Vec::new(), false, Vec::new());
         for part in requests.chunks(RUN_MAX) {
             // A run checks only its own payments. If the list needs several runs, let the first run
             // check the whole list, so that nothing is signed unless the account can afford all of
@@ -53,7 +60,7 @@ impl Wallet {
                 whole,
                 &mut results,
                 &mut has_signed,
-                &mut ended,
+                &mut to_close,
             ))
             .await
             {
@@ -63,26 +70,27 @@ impl Wallet {
             }
             break;
         }
-        if !ended.is_empty()
+        if !to_close.is_empty()
             && let Ok((_, journal)) = self.open().await
         {
-            drop(journal.close(&ended));
+            drop(journal.close(&to_close));
         }
         Ok(results)
     }
 
-    /// Checks the form of each payout.
+    /// Converts the payouts into requests for the `Sender`. Fails with the `index` of the first
+    /// payout that is malformed or that repeats an idempotency key.
     async fn requests(&self, payouts: &[Payout]) -> Result<Vec<Request>> {
         let (network, _) = self.open().await?;
         let (payer, mut keys) = (Checked::new(&*self.signer).public()?.address(), BTreeSet::new());
-        let relay = Relay::new(&self.connection, self.patience().deadline);
+        let endpoint = WalletEndpoint::new(&self.connection, self.patience().deadline);
         let mut request = |Payout { payee, amount, memo, idempotency_key: key }: &Payout| {
             let request =
                 Request::new(payee.within(network.prefix())?, Amount(*amount), memo.clone());
             let (idempotency_key, idempotency_period) =
                 (Some(key.clone()), self.idempotency_period);
             let request = Request { idempotency_key, idempotency_period, ..request };
-            request.check(&payer).map_err(|error| error_before_signing(error, &relay))?;
+            request.check(&payer).map_err(|error| error_before_signing(error, &endpoint))?;
             let repeated =
                 || Error::new("invalid_value", "an earlier payout has the same idempotency key");
             keys.insert(key.clone()).then_some(request).ok_or_else(repeated)
@@ -99,14 +107,13 @@ impl Wallet {
             .collect()
     }
 
-    /// Sends one run, and appends its results to `results`. If `whole` is given, that list is
-    /// checked first. If the run fails before this call has signed anything, only the error is
-    /// returned.
+    /// Sends one run, and appends a result for each of its `requests` to `results`. If `whole` is
+    /// given, this first checks that the account can afford that whole list.
     ///
-    /// As long as nothing is signed, a later run can still fail the whole call, and the caller
-    /// would then receive no outcomes at all. So payments that were found to be already finished
-    /// must stay open in the journal for now. `ended` collects their seqs, so that they can be
-    /// closed later.
+    /// `has_signed` tracks whether any run of this `pay_many` has signed a payment. While it is
+    /// false, an error fails `pay_many` as a whole, and the user receives no results at all. So
+    /// payments that turn out to be finished already must stay open for now. `to_close` collects
+    /// their seqs, and they are closed once something is signed or the list is done.
     async fn pay_run(
         &self,
         signer: &Checked,
@@ -114,10 +121,10 @@ impl Wallet {
         whole: Option<&[Request]>,
         results: &mut Vec<Result<Payment>>,
         has_signed: &mut bool,
-        ended: &mut Vec<Seq>,
+        to_close: &mut Vec<Seq>,
     ) -> Result<()> {
         let ((network, journal), patience) = (self.open().await?, self.patience());
-        let endpoint = &Relay::new(&self.connection, patience.deadline);
+        let endpoint = &WalletEndpoint::new(&self.connection, patience.deadline);
         let sender = Sender { endpoint, network: &network, journal, on_resend: &|_, _| {} };
         if let Some(whole) = whole {
             sender
@@ -126,31 +133,31 @@ impl Wallet {
                 .map_err(|error| error_before_signing(error, endpoint))?;
         }
         let mut run = Run::default();
-        let end = sender
+        let run_result = sender
             .send_run(signer, requests, patience, &mut run)
             .await
             .map_err(|error| error_before_signing(error, endpoint));
         *has_signed |= run.has_signed;
         if !*has_signed {
-            end.clone()?;
+            run_result.clone()?;
         }
         let outcomes = requests.iter().map(|request| {
             let (sent, sender) = (run.outcomes.remove(&request.idempotency_key), &sender);
-            async move { Some(sender.answered(sent?, patience).await) }
+            async move { Some(sender.await_object_reply(sent?, patience).await) }
         });
         for (request, sent) in requests.iter().zip(futures::future::join_all(outcomes).await) {
             results.push(match sent {
                 Some(sent) => {
-                    into_caller_result(sent, request.idempotency_key.as_deref(), endpoint, ended)
+                    into_caller_result(sent, request.idempotency_key.as_deref(), endpoint, to_close)
                 }
-                None => Err(end
+                None => Err(run_result
                     .clone()
                     .expect_err("a run that has ended well has an outcome for each request")),
             });
         }
         if *has_signed {
-            drop(sender.journal.close(&std::mem::take(ended)));
+            drop(sender.journal.close(&std::mem::take(to_close)));
         }
-        end
+        run_result
     }
 }

@@ -1,22 +1,31 @@
-//! Addresses the chunks of a trie snapshot by their position in the key space.
+//! Builds the chunks in which a trie is downloaded during state sync, and computes which range of
+//! keys each chunk covers.
 //!
-//! A *chunk* holds all entries below one *slot*, which is a position in the trie. It comes with its
-//! *levels*, the inner nodes from the root down to that slot. A *path* is a key written in base 3.
+//! # Terms
+//!
+//! - A *path* is a key written in trits (base-3 digits).
+//! - A *slot* is a position in the trie. A number called `slot` is that position's depth in trits.
+//! - An inner node's *skip* is the run of trits that all keys below it share. The next trit, the
+//!   *turn*, selects one of its three children.
+//! - A *chunk* holds all entries below one slot. It comes with its *levels*, the inner nodes from
+//!   the root down to that slot.
+//!
+//! # Requesting chunks by path
 //!
 //! A verifier that has only the root could not check a peer's list of chunks until it had
 //! downloaded all of them. So there is no such list, and the verifier requests chunks by path. A
 //! chunk's levels show which neighbouring slots are empty, so a verified chunk is known to hold all
 //! keys in a range of paths. That range is its [`Span`].
 //!
-//! The spans of neighbouring chunks leave no gap, whichever peer cut them and however large they
-//! are. So the verifier requests the chunk for the first path that is not covered yet, and at once
-//! refuses an answer that does not cover that path. When the spans cover the key space, nothing is
-//! missing.
+//! The verifier requests the chunk for the first path that is not covered yet, and refuses an
+//! answer that does not cover that path. When the spans cover the key space, nothing is missing.
 //!
-//! A span ends where the slot of the next key begins. It normally begins where the slot of the
-//! previous key ends. It may begin later if a level has a *midstate*, one hash state in place of
-//! two siblings, which hides which of the two is empty. But a span never begins after the chunk's
-//! own slot does, and the previous span reaches that far.
+//! # Why spans leave no gaps
+//!
+//! Take two neighbouring chunks, and the node at which their paths separate. The later chunk lies
+//! below one of that node's children. The earlier span ends at the first path of that child, and
+//! the later span begins at the same path. So empty children between the two belong to the earlier
+//! span. This holds whichever peers built the chunks, and however large the chunks are.
 
 use alloc::vec::Vec;
 
@@ -43,14 +52,18 @@ impl Span {
     /// Computes the span of a chunk from its `levels`. The chunk's slot is at depth `slot` on
     /// `path`.
     ///
-    /// The span starts at the deepest level that has a non-empty sibling before the path. It ends
-    /// at the deepest level that has a non-empty sibling after the path.
+    /// The start comes from the deepest level that has a non-empty sibling before the path: it is
+    /// the first path of the child that `path` takes there. The end comes from the deepest level
+    /// that has a non-empty sibling after the path: it is the first path of that sibling. Without
+    /// such a level, the span extends to the start of the trie or to the end of the key space.
     pub(super) fn of(levels: &[Level], root_depth: u8, slot: u8, path: &KeyPath) -> Self {
-        let nothing = node::midstate(&EMPTY_HASH, &EMPTY_HASH);
+        // Where the path takes child 2, a level has only a midstate: the hash function's state
+        // after children 0 and 1. It shows whether both are empty, but not which one is.
+        let both_empty = node::midstate(&EMPTY_HASH, &EMPTY_HASH);
         let (mut from, mut until, mut slot) = (None, None, slot);
         for level in levels.iter().rev() {
             let branch = slot.saturating_sub(1);
-            let begin = |turn| path.head(branch).with_trit(branch, turn);
+            let first_path_of = |turn| path.head(branch).with_trit(branch, turn);
             let turn = path.trit(branch);
             // Find out whether all siblings before the path are empty, and which is the first
             // non-empty sibling after it.
@@ -59,12 +72,12 @@ impl Span {
                     (true, if *b != EMPTY_HASH { Some(1) } else { (*c != EMPTY_HASH).then_some(2) })
                 }
                 OffPath::Siblings([a, c]) => (*a == EMPTY_HASH, (*c != EMPTY_HASH).then_some(2)),
-                OffPath::Midstate(before) => (*before == nothing, None),
+                OffPath::Midstate(before) => (*before == both_empty, None),
             };
             if !is_first {
-                from = from.or_else(|| Some(begin(turn)));
+                from = from.or_else(|| Some(first_path_of(turn)));
             }
-            until = until.or_else(|| next.map(begin));
+            until = until.or_else(|| next.map(first_path_of));
             slot = level.slot_above(slot);
         }
         Self { from: from.unwrap_or_else(|| path.head(root_depth)), until }
@@ -73,7 +86,7 @@ impl Span {
 
 /// How the descent to a chunk chooses the next child.
 #[derive(Clone, Copy)]
-enum Way {
+enum Direction {
     /// Follow the requested path.
     Follow,
     /// The requested path lies before this subtree, so descend towards its first key.
@@ -85,8 +98,8 @@ enum Way {
 /// Builds the chunk whose span contains `path`, or returns `None` if the trie is empty.
 ///
 /// This descends from the root, and stops at the first slot that has at most `entries_max` entries
-/// and a depth of at least `slot_min`. If it reaches a leaf earlier, that leaf is the chunk. It
-/// visits one node per level, and the entries of each slot that it tries.
+/// and a depth of at least `slot_min`. If it reaches a leaf earlier, that leaf is the chunk. The
+/// cost is one node per level, plus up to `entries_max` leaves for each slot that it tries.
 pub fn chunk_at<N: Nodes>(
     nodes: &N,
     path: &KeyPath,
@@ -94,7 +107,7 @@ pub fn chunk_at<N: Nodes>(
     entries_max: usize,
 ) -> Option<Chunk> {
     let entries_max = entries_max.clamp(1, CHUNK_ENTRIES_MAX);
-    let (mut at, mut way, mut levels) = (nodes.root_slot(), Way::Follow, Vec::new());
+    let (mut at, mut direction, mut levels) = (nodes.root_slot(), Direction::Follow, Vec::new());
     loop {
         let inner = match nodes.open(at) {
             Slot::Empty => return None,
@@ -108,7 +121,7 @@ pub fn chunk_at<N: Nodes>(
         }
         let inner = inner?;
         let turn;
-        (turn, way) = choose_child(&inner, path, way)?;
+        (turn, direction) = choose_child(&inner, path, direction)?;
         levels.push(level(&inner, turn));
         at = nodes.child(at, turn);
     }
@@ -145,30 +158,37 @@ fn slot_entries<N: Nodes>(nodes: &N, at: N::At, entries_max: usize) -> Option<Ve
 /// If `path` leads to an empty child, the path belongs to the span of the preceding chunk. So the
 /// descent turns to the nearest earlier child. If there is none, it turns to the nearest later
 /// child.
-fn choose_child(inner: &InnerNode, path: &KeyPath, way: Way) -> Option<(u8, Way)> {
-    let is_there = |turn: &u8| inner.child(*turn) != EMPTY_HASH;
-    let way = match way {
-        Way::Follow if inner.agrees(path) => {
+fn choose_child(
+    inner: &InnerNode,
+    path: &KeyPath,
+    direction: Direction,
+) -> Option<(u8, Direction)> {
+    let has_child = |turn: &u8| inner.child(*turn) != EMPTY_HASH;
+    let direction = match direction {
+        Direction::Follow if inner.agrees(path) => {
             let turn = inner.turn(path);
-            if is_there(&turn) {
-                return Some((turn, Way::Follow));
+            if has_child(&turn) {
+                return Some((turn, Direction::Follow));
             }
-            return match (0..turn).rev().find(is_there) {
-                Some(before) => Some((before, Way::Last)),
-                None => (turn..3).find(is_there).map(|behind| (behind, Way::First)),
+            return match (0..turn).rev().find(has_child) {
+                Some(before) => Some((before, Direction::Last)),
+                None => (turn..3).find(has_child).map(|after| (after, Direction::First)),
             };
         }
-        Way::Follow if is_before(inner, path) => Way::First,
-        Way::Follow => Way::Last,
-        way => way,
+        Direction::Follow if is_before(inner, path) => Direction::First,
+        Direction::Follow => Direction::Last,
+        direction => direction,
     };
-    let turn =
-        if matches!(way, Way::First) { (0..3).find(is_there) } else { (0..3).rev().find(is_there) };
-    turn.map(|turn| (turn, way))
+    let turn = if matches!(direction, Direction::First) {
+        (0..3).find(has_child)
+    } else {
+        (0..3).rev().find(has_child)
+    };
+    turn.map(|turn| (turn, direction))
 }
 
-/// Whether `path`, which differs from the node's skip, sorts before all keys below the node. Packed
-/// trits compare in the same order as the trits themselves.
+/// Returns whether `path`, which differs from the node's skip, sorts before all keys below the
+/// node. Skips are packed five trits to a byte, and the bytes sort in the same order as the trits.
 fn is_before(inner: &InnerNode, path: &KeyPath) -> bool {
     Skip::of_path(path, inner.slot, inner.skip.len).packed < inner.skip.packed
 }

@@ -1,7 +1,10 @@
-//! Computes the hash of a subtree from its entries alone, without building a trie.
+//! Computes the hash of a subtree from its entries alone, without building a trie. State sync uses
+//! this to verify a downloaded chunk of a trie.
 //!
-//! A *slot* at depth d is the position in the trie of all keys that share their first d trits
-//! (base-3 digits).
+//! A key's *path* is the key written as 162 trits (base-3 digits). A *slot* at depth d is the
+//! position in the trie of all keys that share their first d trits. A slot with one key holds a
+//! leaf. A slot with more holds an inner node, which *skips* any further trits that all its keys
+//! share, and branches on the next trit. A `Block` is the 128-byte preimage of a node's hash.
 
 use alloc::vec::Vec;
 
@@ -15,7 +18,7 @@ use crate::{EMPTY_HASH, Key, KeyPath, PATH_TRITS, Root};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SubtreeError {
-    /// The slot is deeper than a key path is long.
+    /// The slot's depth exceeds the length of a path.
     #[error("slot at depth {0}")]
     Slot(u8),
     /// The keys do not ascend strictly.
@@ -24,7 +27,7 @@ pub enum SubtreeError {
     /// The keys differ in a trit above the slot.
     #[error("the keys share {got} trits, those of the slot share {want}")]
     Prefix {
-        /// Trits the first and the last key share.
+        /// The number of leading trits that the first and the last key share.
         got: u8,
         /// Depth of the slot.
         want: u8,
@@ -84,6 +87,7 @@ pub(super) fn check(slot: u8, entries: &[ChunkEntry]) -> Result<u64, SubtreeErro
     if let Some([_, entry]) = entries.array_windows().find(|[a, b]| a.key >= b.key) {
         return Err(SubtreeError::KeyOrder(entry.key));
     }
+    // The keys are sorted, so all of them share any prefix that the first and the last share.
     if let [first, .., last] = entries {
         let got = KeyPath::new(&first.key).common_trits(&KeyPath::new(&last.key));
         if got < slot {
@@ -103,12 +107,13 @@ pub(super) fn check(slot: u8, entries: &[ChunkEntry]) -> Result<u64, SubtreeErro
 
 /// A non-empty slot of the subtree, with the entries below it. They have passed [`check`].
 struct Part<'a> {
+    /// The entries with their paths, in key order.
     items: &'a [(KeyPath, &'a ChunkEntry)],
     /// Depth of the slot.
     slot: u8,
-    /// The index of this part's parent in the level above. `turn` is which child of that parent it
-    /// is.
+    /// The index of this part's parent in the level above.
     parent: usize,
+    /// Which child of its parent this part is, from 0 to 2.
     turn: usize,
 }
 

@@ -1,8 +1,12 @@
 //! Storage for all nodes of a history's Merkle tree, from which proofs are built.
+//!
+//! A history is an append-only binary tree with one entry per epoch. A node at height h is
+//! *complete* once all 2^h entries below it have been appended. Only complete nodes are stored, and
+//! all other hashes are computed from them.
 
 use alloc::vec::Vec;
 
-use super::{History, HistoryFull, HistoryRoot, bag};
+use super::{History, HistoryFull, HistoryRoot, combine_peaks};
 use crate::Hash;
 
 /// Read access to the complete subtrees of a history. [`HistoryLog`] implements this in memory, and
@@ -13,12 +17,12 @@ pub trait HistoryNodes {
     /// Number of entries.
     fn size(&self) -> u64;
 
-    /// Hash of the complete subtree over entries `index << height .. (index + 1) << height`, if it
-    /// is kept.
+    /// Returns the hash of the complete subtree over the entries
+    /// `index << height .. (index + 1) << height`, or `None` if that node is not stored.
     fn node(&self, height: u8, index: u64) -> Option<Hash>;
 
-    /// The commitment to the first `size` entries; `None` if there are fewer, or if a node is not
-    /// kept.
+    /// Computes the root that the history had with its first `size` entries. Returns `None` if the
+    /// history is shorter than that, or if a required node is not stored.
     fn root_at(&self, size: u64) -> Option<HistoryRoot> {
         if size > self.size() {
             return None;
@@ -27,7 +31,7 @@ pub trait HistoryNodes {
     }
 }
 
-/// A node that is needed but not kept.
+/// The error for a tree node that a proof needs, but that is not stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("node {index} of height {height} of the history is not kept")]
 pub struct MissingNode {
@@ -37,7 +41,7 @@ pub struct MissingNode {
     pub index: u64,
 }
 
-/// All nodes of a history in memory: 64 bytes an entry.
+/// A history that keeps all its nodes in memory, which takes about 64 bytes per entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HistoryLog {
     history: History,
@@ -46,7 +50,7 @@ pub struct HistoryLog {
 }
 
 impl HistoryLog {
-    /// The history without entries.
+    /// Creates an empty history.
     pub fn new() -> Self {
         Self::default()
     }
@@ -69,7 +73,7 @@ impl HistoryLog {
         })
     }
 
-    /// The commitment to all entries.
+    /// Computes the commitment to all entries.
     pub fn root(&self) -> HistoryRoot {
         self.history.root()
     }
@@ -98,6 +102,7 @@ pub(super) fn range_hash<N: HistoryNodes + ?Sized>(
     start: u64,
     len: u64,
 ) -> Result<Hash, MissingNode> {
+    // Each bit that is set in `len` stands for one complete subtree, whose root is called a peak.
     let mut peaks = Vec::new();
     let mut from = start;
     for height in (0..64u8).rev().filter(|height| len >> height & 1 == 1) {
@@ -105,5 +110,5 @@ pub(super) fn range_hash<N: HistoryNodes + ?Sized>(
         peaks.push(nodes.node(height, index).ok_or(MissingNode { height, index })?);
         from = from.saturating_add(1 << height);
     }
-    Ok(bag(peaks.into_iter()))
+    Ok(combine_peaks(peaks.into_iter()))
 }

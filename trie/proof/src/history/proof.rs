@@ -1,8 +1,11 @@
 //! Builds, encodes and verifies proofs about a *history*, an append-only Merkle tree in the shape
 //! of RFC 6962. The header of `history.rs` specifies the format.
 //!
-//! An encoded proof begins with two numbers: an entry's index and the history's size for inclusion,
-//! or the old and the new size for consistency.
+//! An *inclusion* proof shows that an entry is in a history. A *consistency* proof shows that a
+//! newer history begins with an older one.
+//!
+//! An encoded proof consists of two numbers and a list of hashes. For inclusion, the numbers are
+//! the entry's index and the history's size. For consistency, they are the old and the new size.
 
 use alloc::vec::Vec;
 
@@ -10,7 +13,7 @@ use super::log::range_hash;
 use super::{HISTORY_SIZE_MAX, HistoryNodes, HistoryRoot, MissingNode, leaf_hash, node_hash};
 use crate::Hash;
 
-/// The greatest size of an encoded history proof, in bytes: two numbers and at most 49 hashes.
+/// The maximum size of an encoded history proof, in bytes: two numbers and at most 49 hashes.
 pub const HISTORY_PROOF_BYTES_MAX: usize = 16 + 49 * 32;
 
 /// Why bytes cannot be decoded as a history proof.
@@ -27,9 +30,9 @@ pub enum HistoryDecodeError {
     /// exceeds the new one, or the size is too large.
     #[error("history proof for {first} in {size}")]
     Numbers {
-        /// Index, or old size.
+        /// The entry's index (inclusion), or the old size (consistency).
         first: u64,
-        /// Size, or new size.
+        /// The history's size (inclusion), or the new size (consistency).
         size: u64,
     },
     /// The input does not have the length that the two leading numbers imply.
@@ -46,17 +49,17 @@ pub enum HistoryDecodeError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum HistoryError {
-    /// There is no such entry, or no such old history.
+    /// The requested index or sizes lie outside the stored history.
     #[error("no proof of {first} in {size} entries: the history has {kept}")]
     OutOfRange {
-        /// Index, or old size.
+        /// The entry's index (inclusion), or the old size (consistency).
         first: u64,
-        /// Size, or new size.
+        /// The requested size (inclusion), or the new size (consistency).
         size: u64,
-        /// Entries the history has.
+        /// The number of entries in the stored history.
         kept: u64,
     },
-    /// A node the proof needs is not kept.
+    /// A tree node that the proof needs is not stored.
     #[error("cannot read the history")]
     Missing(#[from] MissingNode),
     /// The proof is for another index or other sizes than the verifier asked about.
@@ -71,7 +74,8 @@ pub enum HistoryError {
         /// The size of the root given.
         want_size: u64,
     },
-    /// The proof leads to another hash: something in it is altered or belongs elsewhere.
+    /// The proof yields the wrong root hash, so it was altered or is for a different entry or
+    /// history.
     #[error("history proof leads to {}, the history of {size} entries has {}",
         blake3::Hash::from_bytes(*got).to_hex(), blake3::Hash::from_bytes(*want).to_hex())]
     HashMismatch {
@@ -96,7 +100,9 @@ pub struct InclusionProof {
 /// A proof that a history begins with an older one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsistencyProof {
+    /// The size of the older history.
     old: u64,
+    /// The size of the newer history.
     new: u64,
     /// The hashes from the leaves up to the root. [`ConsistencyPath::hashes`] gives their number.
     hashes: Vec<Hash>,
@@ -143,8 +149,8 @@ impl VerifiedExtension {
 }
 
 impl InclusionProof {
-    /// The proof for entry `index` in the first `size` entries of a history. Cost: at most 96 reads
-    /// of nodes.
+    /// Builds the proof that entry `index` is among the first `size` entries of a history. This
+    /// reads at most 96 nodes.
     ///
     /// # Errors
     ///
@@ -169,7 +175,7 @@ impl InclusionProof {
         self.size
     }
 
-    /// The proof's encoding; at most [`HISTORY_PROOF_BYTES_MAX`] bytes.
+    /// Encodes the proof, in at most [`HISTORY_PROOF_BYTES_MAX`] bytes.
     pub fn encode(&self) -> Vec<u8> {
         encode(self.index, self.size, &self.hashes)
     }
@@ -178,9 +184,10 @@ impl InclusionProof {
     ///
     /// # Errors
     ///
-    /// [`HistoryDecodeError`] for anything else; nothing is allocated past the proof's bounds.
+    /// [`HistoryDecodeError`] for any other input. Decoding never allocates more than the longest
+    /// valid proof needs.
     pub fn decode(bytes: &[u8]) -> Result<Self, HistoryDecodeError> {
-        let (index, size, rest) = numbers(bytes)?;
+        let (index, size, rest) = read_numbers(bytes)?;
         if index >= size || size > HISTORY_SIZE_MAX {
             return Err(HistoryDecodeError::Numbers { first: index, size });
         }
@@ -191,7 +198,8 @@ impl InclusionProof {
         })
     }
 
-    /// Checks that `root` is a history whose entry `index` is `entry`. Cost: at most 49 hashes.
+    /// Verifies that the history with this `root` has `entry` at `index`. This costs at most 49
+    /// hashes.
     ///
     /// # Errors
     ///
@@ -222,8 +230,8 @@ impl InclusionProof {
 }
 
 impl ConsistencyProof {
-    /// The proof that the first `new` entries of a history begin with its first `old`. Cost: at
-    /// most 96 reads of nodes.
+    /// Builds the proof that the history of size `new` extends the history of size `old`. This
+    /// reads at most 96 nodes.
     ///
     /// # Errors
     ///
@@ -249,7 +257,7 @@ impl ConsistencyProof {
         self.new
     }
 
-    /// The proof's encoding; at most [`HISTORY_PROOF_BYTES_MAX`] bytes.
+    /// Encodes the proof, in at most [`HISTORY_PROOF_BYTES_MAX`] bytes.
     pub fn encode(&self) -> Vec<u8> {
         encode(self.old, self.new, &self.hashes)
     }
@@ -258,9 +266,10 @@ impl ConsistencyProof {
     ///
     /// # Errors
     ///
-    /// [`HistoryDecodeError`] for anything else; nothing is allocated past the proof's bounds.
+    /// [`HistoryDecodeError`] for any other input. Decoding never allocates more than the longest
+    /// valid proof needs.
     pub fn decode(bytes: &[u8]) -> Result<Self, HistoryDecodeError> {
-        let (old, new, rest) = numbers(bytes)?;
+        let (old, new, rest) = read_numbers(bytes)?;
         if old > new || new > HISTORY_SIZE_MAX {
             return Err(HistoryDecodeError::Numbers { first: old, size: new });
         }
@@ -297,6 +306,8 @@ impl ConsistencyProof {
         // the verifier already has.
         let base =
             if path.base.is_some() { hashes.next().copied().unwrap_or_default() } else { old.hash };
+        // Compute both roots in one pass. Siblings on the right hold only newer entries, so they
+        // are not part of the old root.
         let (mut old_hash, mut new_hash) = (base, base);
         for (sibling, hash) in path.siblings.iter().rev().zip(hashes) {
             new_hash = sibling.join(&new_hash, hash);
@@ -310,7 +321,7 @@ impl ConsistencyProof {
     }
 }
 
-/// A subtree beside the path, over `len` entries from `start` on.
+/// The sibling of a node on a proof's path. It is the subtree over `len` entries from `start` on.
 struct Sibling {
     is_left: bool,
     start: u64,
@@ -329,7 +340,7 @@ impl Sibling {
     }
 }
 
-/// A subtree over `len` entries from `start` on, which a path goes down through.
+/// The subtree that a descent from the root has reached. It covers `len` entries from `start` on.
 #[derive(Clone, Copy)]
 struct Range {
     start: u64,
@@ -397,6 +408,7 @@ impl ConsistencyPath {
     }
 }
 
+/// Encodes either kind of proof: its two leading numbers, and then its hashes.
 fn encode(first: u64, size: u64, hashes: &[Hash]) -> Vec<u8> {
     let mut bytes = Vec::new();
     bytes.extend_from_slice(&first.to_le_bytes());
@@ -405,8 +417,8 @@ fn encode(first: u64, size: u64, hashes: &[Hash]) -> Vec<u8> {
     bytes
 }
 
-/// The two numbers a proof starts with, and what follows them.
-fn numbers(bytes: &[u8]) -> Result<(u64, u64, &[u8]), HistoryDecodeError> {
+/// Reads the two leading numbers of an encoded proof, and returns them with the remaining bytes.
+fn read_numbers(bytes: &[u8]) -> Result<(u64, u64, &[u8]), HistoryDecodeError> {
     let too_short = HistoryDecodeError::TooShort { got: bytes.len() };
     let (first, rest) = bytes.split_first_chunk().ok_or(too_short)?;
     let (second, rest) = rest.split_first_chunk().ok_or(too_short)?;
@@ -424,6 +436,8 @@ fn read_hashes(bytes: &[u8], rest: &[u8], count: usize) -> Result<Vec<Hash>, His
     Ok(hashes.to_vec())
 }
 
+/// Checks that the proof's two leading numbers (`got`) are those that the verifier asked about
+/// (`want`).
 fn check_numbers(got: (u64, u64), want: (u64, u64)) -> Result<(), HistoryError> {
     if got != want {
         let ((got_first, got_size), (want_first, want_size)) = (got, want);
@@ -432,6 +446,7 @@ fn check_numbers(got: (u64, u64), want: (u64, u64)) -> Result<(), HistoryError> 
     Ok(())
 }
 
+/// Checks that `got`, the hash that was computed from a proof, is the hash in `root`.
 fn check_hash(got: &Hash, root: &HistoryRoot) -> Result<(), HistoryError> {
     if *got != root.hash {
         return Err(HistoryError::HashMismatch { size: root.size, got: *got, want: root.hash });

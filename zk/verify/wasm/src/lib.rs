@@ -1,18 +1,29 @@
-//! The light client for browsers and other hosts of WebAssembly, as four functions over plain
-//! memory. `scripts/generate light-client` builds it, and `light.mjs` beside this crate calls it
-//! from JavaScript.
+//! The light client as a WebAssembly module, for browsers and other hosts.
+//! `scripts/generate light-client` builds it, and `light.mjs` beside this crate calls it from
+//! JavaScript. The module has no imports, so it needs no clock and no randomness.
 //!
-//! 1. [`smt_input`] makes room for the question and says where. The question is the genesis hash
-//!    (32 bytes), the keys, and the file, as `smt-node light verify` takes it. The keys are their
-//!    number (1 or 2), those of the genesis file and their hash; or the byte 0 for the built-in
-//!    keys of development networks, under which **anybody can forge**.
-//! 2. [`smt_check`] returns 1 if the file holds, and 0 if not. The caller must have taken the keys
-//!    from the genesis file with that hash.
-//! 3. [`smt_output`] and [`smt_output_length`] say where the answer is, in UTF-8: what was shown,
-//!    as JSON, or why nothing was. That reason is a sentence, unless the file's dates are too far
-//!    apart: then it is JSON with `time_us`, `oldest_us` and `max_us`.
+//! It verifies a proof *file*, as `smt-node light verify` does. The file proves a network's state,
+//! and optionally an account, a payment or an object's value in that state. The host proceeds in
+//! three steps:
 //!
-//! The module asks its host for nothing: it has no imports, no clock and no randomness.
+//! 1. It calls [`smt_input`] to allocate a buffer, and writes its request, the *question*, there.
+//! 2. It calls [`smt_check`], which returns 1 if the file is valid, and 0 if not.
+//! 3. It reads the *answer*, a UTF-8 text, using [`smt_output`] and [`smt_output_length`].
+//!
+//! The question consists of the genesis hash (32 bytes), the verifying keys, and the file. The keys
+//! have one of two forms:
+//!
+//! - Their number (one byte, 1 or 2), the keys themselves, and their hash (32 bytes). The host must
+//!   have taken the keys from a genesis file that matches the genesis hash.
+//! - The byte 0, which selects the built-in keys of development networks. **Anybody can forge**
+//!   proofs under these keys.
+//!
+//! For a valid file, the answer is JSON that describes what was proven. Otherwise it is an error
+//! message.
+//!
+//! One error is JSON too. A file has two *dates*: `time_us`, of the header that proves the account,
+//! payment or value, and `oldest_us`, of the oldest header of any shard in the proof. If they are
+//! too far apart, the answer holds both dates and the limit `max_us`.
 #![allow(
     unsafe_code,
     reason = "names of exported functions count as unsafe; there is no other unsafe code"
@@ -24,11 +35,12 @@ use smt_verify::{
 };
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Question, then answer.
+/// The buffer into which the host writes its question.
 static INPUT: Mutex<Vec<u8>> = Mutex::new(Vec::new());
+/// The answer to the last question.
 static OUTPUT: Mutex<String> = Mutex::new(String::new());
 
-/// Longest question.
+/// The maximum length of a question, in bytes.
 const INPUT_MAX: usize = 32 + 1 + 2 * KEY_BYTES + 32 + smt_verify::FILE_BYTES_MAX;
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -39,8 +51,9 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// What was shown. Numbers are texts: JavaScript's end at 2^53. `time_us` and `oldest_us` are the
-/// file's dates.
+/// Formats the answer for a valid file. `shown` is the proven account, payment or value, if any.
+/// `is_forgeable` tells whether the keys' secrets are public. Numbers are written as strings,
+/// because JavaScript's numbers are exact only up to 2^53.
 fn json(state: &State, time_us: u64, is_forgeable: bool, shown: Option<&Shown>) -> String {
     let path = match shown {
         None => String::new(),
@@ -75,6 +88,8 @@ fn json(state: &State, time_us: u64, is_forgeable: bool, shown: Option<&Shown>) 
     )
 }
 
+/// Parses a question and verifies its file. Returns the answer as `Ok` for a valid file, and as
+/// `Err` otherwise. `max_gap` limits how far apart the file's dates may be.
 fn answer(question: &[u8], max_gap: MaxGap) -> Result<String, String> {
     let (genesis, rest) =
         question.split_first_chunk::<32>().ok_or("the question has no genesis hash")?;
@@ -93,6 +108,7 @@ fn answer(question: &[u8], max_gap: MaxGap) -> Result<String, String> {
                 .map(|key| VerifyingKey::read(key))
                 .collect::<Result<Vec<_>, _>>()
                 .map_err(|error| format!("the verifying key is refused: {error}"))?;
+            // The last key verifies the global proof. It is that of `Join` if there are two keys.
             let top = read.pop().ok_or(cut_short)?;
             (
                 smt_verify::verify_under_within(&top, hash, file, genesis, max_gap),
@@ -105,18 +121,21 @@ fn answer(question: &[u8], max_gap: MaxGap) -> Result<String, String> {
     Ok(json(&state, time_us, is_forgeable, path.as_ref().map(|path| &path.shown)))
 }
 
+/// Formats the answer for a refused file: JSON if its dates are too far apart, and otherwise the
+/// error message.
 fn reason(refused: Refused) -> String {
     let Refused::Gap { time_us, oldest_us, max_us } = refused else { return refused.to_string() };
     format!(r#"{{"time_us":"{time_us}","oldest_us":"{oldest_us}","max_us":"{max_us}"}}"#)
 }
 
-/// Whether a key begins with the alpha of the built-in keys, whose secret everybody knows.
+/// Returns whether a key's first point, alpha, is that of the built-in development keys. The secret
+/// behind that point is public, so proofs under such a key count as forgeable.
 fn has_public_alpha(key: &[u8; KEY_BYTES]) -> bool {
     CIRCUITS.iter().any(|circuit| circuit.key.first_chunk::<32>() == key.first_chunk())
 }
 
-/// Makes room for a question of `length` bytes; its address, or 0 if it is longer than one with two
-/// keys and a file of 1 MiB.
+/// Allocates the buffer for a question of `length` bytes, and returns its address. Returns 0 if
+/// `length` exceeds the size of a question with two keys and a file of 1 MiB.
 #[unsafe(no_mangle)]
 pub extern "C" fn smt_input(length: usize) -> usize {
     if length > INPUT_MAX {
@@ -128,10 +147,12 @@ pub extern "C" fn smt_input(length: usize) -> usize {
     input.as_ptr().addr()
 }
 
-/// Checks the question: 1 if the file holds, 0 if not. Cost: some 20 ms in Node.
+/// Verifies the question in the input buffer, and stores the answer. Returns 1 if the file is
+/// valid, and 0 if not. This takes about 20 ms in Node.js.
 ///
-/// `max_gap_us` limits the gap between the file's dates. With 0 the limit is [`MaxGap::Usual`] for
-/// epochs of `epoch_ms`, which may be 0 too.
+/// `max_gap_us` limits the gap between the file's dates, and 0 selects the default,
+/// [`MaxGap::Usual`]. That default depends on `epoch_ms`, the length of the network's epochs. Pass
+/// 0 if the length is unknown.
 #[unsafe(no_mangle)]
 pub extern "C" fn smt_check(epoch_ms: u32, max_gap_us: u64) -> u32 {
     let max_gap =
@@ -142,13 +163,13 @@ pub extern "C" fn smt_check(epoch_ms: u32, max_gap_us: u64) -> u32 {
     holds.into()
 }
 
-/// Address of the answer.
+/// Returns the address of the answer in the module's memory.
 #[unsafe(no_mangle)]
 pub extern "C" fn smt_output() -> usize {
     lock(&OUTPUT).as_ptr().addr()
 }
 
-/// Bytes of the answer.
+/// Returns the length of the answer in bytes.
 #[unsafe(no_mangle)]
 pub extern "C" fn smt_output_length() -> usize {
     lock(&OUTPUT).len()

@@ -44,7 +44,7 @@ fn agree(items: &[Item]) -> Result<(), TestCaseError> {
     for engine in engines() {
         for cache in caches.iter().map(Some).chain([None, Some(&KeyCache::new(64))]) {
             prop_assert_eq!(
-                holds(engine, items, cache),
+                all_valid(engine, items, cache),
                 single.iter().all(|valid| *valid),
                 "{:?}",
                 engine
@@ -114,9 +114,9 @@ fn small_order_points_in_every_encoding() {
     }
     agree(&items).unwrap();
     for engine in engines() {
-        assert!(holds(engine, &items, None));
+        assert!(all_valid(engine, &items, None));
         items[77].2.0[32] = 1;
-        assert!(!holds(engine, &items, None));
+        assert!(!all_valid(engine, &items, None));
         items[77].2.0[32] = 0;
     }
 }
@@ -147,10 +147,10 @@ fn encodings_beyond_p() {
 fn one_false_signature_among_many() {
     let mut items: Vec<Item> = (0..300).map(|seed| shifted(seed, (seed % 8) as usize, 0)).collect();
     for engine in engines() {
-        assert!(holds(engine, &items, None));
+        assert!(all_valid(engine, &items, None));
         for position in [0, 7, 8, 150, 299] {
             items[position].1.0[0] ^= 1;
-            assert!(!holds(engine, &items, None), "{engine:?} {position}");
+            assert!(!all_valid(engine, &items, None), "{engine:?} {position}");
             items[position].1.0[0] ^= 1;
         }
     }
@@ -279,12 +279,12 @@ fn faults_at_every_lane() {
             }
             assert!(!key.verify(&digest.0, signature), "{position} {fault}");
             for engine in engines() {
-                assert!(!holds(engine, &items, None), "{engine:?} {position} {fault}");
+                assert!(!all_valid(engine, &items, None), "{engine:?} {position} {fault}");
                 items.rotate_left(5);
             }
         }
     }
     for engine in engines() {
-        assert!(holds(engine, &good, None));
+        assert!(all_valid(engine, &good, None));
     }
 }

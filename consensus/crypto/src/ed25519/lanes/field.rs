@@ -1,13 +1,16 @@
 //! Arithmetic on eight elements of the field mod p = 2²⁵⁵ − 19 at once, one in each lane of an
-//! AVX-512 vector.
+//! AVX-512 vector. `point.rs` builds the curve arithmetic for ed25519 verification on it.
 //!
 //! Products use the 52-bit multiply-add if the processor has it ([`ifma`]), and otherwise the
 //! 32-bit multiplier ([`narrow`]).
 //!
-//! An element is five limbs of 51 bits. *Invariant:* every limb of a [`Field`] is at most
-//! [`LIMB_MAX`], which is below 2⁵¹ + 2¹⁵. [`reduce`] restores the invariant for limbs up to
-//! [`WIDE_MAX`], which is below 2⁶¹. So a limb always fits the 52 bits that IFMA reads. The sum of
-//! two limbs may not fit, so sums and differences are reduced too.
+//! An element consists of five limbs in base 2⁵¹. Carries are not fully propagated, so a limb can
+//! slightly exceed 51 bits. *Invariant:* every limb of a [`Field`] is at most [`LIMB_MAX`], which
+//! is below 2⁵¹ + 2¹⁵. So a limb always fits the 52 bits that the multiply-add reads.
+//!
+//! Intermediate results break the invariant: even the sum of two limbs can exceed 52 bits. So each
+//! arithmetic operation ends with [`reduce`], which restores the invariant. It accepts limbs up to
+//! [`WIDE_MAX`], which is 2⁶¹ − 1. The table shows that all operations stay within that limit.
 //!
 //! | operation | input limbs are below | limbs before [`reduce`] are below | why |
 //! | --- | --- | --- | --- |
@@ -28,7 +31,7 @@ use core::arch::x86_64::{
     _mm512_storeu_si512, _mm512_sub_epi64, _mm512_test_epi64_mask,
 };
 
-/// Whether the processor has the multiply-add of 52 bits, which makes products faster.
+/// Returns whether the processor has the multiply-add of 52 bits, which makes products faster.
 #[inline]
 pub(crate) fn has_ifma() -> bool {
     is_x86_feature_detected!("avx512ifma")
@@ -43,7 +46,7 @@ const TWICE_P: [u64; 5] = [2 * (MASK - 18), 2 * MASK, 2 * MASK, 2 * MASK, 2 * MA
 
 /// The greatest limb of an element.
 const LIMB_MAX: u64 = MASK + (1 << 15);
-/// The greatest limb that [`reduce`] takes.
+/// The greatest limb that [`reduce`] accepts.
 const WIDE_MAX: u64 = (1 << 61) - 1;
 
 /// Proves the bounds in the module's table at compile time. Compilation fails if an assertion fails
@@ -78,7 +81,7 @@ const _: () = {
 /// A single element, in the form that is used for constants and in memory.
 pub(super) type Limbs = [u64; 5];
 
-/// Eight elements.
+/// Eight field elements. Vector k holds limb k of all eight elements.
 #[derive(Clone, Copy)]
 pub(super) struct Field([__m512i; 5]);
 
@@ -107,26 +110,30 @@ fn splat(word: u64) -> __m512i {
     _mm512_set1_epi64(word.cast_signed())
 }
 
-/// Asserts that no limb exceeds `most`. Only tests and debug builds check this.
+/// Asserts that no limb exceeds `max`. Only tests and debug builds check this.
 #[inline]
 #[target_feature(enable = "avx512f")]
-fn assert_at_most(limbs: &[__m512i; 5], most: u64) {
+fn assert_at_most(limbs: &[__m512i; 5], max: u64) {
     if cfg!(any(test, debug_assertions)) {
         for limb in limbs {
-            assert!(_mm512_cmple_epu64_mask(*limb, splat(most)) == 0xff, "a limb above {most:#x}");
+            assert!(_mm512_cmple_epu64_mask(*limb, splat(max)) == 0xff, "a limb above {max:#x}");
         }
     }
 }
 
-/// `sum + 19·small`, where `small` is below 2³².
+/// Returns `sum + 19·small` in each lane. `small` must be below 2³², because the multiplier reads
+/// only 32 bits.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn add_19_times(sum: __m512i, small: __m512i) -> __m512i {
     _mm512_add_epi64(sum, _mm512_mul_epu32(small, splat(19)))
 }
 
-/// Carries each limb's excess into the next limb, for all limbs in parallel. The top carry wraps
-/// around times 19, since 2²⁵⁵ = 19 mod p. Each of `limbs` must be at most [`WIDE_MAX`].
+/// Brings all limbs down to at most `LIMB_MAX`, without changing the value mod p. Each of `limbs`
+/// must be at most [`WIDE_MAX`].
+///
+/// The bits of each limb beyond the lowest 51 are carried into the next limb. The carry out of the
+/// top limb is multiplied by 19 and added to the lowest limb, since 2²⁵⁵ = 19 mod p.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn reduce(limbs: [__m512i; 5]) -> Field {
@@ -199,6 +206,7 @@ impl Field {
         Field(limbs)
     }
 
+    /// Adds `other` mod p, lane by lane.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn add(&self, other: &Field) -> Field {
@@ -209,6 +217,7 @@ impl Field {
         reduce(limbs)
     }
 
+    /// Subtracts `other` mod p, lane by lane. Adds 2p first, so that no limb underflows.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn sub(&self, other: &Field) -> Field {
@@ -220,13 +229,14 @@ impl Field {
         reduce(limbs)
     }
 
+    /// Multiplies by `other` mod p, lane by lane, with the fastest instructions that are available.
     #[inline]
     #[target_feature(enable = "avx512f")]
     #[allow(unsafe_code, reason = "a function compiled for IFMA may only run where that exists")]
     pub(super) fn mul(&self, other: &Field) -> Field {
         assert_at_most(&self.0, LIMB_MAX);
         assert_at_most(&other.0, LIMB_MAX);
-        // SAFETY: the processor has IFMA.
+        // SAFETY: the unsafe branch runs only if the processor has IFMA.
         if has_ifma() { unsafe { ifma::mul(self, other) } } else { narrow::mul(self, other) }
     }
 
@@ -242,7 +252,7 @@ impl Field {
     #[allow(unsafe_code, reason = "a function compiled for IFMA may only run where that exists")]
     fn square_times(&self, times: u32) -> Field {
         assert_at_most(&self.0, LIMB_MAX);
-        // SAFETY: the processor has IFMA.
+        // SAFETY: the unsafe branch runs only if the processor has IFMA.
         if has_ifma() {
             unsafe { ifma::square_times(self, times) }
         } else {
@@ -261,7 +271,7 @@ impl Field {
         Field(limbs)
     }
 
-    /// Returns the limbs of the unique representative below p.
+    /// Reduces each element fully, to its unique value below p, and returns the limbs.
     #[inline]
     #[target_feature(enable = "avx512f")]
     fn canonical(&self) -> [__m512i; 5] {

@@ -1,9 +1,13 @@
-//! Verifies a single signature under a frequently used key, processing eight digits of a scalar at
-//! a time.
+//! Verifies a single ed25519 signature under a frequently used key, such as a committee member's,
+//! with AVX-512.
 //!
-//! A scalar is written as 64 signed digits in base 16. For each digit position i, the [`Table`] of
-//! a point P holds 0 to 8 times 16ⁱ·P. So any multiple of P is a sum of 64 table entries, without
-//! any doubling, and each of the eight AVX-512 lanes adds up eight of them.
+//! Verification multiplies the key and the base point by a scalar each. Both points are known in
+//! advance, so their multiples can be precomputed.
+//!
+//! A scalar is written in base 16, as 64 signed digits from −8 to 7. For each digit position i, the
+//! [`Table`] of a point P holds m·16ⁱ·P for m = 0 to 8. So multiplying P only needs to add or
+//! subtract 64 table entries, without any doubling. The digits are processed in eight *groups* of
+//! eight, with one digit in each lane of a vector.
 
 use super::point::{Affine, Extended, Stored};
 use super::sum::{NEUTRAL_ENCODING, add_lanes, bucket_indices, decompress_all};
@@ -12,8 +16,8 @@ use super::sum::{NEUTRAL_ENCODING, add_lanes, bucket_indices, decompress_all};
 /// digit.
 const GROUP_POINTS: usize = 9 * 8;
 
-/// The precomputed multiples of a point P, which take 72 KiB. The multiple m·16^(8·g + lane)·P is
-/// at index 72·g + 8·m + lane.
+/// The precomputed multiples of a point P, which take 72 KiB. For the digit position i = 8·group +
+/// lane, the multiple m·16ⁱ·P is at index 72·group + 8·m + lane.
 pub(in super::super) struct Table(Vec<Stored>);
 
 /// Builds the table of a point P. `multiple(i, m)` must return the encoding of m·16ⁱ·P, for i < 64
@@ -25,19 +29,25 @@ pub(super) fn table(multiple: impl Fn(usize, usize) -> [u8; 32]) -> Option<Table
     decompress_all(&(0..8 * GROUP_POINTS).map(at).collect::<Vec<_>>()).map(Table)
 }
 
-/// Whether `r` encodes a point R and 8·(Σ coefficient·P − R) is the neutral point. The caller must
-/// have added 0x88…8 to each coefficient, because a digit d is read as the signed digit d − 8.
+/// Checks a signature's equation: returns whether `r` encodes a point R and 8·(Σ coefficient·P − R)
+/// is the neutral point. Each of `terms` is the table of a point P with its coefficient.
+///
+/// The caller must have added 0x88…8 to each coefficient, because a digit d is read as the signed
+/// digit d − 8.
 #[target_feature(enable = "avx512f")]
 pub(super) fn is_small(terms: [(&Table, [u64; 4]); 2], r: &[u8; 32]) -> bool {
     let mut encodings = [NEUTRAL_ENCODING; 8];
     encodings[0] = *r;
     let (nonce, valid) = super::point::decompress(&encodings);
+    // Start with −R in lane 0. The mask 0xff makes `add_affine` subtract in all lanes.
     let mut sum = Extended::neutral().add_affine(&nonce, 0xff);
     for (table, coefficient) in terms {
         for (group, points) in table.0.chunks(GROUP_POINTS).enumerate() {
+            // Get the table index for each digit of the group, and the mask of the negative digits.
             let (at, negative) = bucket_indices::<4>(coefficient[group / 2] >> (32 * (group % 2)));
             sum = sum.add_affine(&Affine::gather(points, &at), negative);
         }
     }
+    // Sum the lanes into lane 0, multiply by 8 with three doublings, and test lane 0.
     valid == 0xff && add_lanes(sum, 0).double(3).is_neutral() & 1 == 1
 }

@@ -1,8 +1,12 @@
-//! Decompression and addition of eight curve points at once, one in each lane of an AVX-512 vector.
+//! Decompression and addition of eight ed25519 points at once, one in each lane of an AVX-512
+//! vector. `sum.rs` and `fixed.rs` verify signatures with these operations.
+//!
+//! A coordinate is a number mod p = 2²⁵⁵ − 19, stored as five limbs of one 64-bit word each. A
+//! `Field` holds one coordinate of all eight points. A *mask* has one bit for each lane.
 //!
 //! The formulas are those of Hisil, Wong, Carter and Dawson for the curve −x² + y² = 1 + d·x²·y².
-//! Because a = −1 is a square and d is not, they hold for **every** pair of points, whether equal,
-//! opposite, neutral or of small order. So the code has no special cases.
+//! Because −1 is a square mod p and d is not, they hold for **every** pair of points, whether
+//! equal, opposite, neutral or of small order. So the code has no special cases.
 
 use super::field::{Field, Limbs, load, pow_p58, store};
 use core::arch::x86_64::{
@@ -27,7 +31,7 @@ pub(super) type Stored = [u64; 16];
 /// words are unused. Pippenger's method accumulates its partial sums in such *buckets*.
 pub(super) type Bucket = [[u64; 8]; 3];
 
-/// The neutral point as a bucket.
+/// The neutral point as a bucket: Y = Z = 1 and X = T = 0.
 pub(super) const NEUTRAL: Bucket = {
     let mut bucket = [[0; 8]; 3];
     bucket[0][5] = 1;
@@ -38,8 +42,11 @@ pub(super) const NEUTRAL: Bucket = {
 /// Eight affine points, with the same three values as [`Stored`].
 #[derive(Clone, Copy)]
 pub(super) struct Affine {
+    /// y + x.
     plus: Field,
+    /// y − x.
     minus: Field,
+    /// 2·d·x·y.
     product: Field,
 }
 
@@ -52,7 +59,8 @@ pub(super) struct Extended {
     t: Field,
 }
 
-/// Transposes an 8 × 8 matrix of words: word j of row i becomes word i of row j.
+/// Transposes an 8 × 8 matrix of words: word j of row i becomes word i of row j. This converts
+/// between the layout in memory, with one point per row, and the layout with one point per lane.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn transpose(rows: [__m512i; 8]) -> [__m512i; 8] {
@@ -81,8 +89,8 @@ fn transpose(rows: [__m512i; 8]) -> [__m512i; 8] {
 /// if x = 0. Returns the points, and the mask of the lanes whose bytes encode a curve point. The
 /// other lanes hold meaningless values.
 ///
-/// The cost is that of the square root, 254 squarings in a row. They saturate the multiplier, so
-/// interleaving two roots is no faster.
+/// Most of the time goes into the square root, which needs 254 consecutive squarings. These keep
+/// the processor's multiplier fully busy, so interleaving two square roots would be no faster.
 #[inline]
 #[target_feature(enable = "avx512f")]
 pub(super) fn decompress(bytes: &[[u8; 32]; 8]) -> (Affine, __mmask8) {
@@ -91,11 +99,13 @@ pub(super) fn decompress(bytes: &[[u8; 32]; 8]) -> (Affine, __mmask8) {
     let yy = y.square();
     let u = yy.sub(&one);
     let v = yy.mul(&Field::splat(&D)).add(&one);
-    // x = u·v³·(u·v⁷)^((p − 5)/8), as in RFC 8032, section 5.1.3. v is never 0, since −1/d is no
-    // square.
+    // Solve x² = u/v. The candidate is x = u·v³·(u·v⁷)^((p − 5)/8), as in RFC 8032, section 5.1.3.
+    // v is never 0, since −1/d is not a square.
     let v3 = v.square().mul(&v);
     let start = u.mul(&v3);
     let x = start.mul(&pow_p58(&start.mul(&v3.mul(&v))));
+    // If v·x² = u, then x is a root. If v·x² = −u, then x·√−1 is a root. Otherwise there is no
+    // root.
     let check = x.square().mul(&v);
     let is_root = check.sub(&u).is_zero();
     let valid = is_root | check.add(&u).is_zero();
@@ -104,6 +114,7 @@ pub(super) fn decompress(bytes: &[[u8; 32]; 8]) -> (Affine, __mmask8) {
     for (lane, bytes) in bytes.iter().enumerate() {
         sign |= (bytes[31] >> 7) << lane;
     }
+    // Negate x in the lanes where its parity differs from the encoded sign bit.
     let x = x.select(&Field::splat(&ZERO).sub(&x), x.is_odd() ^ sign);
     let product = x.mul(&y).mul(&Field::splat(&TWICE_D));
     (Affine { plus: y.add(&x), minus: y.sub(&x), product }, valid)
@@ -163,6 +174,7 @@ impl Affine {
 }
 
 impl Extended {
+    /// Returns the neutral point (0, 1) in every lane.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn neutral() -> Extended {
@@ -260,6 +272,7 @@ impl Extended {
         point
     }
 
+    /// Finishes an addition from the intermediate values that Hisil et al. call E, F, G and H.
     #[inline]
     #[target_feature(enable = "avx512f")]
     fn from_efgh(e: &Field, f: &Field, g: &Field, h: &Field) -> Extended {
@@ -270,8 +283,8 @@ impl Extended {
     /// and Y = Z.
     ///
     /// Z = 0 is refused as a safeguard, although no sum of valid points produces it. If a bug ever
-    /// produced four zeros, every formula above would preserve them, and they would pass the other
-    /// two tests. Faulty arithmetic must reject a signature rather than accept it.
+    /// made all four coordinates zero, they would stay zero in every formula above, and would
+    /// satisfy X = 0 and Y = Z. Faulty arithmetic must reject a signature rather than accept it.
     #[inline]
     #[target_feature(enable = "avx512f")]
     pub(super) fn is_neutral(&self) -> __mmask8 {

@@ -1,14 +1,21 @@
-//! Checks whether a sum of multiples of curve points has small order, by Pippenger's bucket method
-//! with eight windows at a time.
+//! Computes a sum Σ coefficient·point with AVX-512, and checks whether it has small order. This is
+//! the main work of verifying a batch of ed25519 signatures.
 //!
-//! Each coefficient is cut into digits of `WIDTH` bits, and eight neighbouring digits form a
-//! *group*. The eight AVX-512 lanes work on the same point, each with one digit of the group, and
-//! each lane has its own buckets. With 8-bit digits, the two points of a signature then need 6
-//! vector additions. Giving each lane another point would need 11.
+//! The algorithm is Pippenger's. It splits each coefficient into digits of `WIDTH` bits. For each
+//! digit position, it adds all points whose digit is i into *bucket* i, and then computes Σ
+//! i·bucketᵢ.
 //!
-//! Digits are signed, which halves the number of buckets. The caller adds [`bias`] to the
-//! coefficient. A digit d of the result is then read as d − 2^(WIDTH−1), which undoes the bias
-//! without any carries between digits. The digit 0 has a bucket too, which is never read.
+//! Eight neighbouring digit positions form a *group*, and are processed at once. All eight lanes of
+//! a vector work on the same point, but each lane has its own digit position and its own buckets.
+//! Bucket i of a lane is at index 8·i + lane.
+//!
+//! A signature has two points, with coefficients of 256 and 128 bits. With 8-bit digits, that makes
+//! 4 + 2 groups, and so 6 vector additions. Giving each lane a different point would need 11.
+//!
+//! Digits are signed, which halves the number of buckets: for the digit −i, the point is subtracted
+//! from bucket i. To get signed digits without carries, the caller adds [`bias`] to the
+//! coefficient, and each digit d of the result is read as d − 2^(WIDTH−1). The two offsets cancel
+//! out. The digit 0 has a bucket too, which is left out of the sum.
 
 use super::point::{Affine, Bucket, Extended, NEUTRAL, Stored, decompress};
 
@@ -39,6 +46,7 @@ pub(super) fn decompress_all(encodings: &[[u8; 32]]) -> Option<Vec<Stored>> {
     Some(points)
 }
 
+/// The compressed encoding of the neutral point, whose y is 1.
 pub(super) const NEUTRAL_ENCODING: [u8; 32] = {
     let mut bytes = [0; 32];
     bytes[0] = 1;
@@ -97,8 +105,8 @@ fn add_buckets(buckets: &[Bucket]) -> Extended {
     total
 }
 
-/// Whether 8 times the sum of all `long` and `short` terms is the neutral point. Returns `false` if
-/// an encoding is not a curve point.
+/// Returns whether 8 times the sum of all terms is the neutral point. The coefficients have 256
+/// bits in `long` and 128 bits in `short`. Returns `false` if an encoding is not a curve point.
 #[target_feature(enable = "avx512f")]
 pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Term<2>]) -> bool {
     let encodings: Vec<[u8; 32]> =
@@ -108,6 +116,8 @@ pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Te
 
     let mut buckets = vec![NEUTRAL; 8 * ((1 << (WIDTH - 1)) + 1)];
     let (mut sum, mut shift) = (Extended::neutral(), 0);
+    // Combine the groups by Horner's rule, starting with the most significant. `double(n)`
+    // multiplies by 2ⁿ.
     for group in (0..(256 / (8 * WIDTH)) as usize).rev() {
         buckets.fill(NEUTRAL);
         add_terms::<WIDTH, 4>(&mut buckets, long, long_points, group);

@@ -8,7 +8,7 @@
 //! eight bytes of each bound as a number. It reads the keys themselves only to break ties. Graefe
 //! calls this "poor man's normalized keys" (Modern B-Tree Techniques, 2011).
 
-use super::page::common;
+use super::page::common_prefix_len;
 use std::cmp::Ordering;
 use std::ops::Deref;
 use std::sync::Arc;
@@ -18,25 +18,28 @@ pub(super) struct Bounds {
     keys: Box<[Arc<[u8]>]>,
     /// The length of the prefix that all keys share.
     shared: usize,
-    /// The [`head`] of each key after the shared prefix.
+    /// For each key, the eight bytes after the shared prefix as a number (see [`head`]).
     heads: Box<[u64]>,
 }
 
-/// Returns the first eight bytes as a big-endian number, padded with zeros. If the head of `a` is
-/// less than the head of `b`, then `a` sorts before `b`.
+/// Returns the *head* of `bytes`: the first eight bytes as a big-endian number, padded with zeros.
+/// If the head of `a` is less than the head of `b`, then `a` sorts before `b`.
 fn head(bytes: &[u8]) -> u64 {
     let padded = || std::array::from_fn(|index| bytes.get(index).copied().unwrap_or(0));
     u64::from_be_bytes(bytes.first_chunk().copied().unwrap_or_else(padded))
 }
 
 impl Bounds {
+    /// Precomputes the shared prefix and the heads of `keys`, which must be in ascending order.
     pub(super) fn new(keys: Vec<Arc<[u8]>>) -> Arc<Bounds> {
-        let shared = keys.first().zip(keys.last()).map_or(0, |(first, last)| common(first, last));
+        let shared =
+            keys.first().zip(keys.last()).map_or(0, |(first, last)| common_prefix_len(first, last));
         let heads = keys.iter().map(|key| head(&key[shared..])).collect();
         Arc::new(Bounds { keys: keys.into(), shared, heads })
     }
 
-    /// The number of keys that are not greater than `key`.
+    /// Returns the number of bounds that are less than or equal to `key`. This is the index of the
+    /// child to which `key` belongs.
     pub(super) fn count_up_to(&self, key: &[u8]) -> usize {
         let Some(first) = self.keys.first() else { return 0 };
         let (prefix, rest) = key.split_at(self.shared.min(key.len()));

@@ -1,5 +1,9 @@
-//! A leaf of the map: neighbouring rows in one allocation. Each key omits the bytes that it shares
-//! with the key before it, as in a block of LevelDB.
+//! A *page* is a leaf of the B+ tree in `map.rs`. To save memory, it packs neighbouring *rows*
+//! (key-value pairs) into one allocation. Each key omits the prefix that it shares with the
+//! previous key, as in a block of LevelDB.
+//!
+//! A *short* value is stored in its row, and a *long* value has its own allocation. The rows follow
+//! one another in this format:
 //!
 //! | bytes | part of a row |
 //! | --- | --- |
@@ -10,17 +14,20 @@
 
 use std::sync::Arc;
 
+/// The size of the three length fields at the start of a row.
 const HEAD_BYTES: usize = 9;
 
 /// The longest value that is stored inline, in bytes. A longer one has its own allocation, which
 /// copies of the page share.
 const SHORT_MAX: u8 = 64;
+/// The length byte that marks a long value, which is stored in `Page::long`.
 const LONG: u8 = u8::MAX;
 
 /// A sequence of rows in the order of their keys. A page is modified in place only if no other copy
 /// of the map shares it.
 #[derive(Clone, Default)]
 pub(super) struct Page {
+    /// The encoded rows.
     bytes: Box<[u8]>,
     /// The long values, in the order of their rows.
     long: Box<[Arc<[u8]>]>,
@@ -34,6 +41,7 @@ pub(super) enum Value<'a> {
 }
 
 impl<'a> Value<'a> {
+    /// Classifies a value as short or long by its length.
     pub(super) fn of(value: &'a Arc<[u8]>) -> Value<'a> {
         if value.len() <= SHORT_MAX.into() { Value::Short(value) } else { Value::Long(value) }
     }
@@ -46,6 +54,7 @@ impl<'a> Value<'a> {
     }
 }
 
+/// A decoded row. Its key is the first `shared` bytes of the previous key, followed by `suffix`.
 pub(super) struct Row<'a> {
     shared: usize,
     suffix: &'a [u8],
@@ -74,6 +83,7 @@ pub(super) struct Rows<'a> {
 }
 
 impl Rows<'_> {
+    /// Returns the size of the rows in bytes, counting each long value as `SHORT_MAX` bytes.
     fn weight(&self) -> usize {
         self.bytes.len() + self.long.len() * usize::from(SHORT_MAX)
     }
@@ -82,6 +92,7 @@ impl Rows<'_> {
 impl<'a> Iterator for Rows<'a> {
     type Item = Row<'a>;
 
+    /// Decodes the next row, in the format of the table at the top of this file.
     #[inline]
     fn next(&mut self) -> Option<Row<'a>> {
         let &[a, b, c, d, e, f, g, h, length, ref rest @ ..] = self.bytes else { return None };
@@ -99,17 +110,20 @@ impl<'a> Iterator for Rows<'a> {
 pub(super) struct Place<'a> {
     /// The rows with this key or a greater one.
     pub(super) rows: Rows<'a>,
+    /// The key's value, or `None` if the page does not contain the key.
     pub(super) value: Option<Value<'a>>,
     /// The length of the prefix that the key shares with the row just before `rows`.
     shared: usize,
 }
 
 impl Page {
-    /// Estimates the work of copying the page, in bytes.
+    /// Returns the size by which the tree decides to split or merge the page. It estimates the work
+    /// of copying the page, in bytes.
     pub(super) fn weight(&self) -> usize {
         self.rows().weight()
     }
 
+    /// Finds the position of `key` with a linear scan, without rebuilding the rows' full keys.
     pub(super) fn seek(&self, key: &[u8]) -> Place<'_> {
         let (mut next, mut shared) = (self.rows(), 0);
         loop {
@@ -123,7 +137,7 @@ impl Page {
                 Some(row) if row.shared == shared => row,
                 _ => return Place { rows, value: None, shared },
             };
-            let more = common(row.suffix, &key[shared..]);
+            let more = common_prefix_len(row.suffix, &key[shared..]);
             let order = row.suffix.get(more).cmp(&key.get(shared + more));
             if order.is_ge() {
                 return Place { rows, value: order.is_eq().then_some(row.value), shared };
@@ -142,17 +156,17 @@ impl Page {
         // Keys can only be decoded forwards, because each depends on the previous key. So first
         // walk forwards, and save the tail of each key that the next row replaces. Then walk
         // backwards and put these tails back.
-        let (mut key, mut cut, mut steps) =
+        let (mut key, mut tails, mut steps) =
             (Vec::new(), Vec::new(), Vec::with_capacity(front.bytes.len() / HEAD_BYTES));
         for row in front {
-            steps.push((row.shared, cut.len(), row.value.bytes()));
-            cut.extend_from_slice(&key[row.shared..]);
+            steps.push((row.shared, tails.len(), row.value.bytes()));
+            tails.extend_from_slice(&key[row.shared..]);
             row.advance(&mut key);
         }
         steps.into_iter().rev().map(move |(shared, start, value)| {
             let row = (key.clone(), value);
             key.truncate(shared);
-            key.extend(cut.drain(start..));
+            key.extend(tails.drain(start..));
             row
         })
     }
@@ -168,8 +182,8 @@ impl Page {
         let place = page.seek(key);
         let was_there = place.value.inspect(|old| on_old(old.bytes())).is_some();
         match (place.value, value) {
-            // Overwrite a value of the same length in place. This is common, because most calls
-            // change several counters, which have a fixed length.
+            // Overwrite a value of the same length in place. This is common, because most calls of
+            // objects update several of the ledger's counters, which have a fixed length.
             (Some(Value::Short(old)), Some(Value::Short(new))) if old.len() == new.len() => {
                 let mut later = place.rows;
                 later.next();
@@ -250,7 +264,7 @@ impl Page {
     ) -> Page {
         let (mut bytes, mut long) = (Vec::new(), Vec::new());
         for (key, value) in middle {
-            let shared = common(before, key);
+            let shared = common_prefix_len(before, key);
             let (length, short) = match value {
                 Value::Short(value) => {
                     (u8::try_from(value.len()).expect("a short value has at most 64 bytes"), value)
@@ -278,8 +292,8 @@ impl Page {
     }
 }
 
-/// The length of the longest common prefix.
-pub(super) fn common(a: &[u8], b: &[u8]) -> usize {
+/// Returns the length of the longest common prefix.
+pub(super) fn common_prefix_len(a: &[u8], b: &[u8]) -> usize {
     let words = a.as_chunks::<8>().0.iter().zip(b.as_chunks::<8>().0);
     let whole = 8 * words.take_while(|(a, b)| a == b).count();
     whole + a[whole..].iter().zip(&b[whole..]).take_while(|(a, b)| a == b).count()

@@ -61,7 +61,7 @@ fn a_map_and_its_copies_agree_with_a_model_while_it_grows_and_empties() {
             assert_eq!(map.get_shared(&key).as_ref(), model.get(&key));
             assert!(map.starting_at(&key).take(3).eq(model.range(key.clone()..).take(3).map(row)));
             assert_eq!(
-                map.behind(&key).next(),
+                map.after(&key).next(),
                 model.range((Excluded(key.clone()), Unbounded)).next().map(row)
             );
             assert!(map.before(&key).take(3).eq(model.range(..key.clone()).rev().take(3).map(row)));

@@ -274,7 +274,7 @@ fn a_record_that_is_of_no_use_here_does_not_hide_those_after_it() {
         [(0, here), (1, here), (2, far)].map(|(n, at)| record(hash, n, PeerId::random(), 1, at));
     let mut news = Vec::new();
     assert_eq!(
-        take(&records, PeerId::random(), &page, &mut news),
+        add_page(&records, PeerId::random(), &page, &mut news),
         Some(node(2)),
         "the next page begins after it"
     );
@@ -282,7 +282,7 @@ fn a_record_that_is_of_no_use_here_does_not_hide_those_after_it() {
     // A record that is invalid for all nodes ends the page.
     let other = record(Digest([9; 32]), 1, PeerId::random(), 1, far);
     let page = [other, record(hash, 2, PeerId::random(), 2, far)];
-    assert_eq!(take(&records, PeerId::random(), &page, &mut news), None);
+    assert_eq!(add_page(&records, PeerId::random(), &page, &mut news), None);
     assert_eq!((news.len(), records.of(node(2)).unwrap().sequence), (1, 1));
 }
 

@@ -153,9 +153,9 @@ impl Shard {
 fn drive(
     plan: &mut Plan<'_>,
     from: Time,
-    mut reply: impl FnMut(Time, NodeId, &Ask) -> Result<Answer, Lost>,
-    done: impl Fn(&News) -> bool,
-) -> (Time, Vec<News>) {
+    mut reply: impl FnMut(Time, NodeId, &Ask) -> Result<Answer, RequestFailure>,
+    done: impl Fn(&Event) -> bool,
+) -> (Time, Vec<Event>) {
     let mut all = Vec::new();
     for now in (from..from + 60_000).step_by(5) {
         for (to, ask) in plan.next(now) {
@@ -180,7 +180,7 @@ fn is_near(plan: &mut Plan<'_>, answer: impl Fn(NodeId) -> Standing) -> bool {
                 return false;
             }
             let news = plan.answered(now + 1, to, &ask, Ok(Answer::Standing(answer(to))));
-            if news.iter().any(|news| matches!(news, News::Near)) {
+            if news.iter().any(|news| matches!(news, Event::Near)) {
                 return true;
             }
         }
@@ -260,7 +260,7 @@ fn a_replica_that_withholds_a_part_of_its_cut_is_left_alone() {
             let served = Some(first).filter(|_| to == node(1) || is_booked);
             Ok(lie(ask).filter(|_| to == node(1)).unwrap_or_else(|| shard.answer(ask, served)))
         };
-        let (now, _) = drive(&mut plan, 0, answer, |news| matches!(news, News::Complete));
+        let (now, _) = drive(&mut plan, 0, answer, |news| matches!(news, Event::Complete));
         assert!(now < 10_000, "{now} ms");
     }
 }
@@ -303,11 +303,11 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
             // One answers only every second request.
             if to == node(2) && *count % 2 == 1 { Err("no answer".to_owned()) } else { Ok(answer) }
         },
-        |news| matches!(news, News::Complete),
+        |news| matches!(news, Event::Complete),
     );
     let dropped: Vec<_> = news
         .iter()
-        .filter_map(|news| if let News::Dropped(node, _) = news { Some(*node) } else { None })
+        .filter_map(|news| if let Event::Dropped(node, _) = news { Some(*node) } else { None })
         .collect();
     assert_eq!(dropped, vec![node(0)]);
     assert!(
@@ -315,7 +315,7 @@ fn a_state_comes_from_all_who_are_honest_and_liars_are_named() {
         "not asked again after its first answer: {served:?}"
     );
     assert!(served[&node(1)] > 1 && served[&node(2)] > 1, "{served:?}");
-    assert!(matches!(news[..2], [News::Far, News::Began]));
+    assert!(matches!(news[..2], [Event::Far, Event::Began]));
     let coverage = plan.coverage().unwrap();
     assert_eq!(
         (epoch_of(coverage).0, coverage.count(Tree::Accounts)),
@@ -332,8 +332,8 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
     let mut plan = Plan::new(Epoch(0), false, genesis.clone(), &checker, None);
     plan.connected(&[node(1)]);
     let chunks = std::cell::Cell::new(0);
-    let few = |news: &News| {
-        chunks.set(chunks.get() + u32::from(matches!(news, News::Chunk(_))));
+    let few = |news: &Event| {
+        chunks.set(chunks.get() + u32::from(matches!(news, Event::Chunk(_))));
         chunks.get() == 5
     };
     let (now, _) = drive(&mut plan, 0, |_, _, ask| Ok(shard.answer(ask, Some(first))), few);
@@ -357,8 +357,8 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
         }
         Ok(shard.answer(ask, second.or_else(|| (paths.len() < 4).then_some(first))))
     };
-    let (_, news) = drive(&mut plan, now, answer, |news| matches!(news, News::Complete));
-    assert!(news.iter().any(|news| matches!(news, News::Began)), "another cut");
+    let (_, news) = drive(&mut plan, now, answer, |news| matches!(news, Event::Complete));
+    assert!(news.iter().any(|news| matches!(news, Event::Began)), "another cut");
     assert_eq!(plan.coverage().map(epoch_of), second);
 
     // After a crash while the state was stored, nobody has to hold it any more.
@@ -368,9 +368,9 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
         &mut plan,
         0,
         |_, _, ask| Ok(shard.answer(ask, None)),
-        |news| matches!(news, News::Complete),
+        |news| matches!(news, Event::Complete),
     );
-    assert!(matches!(news[..], [News::Far, News::Complete]));
+    assert!(matches!(news[..], [Event::Far, Event::Complete]));
 }
 
 #[test]
@@ -385,9 +385,9 @@ fn an_old_cut_that_strangers_keep_in_use_is_taken() {
         &mut plan,
         0,
         |_, _, ask| Ok(shard.answer(ask, Some(old))),
-        |news| matches!(news, News::Complete),
+        |news| matches!(news, Event::Complete),
     );
-    assert!(now >= BOOKED_MAX / 2, "it tries to book a newer one first");
+    assert!(now >= BOOKING_TIMEOUT / 2, "it tries to book a newer one first");
 }
 
 #[test]
@@ -414,7 +414,7 @@ fn a_replica_that_sends_valid_chunks_slowly_cannot_stall_the_fetch() {
                 let answer = shard.answer(&ask, if to == node(1) { Some(first) } else { served });
                 plan.answered(now, to, &ask, Ok(answer))
                     .iter()
-                    .any(|news| matches!(news, News::Complete))
+                    .any(|news| matches!(news, Event::Complete))
             })
         });
         assert!(
@@ -440,7 +440,7 @@ fn a_state_of_an_unknown_committee_is_taken_with_its_hand_overs_and_kept_in_a_fi
         &mut plan,
         0,
         |_, _, ask| Ok(shard.answer(ask, Some(held))),
-        |news| matches!(news, News::Complete),
+        |news| matches!(news, Event::Complete),
     );
     assert_eq!(plan.succession(), &shard.succession);
 
@@ -452,7 +452,7 @@ fn a_state_of_an_unknown_committee_is_taken_with_its_hand_overs_and_kept_in_a_fi
             Writer::begin(&file, hand_overs.iter().map(|at| all[*at]), &shard.heads[&held])
                 .unwrap();
         for news in &news {
-            if let News::Chunk(chunk) = news {
+            if let Event::Chunk(chunk) = news {
                 writer.append(&Part::Chunk(chunk.clone())).unwrap();
             }
         }
@@ -482,7 +482,7 @@ fn a_state_is_given_up_when_its_committee_closes() {
         &mut plan,
         0,
         |_, _, ask| Ok(shard.answer(ask, Some(first))),
-        |news| matches!(news, News::Began),
+        |news| matches!(news, Event::Began),
     );
     shard.run_to(22);
     shard.close();
@@ -494,6 +494,6 @@ fn a_state_is_given_up_when_its_committee_closes() {
         assert!(!matches!(ask, Ask::Head(epoch) | Ask::Chunk(epoch, ..) if *epoch == first));
         Ok(shard.answer(ask, Some(served)))
     };
-    drive(&mut plan, now, answer, |news| matches!(news, News::Complete));
+    drive(&mut plan, now, answer, |news| matches!(news, Event::Complete));
     assert_eq!(plan.coverage().map(epoch_of), Some(Epoch(22)));
 }

@@ -1,5 +1,8 @@
-//! Merges the activity reports of several replicas. A faulty replica can report false figures, but
-//! cannot inflate the size of the result.
+//! Merges the answers of several replicas into one reply of `smt_getActivity`.
+//!
+//! Each answer has a time series in *steps* of five seconds, and three lists: recent payments,
+//! recent operations and busy objects. A *row* is one element of such a list. A faulty replica can
+//! report false figures, but cannot inflate the size of the result.
 
 use smt_api::schema::{Activity, ActivityStep, LISTED_MAX, STEP_MS};
 use smt_api::wire::Decimal;
@@ -11,7 +14,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The maximum JSON length of one row of a list, in bytes. Honest rows are at most half as long.
 const ROW_BYTES_MAX: usize = 4 << 10;
 
-/// Adds up the time series of all `parts`, and keeps the top rows of their combined lists.
+/// Adds up the time series of all `parts`, and keeps the newest payments, the newest operations and
+/// the busiest objects of their combined lists.
 pub(crate) fn merge(parts: Vec<Activity>, now_us: u64) -> Activity {
     let mut all = Activity { time_us: Decimal(now_us), step_ms: STEP_MS, ..Activity::default() };
     let mut steps: BTreeMap<u64, ActivityStep> = BTreeMap::new();
@@ -38,12 +42,16 @@ pub(crate) fn merge(parts: Vec<Activity>, now_us: u64) -> Activity {
     all
 }
 
+/// Keeps the `LISTED_MAX` rows with the greatest keys, in descending order. Then drops oversized
+/// rows, which only a faulty replica sends.
 fn keep_greatest<T: serde::Serialize, K: Ord>(rows: &mut Vec<T>, key: impl Fn(&T) -> K) {
     rows.sort_by_key(|row| Reverse(key(row)));
     rows.truncate(LISTED_MAX);
     rows.retain(|row| serde_json::to_vec(row).is_ok_and(|json| json.len() <= ROW_BYTES_MAX));
 }
 
+/// Adds `step` to `sum`, which covers the same five seconds. The mean times to finality are
+/// weighted by `timed`, the number of payments that were measured.
 fn add(sum: &mut ActivityStep, step: &ActivityStep) {
     let total_us = |step: &ActivityStep| {
         step.final_mean_us.map_or(0, |mean| mean.0.saturating_mul(step.timed.0))

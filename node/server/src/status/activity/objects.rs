@@ -1,4 +1,5 @@
-//! Lists the newest operations and the busiest objects of this replica's shard, with their names.
+//! Lists the newest operations and the busiest objects of this replica's shard, with their names,
+//! for the reply of `smt_getActivity`.
 
 use crate::node::Node;
 use smt_api::convert::address_text;
@@ -15,6 +16,7 @@ use std::collections::BTreeMap;
 /// longer ones are truncated.
 const NAME_MAX: usize = 64;
 
+/// Returns an `Activity` in which only the lists of operations and objects are filled in.
 pub(crate) fn list(node: &Node, live: &LiveObjects, now_us: u64) -> Activity {
     let (newest, hrp) = (node.handle.events.recent.operations().newest(), node.view.hrp());
     // Leave out operations beyond the live state. They are not stored yet, so a client could not
@@ -23,7 +25,7 @@ pub(crate) fn list(node: &Node, live: &LiveObjects, now_us: u64) -> Activity {
     let objects = busiest(node, live, now_us).into_iter().filter_map(|(object, count)| {
         let instance = live.instance(&object);
         Some(BusyObject {
-            name: live.with_description(&object, |description| short(&description.name))?,
+            name: live.with_description(&object, |description| truncate_name(&description.name))?,
             object: address_text(&object, hrp),
             program: instance.as_ref().map(|instance| instance.program.into()),
             owner: instance.map(|instance| address_text(&instance.owner, hrp)),
@@ -31,7 +33,7 @@ pub(crate) fn list(node: &Node, live: &LiveObjects, now_us: u64) -> Activity {
         })
     });
     Activity {
-        operations: stored.map(|ran| operation(ran, live, hrp)).collect(),
+        operations: stored.map(|ran| describe_operation(ran, live, hrp)).collect(),
         objects: objects.take(LISTED_MAX).collect(),
         ..Activity::default()
     }
@@ -57,10 +59,12 @@ fn busiest(node: &Node, live: &LiveObjects, now_us: u64) -> Vec<(Address, u64)> 
     counts
 }
 
-fn operation(ran: &RanOperation, live: &LiveObjects, hrp: Hrp) -> RecentOperation {
+/// Converts an operation to its RPC type, adding the names of its object and method if they are
+/// known. `hrp` is the network's address prefix.
+fn describe_operation(ran: &RanOperation, live: &LiveObjects, hrp: Hrp) -> RecentOperation {
     let names = live.with_description(&ran.object, |description| {
         let method = description.methods.iter().find(|method| method.id == ran.method);
-        (short(&description.name), method.map(|method| short(&method.name)))
+        (truncate_name(&description.name), method.map(|method| truncate_name(&method.name)))
     });
     let (name, method_name) = names.unzip();
     RecentOperation {
@@ -76,6 +80,6 @@ fn operation(ran: &RanOperation, live: &LiveObjects, hrp: Hrp) -> RecentOperatio
     }
 }
 
-fn short(name: &str) -> String {
+fn truncate_name(name: &str) -> String {
     name.chars().take(NAME_MAX).collect()
 }

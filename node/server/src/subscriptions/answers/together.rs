@@ -1,15 +1,18 @@
-//! Sends the answers of a [`Group`] so that they all belong to the same state.
+//! Sends a client the answers of several getters of one object so that they all come from the same
+//! state. Otherwise the client could display, say, a new list beside an old total.
 //!
-//! A *group* is one connection's subscriptions to one object, and each subscription is a *member*.
-//! A member gets its answers from a *watch*, which reruns one getter for all its subscribers. A
-//! state is identified by the *ordinal* of its last operation.
+//! A [`Group`] is one connection's subscriptions to one object, and each subscription is a
+//! *member*. A member gets its answers from a *watch*, which reruns one getter for all its
+//! subscribers. A `Run` holds one such answer and identifies its state, by the ordinal of the last
+//! operation.
 //!
-//! Other clients share the watches, so a watch never waits for a group, and runs at its own pace.
-//! When one watch has a new answer, the group waits for those other watches whose keys have changed
-//! too. Usually all their answers are then valid in one state.
+//! Watches are shared among clients, so each runs at its own pace and never waits for a group. When
+//! one watch has a new answer, the group waits for every other watch whose getter has read data
+//! that has changed too. Usually all answers are then valid in one state.
 //!
-//! If the object changes faster than its getters run, the watches may never agree on a state. The
-//! group then runs the getters itself, on one state and at its client's expense.
+//! If the object changes faster than its getters run, the watches may never have answers from the
+//! same state. The group then runs the getters itself on a single state, and charges its client for
+//! that work.
 
 use super::{Answers, is_same, next_version};
 use crate::forwarder::Request;
@@ -28,18 +31,19 @@ use tokio::time::{sleep, timeout};
 
 /// The time after which a group abandons an attempt and starts over. That keeps it from holding old
 /// answers in memory, and from waiting forever for a false ordinal reported by a faulty replica.
-const PATIENCE: Duration = Duration::from_secs(5);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Pause after a group has failed to run its getters.
-const RETRY: Duration = Duration::from_millis(250);
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 impl Answers {
-    /// Sends the group's answers whenever a member has news, until the future is dropped. It must
-    /// run in the context of the group's client, which pays for the work.
+    /// Sends the group's answers whenever a member has a new one, until the future is dropped. It
+    /// must run with the task-local context of the group's client, so that this client is charged
+    /// for the CPU time.
     pub(super) async fn serve_group(&self, group: &Group) {
         let mut after = 0;
         loop {
-            group.news.notified().await;
+            group.has_unsent.notified().await;
             // Skip members that have no first answer yet. Their client displays nothing for them,
             // so the others need not wait.
             let with_run =
@@ -48,11 +52,14 @@ impl Answers {
             // A group with a single member is not charged, because it only passes on an answer for
             // which its watch has already paid.
             let payer = if runs.len() > 1 { context::payer() } else { Default::default() };
-            match timeout(PATIENCE, payer.meter(Box::pin(self.send_together(group, runs, after))))
-                .await
+            match timeout(
+                ATTEMPT_TIMEOUT,
+                payer.meter(Box::pin(self.send_together(group, runs, after))),
+            )
+            .await
             {
                 Ok(Some(ordinal)) => after = ordinal,
-                _ => group.news.notify_one(),
+                _ => group.has_unsent.notify_one(),
             }
         }
     }
@@ -68,6 +75,8 @@ impl Answers {
         let newest =
             |runs: &[(_, Arc<Run>)]| runs.iter().map(|(_, run)| run.ordinal).fold(after, u64::max);
         let wanted = newest(&runs);
+        // Wait until each member has an answer that is valid at `wanted`, or comes from a later
+        // state.
         for (member, run) in &mut runs {
             while run.ordinal < wanted && !run.holds_at(wanted).await {
                 let next = lock(&member.state).run.clone()?;
@@ -76,12 +85,12 @@ impl Answers {
                 }
             }
         }
-        let (ordinal, mut own) = self.agree(&runs, newest(&runs)).await?;
+        let (ordinal, mut own) = self.find_common_state(&runs, newest(&runs)).await?;
         // If the group has run getters itself, schedule another check. The group may have read a
         // short-lived state that a watch never sees. If the answer then changes back, that watch
         // notices no change and would not notify us.
         if !own.is_empty() {
-            group.news.notify_one();
+            group.has_unsent.notify_one();
         }
         let mut changes = Vec::new();
         for (index, (member, run)) in runs.iter().enumerate() {
@@ -102,7 +111,7 @@ impl Answers {
     /// Finds a state at or after `ordinal` in which all members' answers are known, running getters
     /// if necessary. Returns that state's ordinal, and the answers that replace outdated runs, by
     /// their index in `runs`.
-    async fn agree(
+    async fn find_common_state(
         &self,
         runs: &[(Arc<Member>, Arc<Run>)],
         mut ordinal: u64,
@@ -128,7 +137,7 @@ impl Answers {
             let Some(found) = found
                 .filter(|found| found.ordinal >= ordinal && found.outcomes.len() == queries.len())
             else {
-                sleep(RETRY).await;
+                sleep(RETRY_PAUSE).await;
                 return None;
             };
             let versions = found
@@ -139,6 +148,9 @@ impl Answers {
         }
     }
 
+    /// Runs several getters of one object on a single state that is not older than the ordinal
+    /// `after`. They run here if this node is a replica of the object's shard, and remotely
+    /// otherwise.
     async fn run_getters(
         &self,
         queries: &[Arc<Query>],

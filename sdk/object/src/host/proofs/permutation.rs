@@ -1,7 +1,9 @@
-//! Poseidon with circom's parameters, for unit tests.
+//! The Poseidon hash with circom's parameters, for the unit tests of programs.
 //!
-//! The constants are drawn from the Grain LFSR when a width is first used, because a table of them
-//! would take long to compile. Source: Grassi et al., "Poseidon" (2021), appendix E.
+//! The constants depend on the *width* of the hash's state, which is the number of inputs plus one.
+//! A table of all constants would take long to compile. So they are generated when a width is first
+//! used, with the Grain linear-feedback shift register (LFSR) that the paper specifies. Source:
+//! Grassi et al., "Poseidon" (2021), appendix E.
 
 use std::iter::{repeat_with, zip};
 use std::sync::OnceLock;
@@ -17,7 +19,9 @@ const PARTIAL_ROUNDS: [usize; 12] = [56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60,
 
 const ELEMENT_BITS: usize = 254;
 
-/// Hashes 1 to 12 elements.
+/// Hashes 1 to 12 elements. Each round adds constants to the state, applies the S-box x⁵, and
+/// multiplies by the matrix. A full round applies the S-box to all elements, and a partial round
+/// only to the first.
 pub(super) fn hash(inputs: &[Fr]) -> Fr {
     static ALL: [OnceLock<Parameters>; 12] = [const { OnceLock::new() }; 12];
     let (index, width) = (inputs.len() - 1, inputs.len() + 1);
@@ -42,13 +46,15 @@ pub(super) fn hash(inputs: &[Fr]) -> Fr {
     state[0]
 }
 
-/// The constants of all rounds and the matrix, both row by row.
+/// The round constants and the mixing matrix for one width. Both are flat lists, with `width`
+/// elements for each round or each row of the matrix.
 struct Parameters {
     constants: Vec<Fr>,
     matrix: Vec<Fr>,
 }
 
 impl Parameters {
+    /// Generates the round constants, and then the Cauchy matrix with the elements 1 / (xᵢ + yⱼ).
     fn draw(width: usize, partial_rounds: usize) -> Parameters {
         let mut grain = Grain::new(width, partial_rounds);
         // A round constant that is not below the modulus is rejected and drawn again. The numbers
@@ -71,6 +77,8 @@ impl Parameters {
 struct Grain(u128);
 
 impl Grain {
+    /// Seeds the register with the hash's parameters and discards its first 160 bits of output, as
+    /// the paper specifies.
     fn new(width: usize, partial_rounds: usize) -> Grain {
         // Each pair is a value and its number of bits. The first two select a prime field and a
         // power as the S-box.
@@ -99,6 +107,7 @@ impl Grain {
         self.0 = (self.0 >> 1) | (u128::from(bit) << 79);
     }
 
+    /// Shifts the register once, and returns the new bit, which is the XOR of the tapped bits.
     fn step(&mut self) -> bool {
         const TAPS: u128 = (1 << 62) | (1 << 51) | (1 << 38) | (1 << 23) | (1 << 13) | 1;
         let bit = (self.0 & TAPS).count_ones() & 1 == 1;

@@ -1,11 +1,17 @@
-//! Field multiplication with the 52-bit multiply-add of AVX-512 IFMA.
+//! Multiplication mod p = 2²⁵⁵ − 19 with the 52-bit multiply-add of AVX-512 IFMA. `field.rs` uses
+//! it for ed25519 verification if the processor has these instructions.
 //!
-//! The instructions yield the low and the high half of each product of two limbs. All halves of
-//! equal weight are summed in a *column*. High halves count twice, because a product is split at
-//! bit 52 while a limb has 51 bits.
+//! A `Field` holds eight elements, one in each vector lane. An element has five limbs in base 2⁵¹.
+//! A limb can slightly exceed 51 bits, but is below 2⁵¹ + 2¹⁵ (`LIMB_MAX`).
 //!
-//! A column has at most 5 low halves below 2⁵², and at most 5 high halves below 2⁵⁰ + 2¹⁶. So it is
-//! below 2⁵⁵. Reduction mod p = 2²⁵⁵ − 19 then adds 19 times column k + 5 to column k.
+//! The method is schoolbook multiplication, in which *column* k sums everything of weight 2⁵¹ᵏ. The
+//! instructions split the product of limbs i and j at bit 52, into a low and a high half. The low
+//! half goes to column i + j. The high half goes to the next column, and is doubled because 2⁵² =
+//! 2·2⁵¹.
+//!
+//! Nothing overflows. A column has at most 5 low halves below 2⁵², and at most 5 doubled high
+//! halves, each below 2·(2⁵⁰ + 2¹⁶). So a column is below 2⁵⁵. Since 2²⁵⁵ = 19 mod p, the reduction
+//! then adds 19 times column k + 5 to column k, which gives less than 2⁶⁰.
 
 use super::{Field, LIMB_MAX, reduce};
 use core::arch::x86_64::{
@@ -58,6 +64,7 @@ pub(super) fn fold(low: [__m512i; 9], high: [__m512i; 9]) -> Field {
     reduce(limbs)
 }
 
+/// Multiplies `a` by `b` mod p, using all 25 products of their limbs.
 #[target_feature(enable = "avx512f,avx512ifma")]
 pub(super) fn mul(a: &Field, b: &Field) -> Field {
     let mut low = [_mm512_setzero_si512(); 9];
@@ -71,7 +78,8 @@ pub(super) fn mul(a: &Field, b: &Field) -> Field {
     fold(low, high)
 }
 
-/// Squares `x` with 15 products of limbs, instead of the 25 that `mul` needs.
+/// Squares `x` with 15 products of limbs, instead of the 25 that `mul` needs. Each product of two
+/// different limbs is computed once and doubled, and then the limbs' squares are added.
 #[inline]
 #[target_feature(enable = "avx512f,avx512ifma")]
 fn square(x: &Field) -> Field {
@@ -94,7 +102,7 @@ fn square(x: &Field) -> Field {
     fold(low, high)
 }
 
-/// `x` squared `times` times.
+/// Squares `x` repeatedly, which gives x^(2^`times`).
 #[target_feature(enable = "avx512f,avx512ifma")]
 pub(super) fn square_times(x: &Field, times: u32) -> Field {
     let mut x = *x;

@@ -1,8 +1,10 @@
-//! Field multiplication with the 32-bit multiplier, for processors that have AVX-512 but not IFMA.
+//! Multiplication mod p = 2²⁵⁵ − 19 with the 32-bit multiplier of AVX-512. `field.rs` uses it for
+//! ed25519 verification on processors that lack IFMA, the 52-bit multiply-add.
 //!
-//! A field element has five limbs of 51 bits. Each limb is cut into two *digits*, of 26 and of 25
-//! bits, so digit i has the weight 2^⌈25.5·i⌉. This is the radix 2^25.5 of Bernstein, "Curve25519:
-//! new Diffie-Hellman speed records", PKC 2006.
+//! A `Field` holds eight elements, one in each vector lane. An element has five limbs of about 51
+//! bits, which are too wide for the multiplier. So each limb is split into two *digits*, of 26 and
+//! of about 25 bits, and digit i has the weight 2^⌈25.5·i⌉. This is the radix 2^25.5 of Bernstein,
+//! "Curve25519: new Diffie-Hellman speed records", PKC 2006.
 //!
 //! The products are summed in ten *columns*. The product of digits i and j goes to column (i + j)
 //! mod 10. It counts twice if i and j are both odd, since both weights were rounded up. It counts
@@ -60,8 +62,8 @@ fn digits(Field(limbs): &Field) -> [__m512i; 10] {
     digits
 }
 
-/// Adds 2^`shift` times the product of digit `i` of one element and digit `j` of another to its
-/// column.
+/// Adds 2^`shift`·`a`·`b` to column (i + j) mod 10, with the factors 2 and 19 that the module
+/// header explains. `a` is digit `i` of one element, and `b` is digit `j` of the other.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn add_product(
@@ -110,7 +112,7 @@ fn square(a: &Field) -> Field {
     fold(&columns)
 }
 
-/// `x` squared `times` times.
+/// Squares `x` repeatedly, which gives x^(2^`times`).
 #[target_feature(enable = "avx512f")]
 pub(super) fn square_times(x: &Field, times: u32) -> Field {
     let mut x = *x;
