@@ -1,36 +1,31 @@
-//! Reads and verifies keys from a trusted set-up ceremony. A single person who makes a circuit's
-//! keys knows secrets and can forge proofs. After a ceremony nobody knows them if **one**
-//! contributor has deleted their part.
+//! Reads the Groth16 key that a trusted setup ceremony has produced, and writes keys in the same
+//! format. `smt-node zk import` and `zk export` use this module.
 //!
-//! snarkjs holds the ceremony; the operator's guide says how. The first phase, the powers of a
-//! secret tau, serves all circuits ([`Phase1`], a `.ptau` file). The second phase is for one
-//! circuit. It begins with a key whose delta is 1. Each contributor multiplies delta by a secret
-//! and proves to know it. The last factor follows from a public value that nobody could choose. Key
-//! and transcript are one `.zkey` file ([`Zkey`]). [`Zkey::verify`] checks it against circuit and
-//! first phase, independently of snarkjs.
+//! A person who makes a circuit's keys alone knows their secrets, and can forge proofs. In a
+//! ceremony, several contributors each add a secret. Nobody can forge proofs as long as **one** of
+//! them has deleted theirs.
+//!
+//! The ceremony is run and verified with the external tool snarkjs, as `docs/operate/proof-keys.md`
+//! describes. The result is a `.zkey` file ([`Zkey`]).
+//!
+//! This module does not repeat that verification. It only refuses keys that are malformed or whose
+//! secrets are public. snarkjs accepts some such keys, for example a key to which nobody has
+//! contributed.
 //!
 //! Source: Bowe, Gabizon, Miers, "Scalable Multi-party Computation for zk-SNARK Parameters in the
-//! Random Beacon Model" (2017); the formats are those of snarkjs 0.7.
+//! Random Beacon Model" (2017). The format is that of snarkjs 0.7.
 #![allow(
     clippy::arithmetic_side_effects,
     reason = "field elements and points have no overflow; numbers saturate"
 )]
 
-mod begin;
-mod contribution;
 mod error;
 mod forms;
-mod meter;
-mod phase1;
 mod points;
-mod random;
 mod sections;
 #[cfg(test)]
 mod tests;
-mod verify;
 mod zkey;
 
-pub use contribution::{Contribution, Origin};
 pub use error::CeremonyError;
-pub use phase1::{Phase1, is_insecure};
-pub use zkey::{Zkey, export};
+pub use zkey::{Zkey, export, is_insecure};

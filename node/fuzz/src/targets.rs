@@ -94,7 +94,6 @@ targets! {
     "seq-proof" proofs::seq_proof, 4 * KIB, MIB, 40_000: "what took a payer's seq, under a signed header";
     "verifying-key" proofs::verifying_key, KIB, MIB, 1_000: "a verifying key";
     "zkey" proofs::zkey, 32 * KIB, MIB, 100: "a key on its way through a ceremony";
-    "ptau" proofs::ptau, 128 * KIB, 4 * MIB, 100: "the first phase of a ceremony";
     "r1cs" proofs::r1cs, 16 * KIB, MIB, 20_000: "a compiled circuit's constraints";
     "trie-decode" silent!(fuzz_bodies::decode), 4 * KIB, 4 * MIB, 100_000: "a proof of one key";
     "trie-verify" silent!(fuzz_bodies::verify), 4 * KIB, 16 * MIB, 20_000: "a proof of one key against the truth";

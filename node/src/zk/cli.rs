@@ -1,14 +1,13 @@
 //! Declares the subcommands of `smt-node zk`, which manage proving and verifying keys, and
 //! dispatches to them. Each subcommand's flags and help text are on its own struct.
 
-use super::ceremony::VerifySetup;
 use super::exchange::{Export, Import, WriteCircuit};
 use super::setup::Setup;
 use clap::{Args, Subcommand};
 use smt_base::output::finish;
 use std::process::ExitCode;
 
-/// Make, verify, import and export the keys that proofs of a network's state are made with.
+/// Make, import and export the keys that proofs of a network's state are made with.
 ///
 /// Exit codes: 0 done; 1 refused or failed, with the reason; 2 wrong command line.
 #[derive(Debug, Args)]
@@ -25,7 +24,6 @@ pub struct ZkCommand {
 enum Action {
     Setup(Setup),
     Circuit(WriteCircuit),
-    VerifySetup(VerifySetup),
     Import(Import),
     Export(Export),
 }
@@ -37,7 +35,6 @@ impl ZkCommand {
         let outcome = match &self.action {
             Action::Setup(flags) => flags.run(),
             Action::Circuit(flags) => flags.run(),
-            Action::VerifySetup(flags) => flags.run(),
             Action::Import(flags) => flags.run(),
             Action::Export(flags) => flags.run(),
         };

@@ -1,7 +1,10 @@
-//! `smt-node zk circuit`, `zk import` and `zk export`: convert between snarkjs files and the
-//! directory that provers read.
+//! The commands that exchange files with snarkjs, the external tool that runs the trusted setup
+//! ceremony for a circuit's Groth16 key.
+//!
+//! - `smt-node zk circuit` writes the circuit's constraints, from which a ceremony starts.
+//! - `zk import` converts the ceremony's result into key files for provers and for a genesis.
+//! - `zk export` writes the *development key*, whose secrets are public, in snarkjs's format.
 
-use super::ceremony::read;
 use super::files::{self, create, ensure_absent, prepare_folder, progress};
 use crate::installation::{find_circuit, key_folder};
 use clap::Args;
@@ -9,7 +12,7 @@ use serde_json::json;
 use smt_base::output::{Exit, Failure, Report};
 use smt_genesis::network_key::{NetworkKeyError, Trust};
 use smt_zk::artefacts::{self, ArtefactError, Progress};
-use smt_zk::ceremony::{self, is_insecure};
+use smt_zk::ceremony::{self, Zkey, is_insecure};
 use smt_zk::recursion;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -37,7 +40,8 @@ pub(super) struct WriteCircuit {
 
 /// Import the key of a ceremony, for provers and for the genesis of a new network.
 ///
-/// This checks the key's form. To check the ceremony itself, use `smt-node zk verify-setup`.
+/// This refuses a key that is malformed or whose secrets are public. It does not verify the
+/// ceremony, so run `snarkjs zkey verify` first.
 #[derive(Debug, Args)]
 pub(super) struct Import {
     /// The ceremony's result, a .zkey file of snarkjs
@@ -58,10 +62,13 @@ pub(super) struct Export {
     circuit: Circuit,
 }
 
+/// Converts the reason why a key is refused into a command's failure.
 pub(super) fn refused(error: impl std::error::Error) -> Failure {
     Failure::new(Exit::Failed, "setup_refused", &error)
 }
 
+/// Converts an error in reading or writing the files of a circuit or its keys into a command's
+/// failure.
 pub(super) fn no_circuit(error: ArtefactError) -> Failure {
     Failure::new(Exit::Failed, "circuits", &error)
 }
@@ -79,12 +86,15 @@ pub(super) fn compiled(given: Option<&Path>, name: &str) -> Result<PathBuf, Fail
     find_circuit(given, name).map_err(|error| Failure::new(Exit::Failed, "circuits", &error))
 }
 
-/// Returns the field of a network's description that names the verifying key of this circuit.
+/// Returns the name of the setting for this circuit's verifying key in a network's *description*,
+/// the file from which its genesis is built.
 pub(super) fn description_field(circuit: &str) -> &'static str {
     if circuit == smt_verify::JOIN.name { "join_verifying_key" } else { "verifying_key" }
 }
 
 impl WriteCircuit {
+    /// Runs `zk circuit`: verifies the hash of the circuit's constraints, and writes them
+    /// uncompressed to the output file.
     pub(super) fn run(&self) -> Result<Report, Failure> {
         let Circuit { circuits, name } = &self.circuit;
         create(&self.file, |out| {
@@ -98,6 +108,8 @@ impl WriteCircuit {
 }
 
 impl Import {
+    /// Runs `zk import`: checks that the ceremony's key names this circuit and that its secrets are
+    /// not public. Then saves the proving key and the verifying key, and reports the next step.
     pub(super) fn run(&self) -> Result<Report, Failure> {
         // Require `--circuits` instead of defaulting to the cache. A cache may be cleared, and the
         // network cannot be proven without this key.
@@ -108,10 +120,10 @@ impl Import {
                 "name a directory for the keys with --circuits",
             ));
         };
-        let rows = artefacts::r1cs(&compiled(Some(circuits), name)?, name).map_err(no_circuit)?;
+        let r1cs = artefacts::r1cs(&compiled(Some(circuits), name)?, name).map_err(no_circuit)?;
         prepare_folder(circuits)?;
-        let key = read(&self.file)?;
-        if !key.is_for(&rows) {
+        let key = Zkey::read(files::open(&self.file)?).map_err(files::refused(&self.file))?;
+        if !key.is_for(&r1cs) {
             let text = format!("{} does not belong to circuit {name}", self.file.display());
             return Err(Failure::text(Exit::Failed, "setup_refused", text));
         }
@@ -121,6 +133,8 @@ impl Import {
             return Err(refused(NetworkKeyError::Development));
         }
         let file = artefacts::keep(circuits, name, &key, &hash).map_err(no_circuit)?;
+        // The shielded pool is created from its proving key. For the other circuits, the verifying
+        // key goes into the genesis.
         if name.starts_with("transfer-") {
             let file = file.with_extension("key").display().to_string();
             let human = format!("wrote the proving key; next: smt-node wallet pool create {file}");
@@ -141,19 +155,22 @@ impl Import {
 }
 
 impl Export {
+    /// Runs `zk export`: loads the circuit's development key, or generates it if it is not cached,
+    /// and writes it as a `.zkey` file.
     pub(super) fn run(&self) -> Result<Report, Failure> {
+        // Fail early if the output file exists, because generating the key is slow.
         ensure_absent(&self.file)?;
         let Circuit { circuits, name } = &self.circuit;
-        let rows =
+        let r1cs =
             artefacts::r1cs(&compiled(circuits.as_deref(), name)?, name).map_err(no_circuit)?;
         let (keys, mut report) = (key_folder(circuits.as_deref()), progress("development key"));
-        let key = artefacts::development_key(&keys, name, &rows, &mut |progress| match progress {
+        let key = artefacts::development_key(&keys, name, &r1cs, &mut |progress| match progress {
             Progress::MakingKey(done) => report(done),
             Progress::Reading | Progress::KeyNotKept(_) => {}
         });
         let key = key.map_err(no_circuit)?;
         create(&self.file, |out| {
-            ceremony::export(&key, &rows, out).map_err(files::refused(&self.file))
+            ceremony::export(&key, &r1cs, out).map_err(files::refused(&self.file))
         })?;
         let human = format!(
             "to prove with it: snarkjs groth16 prove {} WITNESS PROOF PUBLIC",

@@ -1,16 +1,15 @@
-"""Rehearses the ceremony for a proof's key that docs/operate/proof-keys.md describes: snarkjs holds it, smt-node verifies it.
+"""Rehearses the ceremony for a proof's key that docs/operate/proof-keys.md describes.
 
-    scripts/test ceremony             with the tests' small circuit; some 20 seconds
-    scripts/test ceremony --large     also with one of 2^15 rows, from where on snarkjs hashes circuits in parts: some minutes
-    scripts/test ceremony --pool      also for the shielded pool, as in docs/operate/pool.md: some minutes
-    scripts/test ceremony --write     makes the first phase and the ceremony in zk/tests/ceremony anew: the hashes in
-                                      zk/src/ceremony/tests.rs change with them
+    scripts/test ceremony           with the tests' small circuit, in about 20 seconds
+    scripts/test ceremony --pool    also for the shielded pool, as in docs/operate/pool.md
+    scripts/test ceremony --write   renews the ceremony in zk/tests/ceremony
 
 Step and Join each need a ceremony of their own, with the same commands.
 
 Checks that
 
-1. smt-node accepts the key, lists the same contributions, and refuses a file with one taken out;
+1. snarkjs verifies the key and refuses an altered one, and smt-node imports the key and refuses
+   those without a secret;
 2. snarkjs proves under the key, and under a development key that smt-node exports;
 3. with --pool: a network of value names the key in its genesis, a user creates the pool, and money goes in,
    to another wallet, and out.
@@ -81,27 +80,6 @@ def quick_first_phase(folder, power):
     return folder / "phase1.ptau"
 
 
-def squares(file, rows):
-    """A circuit of this many rows: its public input is squared again and again."""
-    number = lambda value, size: value.to_bytes(size, "little")
-    form = lambda factor, wire: number(1, 4) + number(wire, 4) + number(factor, 32)
-    content = b"".join(form(1, row) + form(1, row) + form(1, row + 1) for row in range(1, rows + 1))
-    wires = rows + 2
-    header = (
-        number(32, 4)
-        + number(FIELD, 32)
-        + b"".join(number(count, 4) for count in (wires, 0, 1, 0))
-        + number(wires, 8)
-        + number(rows, 4)
-    )
-    labels = b"".join(number(wire, 8) for wire in range(wires))
-    sections = b"".join(
-        number(kind, 4) + number(len(part), 8) + part
-        for kind, part in ((1, header), (2, content), (3, labels))
-    )
-    file.write_bytes(b"r1cs" + number(1, 4) + number(3, 4) + sections)
-
-
 def hold(folder, circuit, phase1):
     """A ceremony; its last file."""
     at = lambda step: folder / f"{step}.zkey"
@@ -109,11 +87,9 @@ def hold(folder, circuit, phase1):
     snarkjs("zkey", "contribute", at(0), at(1), "--name=Ada", "-e=not a secret")
     snarkjs("zkey", "contribute", at(1), at(2), "--name=Emmy", "-e=not a secret")
     snarkjs("zkey", "beacon", at(2), at(3), "00ff" * 16, 10)
-    shown = smt("verify-setup", at(3), "--circuit", circuit, "--ptau", phase1)["contributions"]
-    assert [one.get("name") for one in shown] == ["Ada", "Emmy", None], shown
-    said = "".join(snarkjs("zkey", "verify", circuit, phase1, at(3)).split())
-    assert all(one["hash"] in said for one in shown), said
-    say(f"{circuit.name}: snarkjs and smt-node agree on the ceremony")
+    printed = snarkjs("zkey", "verify", circuit, phase1, at(3))
+    assert all(word in printed for word in ("Ada", "Emmy", "ZKey Ok!")), printed
+    say(f"{circuit.name}: snarkjs has verified the ceremony")
     return at(3)
 
 
@@ -138,6 +114,27 @@ def proves(folder, key):
     )
     snarkjs("zkey", "export", "verificationkey", key, folder / "key.json")
     snarkjs("groth16", "verify", folder / "key.json", folder / "public.json", folder / "proof.json")
+
+
+def imports_only_secret_keys(folder, key):
+    """smt-node refuses the keys of ceremonies that are valid, but to which nobody gave a secret."""
+    circuit = ("--circuits", folder, "--name", "triangle-4")
+    assert smt("import", key, *circuit)["trust"] == "ceremony"
+    snarkjs("zkey", "beacon", folder / "0.zkey", folder / "beacon.zkey", "00ff" * 16, 10)
+    for name in ("0.zkey", "beacon.zkey", "development.zkey"):
+        refusal = smt("import", folder / name, *circuit, fails=True)
+        assert "forge" in str(refusal), refusal
+
+
+def detects_altered_key(folder, circuit, phase1, key):
+    """snarkjs refuses the key if its delta is reset to that of the first contributor."""
+    # In the file, delta in G1 and G2 follows the headers, the moduli, alpha, beta and gamma.
+    delta = slice(508, 700)
+    altered = bytearray(key.read_bytes())
+    altered[delta] = (folder / "1.zkey").read_bytes()[delta]
+    (folder / "altered.zkey").write_bytes(altered)
+    printed = snarkjs("zkey", "verify", circuit, phase1, folder / "altered.zkey", fails=True)
+    assert "Invalid delta" in printed, printed
 
 
 def run(folder, line):
@@ -224,8 +221,7 @@ def pays_in_private(folder, key):
 
 def write(folder):
     vectors = ROOT / "zk/tests/ceremony"
-    shutil.copy(first_phase(folder), vectors / "phase1.ptau")
-    circuit, phase1 = VECTORS / "triangle-4.r1cs", vectors / "phase1.ptau"
+    circuit, phase1 = VECTORS / "triangle-4.r1cs", first_phase(folder)
     snarkjs("groth16", "setup", circuit, phase1, folder / "0.zkey")
     snarkjs(
         "zkey", "contribute", folder / "0.zkey", folder / "1.zkey", "--name=Ada", "-e=not a secret"
@@ -240,7 +236,6 @@ def main():
         description=__doc__,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    parser.add_argument("--large", action="store_true")
     parser.add_argument("--pool", action="store_true")
     parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
@@ -273,19 +268,8 @@ def main():
         proves(folder, folder / "development.zkey")
         say("snarkjs proves under that key, and under an exported development key")
 
-        # Its number of contributions stands behind the circuit's hash, the last section's first 64 bytes.
-        circuit_hash = bytes.fromhex(
-            smt("verify-setup", key, "--circuit", circuit, "--ptau", phase1)["circuit"]
-        )
-        cut = bytearray(key.read_bytes())
-        cut[cut.index(circuit_hash) + 64] -= 1
-        (folder / "cut.zkey").write_bytes(cut)
-        smt("verify-setup", folder / "cut.zkey", "--circuit", circuit, "--ptau", phase1, fails=True)
-        if options.large:
-            large = folder / "large"
-            large.mkdir()
-            squares(large / "squares.r1cs", (1 << 15) - 2)
-            hold(large, large / "squares.r1cs", quick_first_phase(large, 16))
+        imports_only_secret_keys(folder, key)
+        detects_altered_key(folder, circuit, phase1, key)
         if options.pool:
             pool = folder / "pool"
             pool.mkdir()

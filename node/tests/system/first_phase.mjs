@@ -3,7 +3,9 @@
 //
 //   node first_phase.mjs FOLDER_WITH_SNARKJS POWER FILE
 //
-// zk/src/ceremony/phase1.rs describes the file's sections.
+// The file's sections are: 1 the header, 2 and 3 the powers of tau in G1 and G2, 4 and 5 those
+// powers times alpha and beta, 6 beta in G2, 7 the contributions, and 12 to 15 the Lagrange
+// polynomials that follow from 2 to 5.
 import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { resolve } from "node:path";

@@ -1,4 +1,8 @@
-//! The errors of this module.
+//! The errors of reading and writing a `.zkey` file, in which snarkjs stores the Groth16 key from a
+//! trusted setup ceremony.
+//!
+//! Gamma and delta are points of that key. Both start as the generator of the group G2, and each
+//! contribution to the ceremony multiplies delta by a new factor.
 
 use std::io;
 
@@ -6,70 +10,37 @@ use std::io;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum CeremonyError {
-    /// Reading or writing.
+    /// The file could not be read or written.
     #[error(transparent)]
     Io(#[from] io::Error),
-    /// Not a file of this kind, or a damaged one.
-    #[error("not a .{format} file of snarkjs for Groth16 on BN254: {fault}")]
-    Format {
-        /// `zkey` or `ptau`.
-        format: &'static str,
-        /// What is wrong.
-        fault: &'static str,
-    },
-    /// A list has not as many points as the circuit needs.
+    /// The file has another format, or is damaged.
+    #[error("not a .zkey file of snarkjs for Groth16 on BN254: {0}")]
+    Format(&'static str),
+    /// A list of points does not have the length that the file's header implies.
     #[error("{list} has {got} bytes instead of {want}")]
     Length {
-        /// Which.
+        /// The name of the list.
         list: &'static str,
-        /// Its length.
+        /// The actual length, in bytes.
         got: u64,
-        /// The right one.
+        /// The expected length, in bytes.
         want: u64,
     },
-    /// A point that is none, or lies beside its group: with such a one, proofs could tell secrets
-    /// or fail.
+    /// A point is not on its curve, or not in the right subgroup. Proofs made with such a point
+    /// could leak secret inputs, or fail to verify.
     #[error("{0}: a point is not in its group")]
     Point(&'static str),
-    /// A key with such a point lets anybody forge.
+    /// The named point of the key is the point at infinity, which lets anybody forge proofs.
     #[error("{0} is the point at infinity")]
     Identity(&'static str),
-    /// The circuits have gamma as a constant.
+    /// Gamma is not the generator of G2, which the circuits have built in as gamma.
     #[error("gamma is not the generator of G2")]
     Gamma,
-    /// There is no contribution yet, and anybody can forge proofs under such a key.
+    /// Delta still equals gamma, so nobody has contributed, and anybody can forge proofs.
     #[error("delta is equal to gamma: nobody has contributed, and anybody could forge")]
     Delta,
-    /// All factors of delta follow from beacons.
+    /// The file lists no secret contribution. Any contributions are from random beacons, whose
+    /// values are public, so anybody can compute delta's secret.
     #[error("no contributor has put in a secret: everybody can compute delta, and forge")]
     NoSecret,
-    /// The first phase is for smaller circuits.
-    #[error("the circuit needs a first phase for 2^{want} constraints, this one is for 2^{got}")]
-    Power {
-        /// What there is.
-        got: u32,
-        /// What is needed.
-        want: u32,
-    },
-    /// The first phase contradicts itself.
-    #[error("the first phase is not sound: {0}")]
-    Phase1(&'static str),
-    /// A contribution does not hold.
-    #[error("contribution {index}: {fault}")]
-    Contribution {
-        /// Which, from 1.
-        index: usize,
-        /// What is wrong.
-        fault: &'static str,
-    },
-    /// A key for another circuit or from another first phase, or not what its contributions make of
-    /// it.
-    #[error("not the key of this circuit, first phase and transcript: {0}")]
-    Key(&'static str),
-    /// The beacon.
-    #[error("a beacon has 1 to 255 bytes and 2^10 to 2^32 iterations")]
-    Beacon,
-    /// The operating system gives no random numbers.
-    #[error("no random numbers: {0}")]
-    Random(getrandom::Error),
 }

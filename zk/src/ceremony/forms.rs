@@ -1,34 +1,45 @@
-//! A circuit's constraints in the form that snarkjs uses.
+//! Encodes a circuit's constraints as snarkjs stores them in a `.zkey` file, its format for proving
+//! keys. The bytes are needed to export a key, and to check that an imported key names our circuit.
+//!
+//! Each constraint is left · right = product. These three are linear *forms*: sums of terms, each a
+//! constant *factor* times a *signal*, which is a variable of the circuit.
 
 use super::points;
 use crate::r1cs::R1cs;
 use ark_bn254::Fr;
 use ark_ff::Field as _;
 
-/// Factors of a signal, by constraint.
-pub(super) type Column = Vec<(Fr, usize)>;
+/// One linear form, as pairs of a factor and a signal's index.
+pub(super) type Form = Vec<(Fr, usize)>;
 
-/// The constraints' left, right and product forms, with a constraint more for each public signal,
-/// by which their polynomials are independent.
-pub(super) fn forms(r1cs: &R1cs) -> [Vec<Column>; 3] {
-    let mut forms = r1cs.forms().map(|form| form.map(Iterator::collect).collect::<Vec<Column>>());
+/// Returns three lists: the left, right and product forms of all constraints.
+///
+/// Like snarkjs, this appends the constraint signal · 0 = 0 for each public signal, because Groth16
+/// needs the polynomials of these signals to be linearly independent. The extra constraints appear
+/// only in the list of left forms.
+pub(super) fn forms(r1cs: &R1cs) -> [Vec<Form>; 3] {
+    let mut forms = r1cs.forms().map(|form| form.map(Iterator::collect).collect::<Vec<Form>>());
     let [left, ..] = &mut forms;
     left.extend((0..r1cs.public).map(|signal| vec![(Fr::ONE, signal)]));
     forms
 }
 
-pub(super) fn column(columns: &[Column], index: usize) -> &[(Fr, usize)] {
-    columns.get(index).map_or(&[], Vec::as_slice)
+/// Returns the terms of the form at `index`, or no terms if the list is shorter.
+fn terms_at(list: &[Form], index: usize) -> &[(Fr, usize)] {
+    list.get(index).map_or(&[], Vec::as_slice)
 }
 
-/// Section 4: for each factor of the left and right forms which of the two, constraint, signal, and
-/// its value times 2^512.
-pub(super) fn factors([left, right, _]: &[Vec<Column>; 3]) -> Vec<u8> {
+/// Encodes section 4 of a `.zkey` file, which lists the terms of the left and right forms.
+///
+/// The section begins with the number of terms. Each term then has three 32-bit numbers: its form
+/// (0 for left, 1 for right), its constraint and its signal. The factor follows, multiplied by
+/// 2^512 in the field, as snarkjs expects.
+pub(super) fn factors([left, right, _]: &[Vec<Form>; 3]) -> Vec<u8> {
     let by = points::montgomery::<Fr>().square();
     let number = |number: usize| u32::try_from(number).unwrap_or(u32::MAX).to_le_bytes();
     let (mut all, mut count) = (Vec::new(), 0usize);
     for (constraint, left) in left.iter().enumerate() {
-        for (form, terms) in [(0, left.as_slice()), (1, column(right, constraint))] {
+        for (form, terms) in [(0, left.as_slice()), (1, terms_at(right, constraint))] {
             for (factor, signal) in terms {
                 all.extend([form, constraint, *signal].into_iter().flat_map(number));
                 all.extend(points::little_endian(*factor * by));

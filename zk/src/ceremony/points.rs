@@ -1,42 +1,37 @@
-//! Points in the bytes of snarkjs: affine, 32 bytes a coordinate, infinity as zeros. In files a
-//! coordinate is its Montgomery form, little endian; in hashes it is the number itself, big endian,
-//! and the second half of an element of Fq2 comes first.
+//! Reads and writes the curve points in a `.zkey` file, snarkjs's format for proving keys.
+//!
+//! A point is stored as its affine coordinates x and y, and the point at infinity as zeros. A
+//! coordinate is one element of the base field in the group G1, and two elements in G2. Each
+//! element takes 32 little-endian bytes, which hold its *Montgomery form*: the element times 2^256
+//! in the field.
 
 use super::CeremonyError;
-use ark_bn254::{Bn254, Fq, Fr};
-use ark_ec::pairing::Pairing as _;
-use ark_ec::short_weierstrass::SWCurveConfig;
-use ark_ec::{AffineRepr as _, VariableBaseMSM as _};
+use ark_bn254::{Fq, Fr};
+use ark_ec::short_weierstrass::{Affine, SWCurveConfig};
 use ark_ff::{BigInt, Field, PrimeField};
-use blake2::{Blake2b512, Digest as _};
 use rayon::iter::{IndexedParallelIterator as _, ParallelIterator as _};
 use rayon::slice::ParallelSlice as _;
 
-pub(super) use ark_bn254::{G1Affine, G1Projective, G2Affine};
-pub(super) use ark_ec::short_weierstrass::{Affine, Projective};
-
-/// G1 or G2.
+/// The curve of either of BN254's groups, G1 or G2.
 pub(super) trait Curve:
     SWCurveConfig<BaseField: Field<BasePrimeField = Fq>, ScalarField = Fr>
 {
 }
 impl<P: SWCurveConfig<BaseField: Field<BasePrimeField = Fq>, ScalarField = Fr>> Curve for P {}
 
-/// 2^256, by which the Montgomery form of an element is larger.
+/// Returns 2^256, the factor that converts an element to its Montgomery form.
 pub(super) fn montgomery<F: PrimeField>() -> F {
     F::from(2u8).pow([256])
 }
 
-/// Its inverse.
-pub(super) fn unscale<F: PrimeField>() -> F {
+/// Returns 1 / 2^256, the factor that converts a Montgomery form back to its element.
+fn montgomery_inverse<F: PrimeField>() -> F {
     montgomery::<F>().inverse().unwrap_or_default()
 }
 
-/// The element with this Montgomery form, or this multiple of it.
-pub(super) fn scaled<F: PrimeField<BigInt = BigInt<4>>>(
-    little_endian: &[u8; 32],
-    by: &F,
-) -> Option<F> {
+/// Decodes a little-endian field element, and multiplies it by `by`. Returns `None` if the number
+/// is not below the modulus.
+fn decode_scaled<F: PrimeField<BigInt = BigInt<4>>>(little_endian: &[u8; 32], by: &F) -> Option<F> {
     let mut limbs = [0u64; 4];
     for (limb, bytes) in limbs.iter_mut().zip(little_endian.as_chunks::<8>().0) {
         *limb = u64::from_le_bytes(*bytes);
@@ -44,28 +39,30 @@ pub(super) fn scaled<F: PrimeField<BigInt = BigInt<4>>>(
     F::from_bigint(BigInt::new(limbs)).map(|element| element * by)
 }
 
-/// The bytes of an element as a number, little endian.
+/// Encodes an element as 32 little-endian bytes, without converting it to Montgomery form.
 pub(super) fn little_endian<F: PrimeField<BigInt = BigInt<4>>>(
     element: F,
-) -> impl DoubleEndedIterator<Item = u8> {
+) -> impl Iterator<Item = u8> {
     element.into_bigint().0.into_iter().flat_map(u64::to_le_bytes)
 }
 
-/// Length of a point.
+/// Returns the size of an encoded point in bytes: 64 in G1, and 128 in G2.
 pub(super) fn size<P: Curve>() -> usize {
     if P::BaseField::extension_degree() == 1 { 64 } else { 128 }
 }
 
-fn one<P: Curve>(bytes: &[u8], by: &Fq) -> Option<Affine<P>> {
+/// Decodes a point, or returns `None` unless the bytes encode a point of the group. `by` must be
+/// `montgomery_inverse()`, which the caller computes once for a whole list.
+fn decode_point<P: Curve>(bytes: &[u8], by: &Fq) -> Option<Affine<P>> {
     let coordinates = bytes
         .as_chunks::<32>()
         .0
         .iter()
-        .map(|bytes| scaled(bytes, by))
+        .map(|bytes| decode_scaled(bytes, by))
         .collect::<Option<Vec<Fq>>>()?;
     let (x, y) = coordinates.split_at_checked(coordinates.len().checked_div(2)?)?;
     let element = |parts: &[Fq]| P::BaseField::from_base_prime_field_elems(parts.iter().copied());
-    // (0, 0) is infinity to the library as well.
+    // Infinity needs no special case, because arkworks also represents it as (0, 0).
     let point = Affine::new_unchecked(element(x)?, element(y)?);
     (point.is_on_curve() && point.is_in_correct_subgroup_assuming_on_curve()).then_some(point)
 }
@@ -73,15 +70,16 @@ fn one<P: Curve>(bytes: &[u8], by: &Fq) -> Option<Affine<P>> {
 /// Reads a point and checks that it is in its group.
 ///
 /// # Errors
-/// [`CeremonyError::Point`] with this name.
+/// [`CeremonyError::Point`], with `name` to identify the invalid point.
 pub(super) fn read_one<P: Curve>(
     bytes: &[u8],
     name: &'static str,
 ) -> Result<Affine<P>, CeremonyError> {
-    one(bytes, &unscale()).ok_or(CeremonyError::Point(name))
+    decode_point(bytes, &montgomery_inverse()).ok_or(CeremonyError::Point(name))
 }
 
-/// Reads a list of points and checks that each is in its group. Cost: some 50 µs a point of G2.
+/// Reads a list of points in parallel, and checks that each is in its group. A point of G2 takes
+/// about 50 µs.
 ///
 /// # Errors
 /// [`CeremonyError::Point`] with the list's name.
@@ -89,13 +87,16 @@ pub(super) fn read<P: Curve>(
     bytes: &[u8],
     list: &'static str,
 ) -> Result<Vec<Affine<P>>, CeremonyError> {
-    let by = unscale();
-    let points: Option<Vec<_>> =
-        bytes.par_chunks(size::<P>()).with_min_len(64).map(|point| one(point, &by)).collect();
+    let by = montgomery_inverse();
+    let points: Option<Vec<_>> = bytes
+        .par_chunks(size::<P>())
+        .with_min_len(64)
+        .map(|point| decode_point(point, &by))
+        .collect();
     points.ok_or(CeremonyError::Point(list))
 }
 
-/// Appends a point as files have it.
+/// Appends the encoding of `point` to `out`.
 pub(super) fn write<P: Curve>(point: &Affine<P>, out: &mut Vec<u8>) {
     let by = montgomery::<Fq>();
     for coordinate in [point.x, point.y] {
@@ -103,24 +104,4 @@ pub(super) fn write<P: Curve>(point: &Affine<P>, out: &mut Vec<u8>) {
             out.extend(little_endian(part * by));
         }
     }
-}
-
-/// Hashes a point.
-pub(super) fn absorb<P: Curve>(hasher: &mut Blake2b512, point: &Affine<P>) {
-    for coordinate in [point.x, point.y] {
-        let bytes: Vec<u8> =
-            coordinate.to_base_prime_field_elements().flat_map(little_endian).collect();
-        hasher.update(bytes.into_iter().rev().collect::<Vec<u8>>());
-    }
-}
-
-/// The sum of all points, each times its factor.
-pub(super) fn sum<P: Curve>(points: &[Affine<P>], factors: &[Fr]) -> Affine<P> {
-    Projective::<P>::msm_unchecked(points, factors).into()
-}
-
-/// Whether b = k a and d = k c for one k that is not 0, and no point is infinity.
-pub(super) fn same_ratio([a, b]: [G1Affine; 2], [c, d]: [G2Affine; 2]) -> bool {
-    let is_any_zero = a.is_zero() || b.is_zero() || c.is_zero() || d.is_zero();
-    !is_any_zero && Bn254::pairing(a, d) == Bn254::pairing(b, c)
 }

@@ -1,119 +1,104 @@
-//! The container of iden3's binary formats: four letters, version, number of sections; a section:
-//! kind, length, content. Numbers are little endian, kinds come in any order.
+//! Reads and writes the sections of a `.zkey` file, snarkjs's format for proving keys. `zkey.rs`
+//! interprets their contents.
+//!
+//! The file uses iden3's binary container. It begins with the letters "zkey", the version (u32) and
+//! the number of sections (u32). Each section consists of its kind (u32), its length (u64) and its
+//! content. Numbers are little endian, and the sections can come in any order.
 
-use super::CeremonyError;
+use super::CeremonyError::{self, Format};
 use ark_ff::{BigInt, PrimeField};
 use std::collections::BTreeMap;
 use std::io::{Read, Seek, SeekFrom, Write};
 
-/// A file whose sections are read in parts.
+/// The first bytes of the file.
+const MAGIC: [u8; 4] = *b"zkey";
+
+/// A file whose sections are read on demand.
 pub(super) struct Sections<R> {
     source: R,
-    format: &'static str,
-    /// Index and length.
-    indices: BTreeMap<u32, (u64, u64)>,
+    /// For each kind of section, the offset of its content in the file and its length, in bytes.
+    locations: BTreeMap<u32, (u64, u64)>,
 }
 
-/// Takes bytes off the front; `None` if there are fewer.
+/// Consumes and returns the first `N` bytes of `rest`. Returns `None` if fewer are left.
 pub(super) fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
     let (taken, after) = rest.split_first_chunk()?;
     *rest = after;
     Some(*taken)
 }
 
-/// Takes a number off the front.
+/// Consumes and returns a little-endian u32 from the front of `rest`.
 pub(super) fn number(rest: &mut &[u8]) -> Option<u32> {
     take(rest).map(u32::from_le_bytes)
 }
 
-/// Takes a field's size and modulus off the front, which have to be these.
+/// Consumes the description of a prime field from `rest`, and returns whether it describes `F`. The
+/// description is the size of an element in bytes, followed by the modulus.
 pub(super) fn is_field<F: PrimeField<BigInt = BigInt<4>>>(rest: &mut &[u8]) -> bool {
     let modulus: Vec<u8> = F::MODULUS.0.into_iter().flat_map(u64::to_le_bytes).collect();
     number(rest) == Some(32) && take::<32>(rest).is_some_and(|bytes| *modulus == bytes)
 }
 
 impl<R: Read + Seek> Sections<R> {
+    /// Checks the file's header and locates all sections, without reading their contents.
+    ///
     /// # Errors
-    /// [`CeremonyError::Format`] for another format or version, or a file that ends early.
-    pub(super) fn open(mut source: R, format: &'static str) -> Result<Sections<R>, CeremonyError> {
-        let fault = |fault| CeremonyError::Format { format, fault };
+    /// [`CeremonyError::Format`] if the file has another format or version, is truncated, or has
+    /// two sections of the same kind.
+    pub(super) fn open(mut source: R) -> Result<Sections<R>, CeremonyError> {
         let length = source.seek(SeekFrom::End(0))?;
         source.rewind()?;
         let mut head = [0; 12];
-        source.read_exact(&mut head).map_err(|_| fault("it is too short"))?;
+        source.read_exact(&mut head).map_err(|_| Format("it is too short"))?;
         let rest = &mut head.as_slice();
-        if take::<4>(rest).as_ref().map(<[u8; 4]>::as_slice) != Some(format.as_bytes())
-            || number(rest) != Some(1)
-        {
-            return Err(fault("another format or version"));
+        if take(rest) != Some(MAGIC) || number(rest) != Some(1) {
+            return Err(Format("another format or version"));
         }
-        let mut indices = BTreeMap::new();
+        let mut locations = BTreeMap::new();
         let mut at = 12u64;
         for _ in 0..number(rest).unwrap_or(0) {
             let mut head = [0; 12];
             source.seek(SeekFrom::Start(at))?;
-            source.read_exact(&mut head).map_err(|_| fault("it ends early"))?;
+            source.read_exact(&mut head).map_err(|_| Format("it ends early"))?;
             let (kind, size) = head.split_at(4);
             let kind = kind.try_into().map(u32::from_le_bytes).unwrap_or_default();
             let size = size.try_into().map(u64::from_le_bytes).unwrap_or_default();
             let start = at.saturating_add(12);
             at = start.saturating_add(size);
             if at > length {
-                return Err(fault("it ends early"));
+                return Err(Format("it ends early"));
             }
-            if indices.insert(kind, (start, size)).is_some() {
-                return Err(fault("a section comes twice"));
+            if locations.insert(kind, (start, size)).is_some() {
+                return Err(Format("a section comes twice"));
             }
         }
-        Ok(Sections { source, format, indices })
+        Ok(Sections { source, locations })
     }
 
-    pub(super) fn fault(&self, fault: &'static str) -> CeremonyError {
-        CeremonyError::Format { format: self.format, fault }
-    }
-
-    /// Length of a section; 0 if there is none.
+    /// Returns the length in bytes of the section of this kind, or 0 if the section is missing.
     pub(super) fn length(&self, kind: u32) -> u64 {
-        self.indices.get(&kind).map_or(0, |(_, length)| *length)
+        self.locations.get(&kind).map_or(0, |(_, length)| *length)
     }
 
-    /// A part of a section.
-    pub(super) fn part(
-        &mut self,
-        kind: u32,
-        from: u64,
-        length: u64,
-    ) -> Result<Vec<u8>, CeremonyError> {
-        let (start, size) =
-            *self.indices.get(&kind).ok_or_else(|| self.fault("a section is missing"))?;
-        if from.checked_add(length).is_none_or(|end| end > size) {
-            return Err(self.fault("a section is too short"));
-        }
-        let mut bytes =
-            vec![0; usize::try_from(length).map_err(|_| self.fault("a section is too long"))?];
-        self.source.seek(SeekFrom::Start(start.saturating_add(from)))?;
+    /// Reads the content of the section of this kind.
+    pub(super) fn read(&mut self, kind: u32) -> Result<Vec<u8>, CeremonyError> {
+        let (start, size) = *self.locations.get(&kind).ok_or(Format("a section is missing"))?;
+        let size = usize::try_from(size).map_err(|_| Format("a section is too long"))?;
+        let mut bytes = vec![0; size];
+        self.source.seek(SeekFrom::Start(start))?;
         self.source.read_exact(&mut bytes)?;
         Ok(bytes)
     }
-
-    /// A whole section.
-    pub(super) fn whole(&mut self, kind: u32) -> Result<Vec<u8>, CeremonyError> {
-        self.part(kind, 0, self.length(kind))
-    }
 }
 
-/// Writes the head of a file.
-pub(super) fn begin(
-    out: &mut impl Write,
-    format: &str,
-    sections: u32,
-) -> Result<(), CeremonyError> {
-    out.write_all(format.as_bytes())?;
+/// Writes the header of a file that has this many sections.
+pub(super) fn begin(out: &mut impl Write, sections: u32) -> Result<(), CeremonyError> {
+    out.write_all(&MAGIC)?;
     out.write_all(&1u32.to_le_bytes())?;
     Ok(out.write_all(&sections.to_le_bytes())?)
 }
 
-/// Writes a section.
+/// Writes a section: its kind, its length and its content.
 pub(super) fn write(out: &mut impl Write, kind: u32, content: &[u8]) -> Result<(), CeremonyError> {
     out.write_all(&kind.to_le_bytes())?;
     out.write_all(&u64::try_from(content.len()).unwrap_or(u64::MAX).to_le_bytes())?;

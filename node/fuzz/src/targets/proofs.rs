@@ -6,7 +6,7 @@ use smt_api::example;
 use smt_ledger::history::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof};
 use smt_types::{Epoch, Slot, SnapshotHeader};
 use smt_verify::{ProofFile, VerifyingKey};
-use smt_zk::ceremony::{Phase1, Zkey};
+use smt_zk::ceremony::Zkey;
 use std::io::Cursor;
 use std::sync::LazyLock;
 
@@ -50,12 +50,7 @@ pub(crate) fn verifying_key(bytes: &[u8]) -> Answer {
 
 pub(crate) fn zkey(bytes: &[u8]) -> Answer {
     let key = Zkey::read(Cursor::new(bytes)).map_err(text)?;
-    Ok(format!("{} contributions", key.contributions().len()))
-}
-
-/// For circuits of 64 constraints.
-pub(crate) fn ptau(bytes: &[u8]) -> Answer {
-    Phase1::read(Cursor::new(bytes), 6, &mut |_| {}).map(|_| "sound".to_owned()).map_err(text)
+    key.into_key().map(|_| "sound".to_owned()).map_err(text)
 }
 
 pub(crate) fn r1cs(bytes: &[u8]) -> Answer {
