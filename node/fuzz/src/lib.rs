@@ -4,7 +4,6 @@
 //! | module | does |
 //! | --- | --- |
 //! | [`session`] | runs one target on altered inputs and reports panics, excessive memory and time limits |
-//! | [`mutate`] | alters inputs, reproducibly from a seed |
 //! | [`memory`] | measures the memory that an input takes |
 //! | `targets` | the table, and what each target reads and checks |
 //! | [`programs`] | measures the time and memory of valid programs against their fuel and price |
@@ -29,7 +28,6 @@
 
 pub mod corpus;
 pub mod memory;
-pub mod mutate;
 pub mod programs;
 pub mod seeds;
 pub mod session;

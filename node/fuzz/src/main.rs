@@ -7,15 +7,12 @@
 
 use clap::Parser;
 use smt_fuzz::programs::{self, Measured, Meter, RATIO_MAX};
-use smt_fuzz::session::{Session, TIME_MAX};
+use smt_fuzz::session::{Session, TIME_MAX, check};
 use smt_fuzz::{TARGETS, Target, corpus, seeds};
-use std::collections::VecDeque;
+use std::panic::catch_unwind;
 use std::process::ExitCode;
-use std::sync::{Mutex, PoisonError};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
-
-/// Longest time for a target before the next one runs.
-const TURN: Duration = Duration::from_secs(5);
 
 /// The target that measures valid programs. It runs alone, and only when it is named.
 const PROGRAMS: &str = "programs";
@@ -29,7 +26,7 @@ struct Cli {
     /// Minutes for all targets together
     #[arg(long, default_value_t = 1)]
     minutes: u64,
-    /// The same seed alters in the same ways
+    /// Seed of the random programs of the target `programs`
     #[arg(long, default_value_t = 1)]
     seed: u64,
     /// Run this one input of the one target named, in hex; for `programs`, the name or number of a
@@ -74,7 +71,7 @@ fn main() -> ExitCode {
     if let Some(input) = &cli.input {
         return one(&wanted, input);
     }
-    run(&wanted, cli.seed, Duration::from_secs(cli.minutes * 60))
+    run(&wanted, Duration::from_secs(cli.minutes * 60))
 }
 
 /// The cases that are written by hand, and then random programs for `--minutes`.
@@ -130,82 +127,33 @@ fn one(wanted: &[&'static Target], input: &str) -> ExitCode {
         eprintln!("smt-fuzz: --input wants hex, and one target");
         return ExitCode::from(2);
     };
+    // The first run builds the state that targets share, and shows a panic where it happens.
     println!("{:?}", (target.read)(&input));
-    match Session::new(target, vec![input], 0, TIME_MAX) {
-        Ok(session) => println!("{:?}", session.tally),
-        Err(broken) => {
-            println!("{broken}");
-            return ExitCode::FAILURE;
-        }
-    }
+    drop(check(target, &input, TIME_MAX));
     ExitCode::SUCCESS
 }
 
-/// All targets in turn, on all cores, until the time is over or something breaks.
-fn run(wanted: &[&'static Target], seed: u64, time: Duration) -> ExitCode {
-    let waiting: Mutex<VecDeque<Session>> = Mutex::default();
-    let broken = Mutex::new(Vec::new());
-    let lock = |message| broken.lock().unwrap_or_else(PoisonError::into_inner).push(message);
-    for target in wanted {
-        match Session::new(target, corpus::read(target.name), seed, TIME_MAX) {
-            Ok(session) => {
-                waiting.lock().unwrap_or_else(PoisonError::into_inner).push_back(session)
-            }
-            Err(error) => lock(error.to_string()),
-        }
-    }
-    let cores = std::thread::available_parallelism().map_or(1, usize::from).min(wanted.len());
-    // Even a short run comes to all of them, twice.
-    let turn = TURN.min(time * cores as u32 / (2 * wanted.len() as u32));
-    let started = Instant::now();
-    std::thread::scope(|scope| {
-        for _ in 0..cores {
-            scope.spawn(|| {
-                while started.elapsed() < time {
-                    let Some(mut session) =
-                        waiting.lock().unwrap_or_else(PoisonError::into_inner).pop_front()
-                    else {
-                        return;
-                    };
-                    let begun = Instant::now();
-                    let mut outcome = Ok(());
-                    while outcome.is_ok() && begun.elapsed() < turn && started.elapsed() < time {
-                        outcome = session.step();
-                    }
-                    // One that is broken stays so: the others go on.
-                    match outcome {
-                        Ok(()) => waiting
-                            .lock()
-                            .unwrap_or_else(PoisonError::into_inner)
-                            .push_back(session),
-                        Err(error) => lock(error.to_string()),
-                    }
-                }
+/// Divides the targets among the cores, and each core's `time` among its targets.
+fn run(wanted: &[&'static Target], time: Duration) -> ExitCode {
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    let broken = AtomicUsize::new(0);
+    let search = |targets: &[&'static Target]| {
+        for target in targets {
+            let outcome = catch_unwind(|| {
+                let mut session = Session::new(target, TIME_MAX);
+                session.mutate(usize::MAX, time / targets.len() as u32);
+                format!("{} inputs, {} kinds of answer", session.runs, session.answers.len())
             });
+            broken.fetch_add(usize::from(outcome.is_err()), Ordering::Relaxed);
+            println!("{:<16} {}", target.name, outcome.as_deref().unwrap_or("BROKEN"));
+        }
+    };
+    std::thread::scope(|scope| {
+        for targets in wanted.chunks(wanted.len().div_ceil(cores)) {
+            scope.spawn(|| search(targets));
         }
     });
-    let mut sessions: Vec<Session> =
-        waiting.into_inner().unwrap_or_else(PoisonError::into_inner).into();
-    sessions.sort_by_key(|session| session.target.name);
-    println!("seed {seed}, {} s on {cores} cores", started.elapsed().as_secs());
-    println!(
-        "| target | inputs | taken | answers | slowest, ms | most held, KiB |\n| --- | --- | --- \
-         | --- | --- | --- |"
-    );
-    for session in &sessions {
-        let (tally, answers) = (session.tally, session.answers());
-        let (slowest, held) = (tally.slowest.as_secs_f64() * 1e3, tally.held >> 10);
-        println!(
-            "| {} | {} | {} | {answers} | {slowest:.1} | {held} |",
-            session.target.name, tally.runs, tally.taken
-        );
-    }
-    let broken = broken.into_inner().unwrap_or_else(PoisonError::into_inner);
-    broken.iter().for_each(|text| println!("BROKEN {text}"));
-    println!(
-        "{} inputs, {} targets broken",
-        sessions.iter().map(|session| session.tally.runs).sum::<u64>(),
-        broken.len()
-    );
-    if broken.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    let broken = broken.into_inner();
+    println!("{broken} targets broken");
+    if broken == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

@@ -24,7 +24,7 @@ pub struct Target {
     /// Bytes that it may hold beyond 64 for each of its input.
     pub held_max: usize,
     /// Altered inputs of a short run: half a second's worth, about.
-    pub short: u32,
+    pub short: usize,
 }
 
 const KIB: usize = 1 << 10;

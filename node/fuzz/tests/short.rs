@@ -1,12 +1,12 @@
-//! Runs each target on its corpus and some thousand mutated inputs, the same in each run. Measures
-//! costly and random programs.
+//! Runs each target on its corpus and some thousand mutated inputs. Measures costly and random
+//! programs.
 #![allow(missing_docs, reason = "tests")]
 
 use smt_attacks::{Source, WORK, deep_stack};
 use smt_fuzz::memory::{most_held, scarce};
 use smt_fuzz::programs::{self, Measured, Meter};
 use smt_fuzz::session::{Session, TIME_MAX};
-use smt_fuzz::{TARGETS, corpus};
+use smt_fuzz::{Answer, TARGETS, Target, corpus};
 use smt_ledger::objects::Trial;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
@@ -32,23 +32,30 @@ fn timed_no_input_stalls_a_decoder() {
 }
 
 fn fuzz_decoders(time_max: Duration, with_mutations: bool) {
-    let mut broken = Vec::new();
     for target in TARGETS {
-        let outcome =
-            Session::new(target, corpus::read(target.name), 7, time_max).and_then(|mut session| {
-                // A corpus that nothing is taken of tests the first line of a decoder alone.
-                assert!(session.tally.taken > 0, "{}: nothing is taken", target.name);
-                let steps = if with_mutations { target.short } else { 0 };
-                (0..steps).try_for_each(|_| session.step()).map(|()| session)
-            });
-        match outcome {
-            Ok(session) => {
-                println!("{:<16} {:?}, {} answers", target.name, session.tally, session.answers())
-            }
-            Err(error) => broken.push(error.to_string()),
+        let mut session = Session::new(target, time_max);
+        if with_mutations {
+            session.mutate(target.short, Duration::MAX);
         }
+        println!("{:<16} {} inputs, {} answers", target.name, session.runs, session.answers.len());
     }
-    assert!(broken.is_empty(), "{}", broken.join("\n"));
+}
+
+#[test]
+fn mutations_find_a_planted_panic_and_a_trusted_length() {
+    let decoders: [fn(&[u8]) -> Answer; 2] = [
+        |bytes| Ok(bytes[40].to_string()),
+        |bytes| {
+            let length =
+                if bytes.windows(8).any(|number| number == [255; 8]) { 8 << 20 } else { 0 };
+            Ok(std::hint::black_box(vec![0u8; length]).len().to_string())
+        },
+    ];
+    let payment = TARGETS.iter().find(|target| target.name == "payment").unwrap();
+    for read in decoders {
+        let mut session = Session::new(Box::leak(Box::new(Target { read, ..*payment })), LONG);
+        assert!(catch_unwind(move || session.mutate(1_000_000, LONG)).is_err());
+    }
 }
 
 #[test]

@@ -4,7 +4,7 @@
 //! description, and export a function `call` that calls all others in a loop until the fuel is
 //! gone.
 
-use crate::mutate::Random;
+use crate::fuzz_bodies::Random;
 use arbitrary::Unstructured;
 use smt_attacks::binary::{
     CODE, CUSTOM, EXPORTS, FUNCTIONS, IMPORTS, Sections, TYPES, instructions, number, sized,
