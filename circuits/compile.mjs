@@ -1,23 +1,35 @@
-// Compiles every instance (sources.mjs) and compares hash and constraints with hashes.json. Called by scripts/generate circuits.
+// Compiles every *instance*, a circuit with fixed parameters, and checks that its constraints have
+// not changed. Called by `scripts/generate circuits`.
 //
 //   node compile.mjs BUILD MODULES [--check | --write]
 //
-// BUILD: folder for what is compiled, kept between runs. MODULES: the node_modules folder with circom2 in it.
-// hashes.json, per instance: constraints at O1 (the level in use), and SHA-256 of the .r1cs. Writing it approves other
-// circuits, and so other keys. So are the packed constraints in vectors/ (pack.mjs).
+// - BUILD: the output folder. It is kept between runs, and an instance is recompiled only if its
+//   *stamp*, a hash of its sources, has changed.
+// - MODULES: the node_modules folder that contains the compiler, circom2.
+//
+// For each instance, hashes.json records the number of constraints and the SHA-256 hash of the
+// .r1cs file, at the optimisation level in use, O1. For a few instances, vectors/ also has a
+// compressed copy of that file (pack.mjs).
+//
+// --check, the default, fails if hashes.json or a copy is out of date. --write updates them. Use it
+// only for an intended change, because a changed circuit needs new keys.
 
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { circom, isCompiled, sha, stampFile, stampOf } from "./circom.mjs";
-import { PACKED, packed } from "./pack.mjs";
+import { PACKED, checkOrWritePacked } from "./pack.mjs";
 import { writeSources } from "./sources.mjs";
 
 const home = dirname(fileURLToPath(import.meta.url));
-const [build, modules, write] = process.argv.slice(2);
+const [build, modules, mode] = process.argv.slice(2);
 const version = JSON.parse(readFileSync(join(modules, "circom2/package.json"), "utf8")).version;
 
-function constraints(file) {
+// Returns the number of constraints in an .r1cs file.
+//
+// After a preamble of 12 bytes, the file consists of sections. Each begins with a 4-byte type and
+// an 8-byte length. The count is at offset 60 in the body of the header section, which has type 1.
+function countConstraints(file) {
   const bytes = readFileSync(file);
   let at = 12;
   while (bytes.readUInt32LE(at) !== 1) at += 12 + Number(bytes.readBigUInt64LE(at + 4));
@@ -25,7 +37,7 @@ function constraints(file) {
 }
 
 const names = writeSources(build);
-// For the tests alone, which compile parts of it.
+// Only the tests use circomlib. They compile some of its templates to compare them with ours.
 cpSync(join(modules, "circomlib/circuits"), join(build, "circomlib"), { recursive: true });
 const instances = {};
 for (const [i, name] of names.entries()) {
@@ -36,25 +48,26 @@ for (const [i, name] of names.entries()) {
     writeFileSync(stampFile(build, name), stamp);
   }
   const file = join(build, "out", `${name}.r1cs`);
-  instances[name] = { constraints: constraints(file), r1cs: sha(readFileSync(file)) };
+  instances[name] = { constraints: countConstraints(file), r1cs: sha(readFileSync(file)) };
 }
 const stale = PACKED.filter(
-  (name) => !packed(name, join(build, "out", `${name}.r1cs`), write === "--write"),
+  (name) => !checkOrWritePacked(name, join(build, "out", `${name}.r1cs`), mode === "--write"),
 );
 const text =
   JSON.stringify({ compiler: `circom2 ${version} --O1 --prime bn128`, instances }, null, 1) + "\n";
 const file = join(home, "hashes.json");
-if (write === "--write") {
+if (mode === "--write") {
   writeFileSync(file, text);
   process.stderr.write(`hashes.json: ${names.length} instances\n`);
 } else {
-  const kept = existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : { instances: {} };
+  const committed = existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : { instances: {} };
   const differing = [];
   const show = (instance) =>
     instance ? `${instance.constraints} constraints, ${instance.r1cs}` : "none";
-  if (kept.compiler !== JSON.parse(text).compiler) differing.push(`compiler: ${kept.compiler}`);
-  for (const name of new Set([...names, ...Object.keys(kept.instances)])) {
-    const [was, is] = [kept.instances[name], instances[name]];
+  if (committed.compiler !== JSON.parse(text).compiler)
+    differing.push(`compiler: ${committed.compiler}`);
+  for (const name of new Set([...names, ...Object.keys(committed.instances)])) {
+    const [was, is] = [committed.instances[name], instances[name]];
     if (JSON.stringify(was) !== JSON.stringify(is)) {
       differing.push(`${name}: ${show(is)}; committed: ${show(was)}`);
     }

@@ -1,11 +1,17 @@
-// Compiles one instance for a prover: NAME.r1cs and NAME.wasm in a folder. Called by scripts/generate circuits --instance.
+// Compiles one *instance*, a circuit with fixed parameters, for a prover. Called by
+// `scripts/generate circuits --instance`.
 //
 //   node instance.mjs SCRATCH BUILD MODULES NAME OUT [--look]
 //
-// Nothing is done if they are there. --look never compiles: it answers by its exit code whether they are.
+// Writes the constraints to OUT/NAME.r1cs and the witness generator to OUT/NAME.wasm, unless both
+// exist and the constraints match hashes.json. Fails if the compiled constraints do not match
+// hashes.json, because nobody has keys for such a circuit.
 //
-// SCRATCH is a folder to compile in. BUILD is the folder of compile.mjs: an instance that is up to date there is only copied. MODULES is the
-// node_modules folder with circom2 in it. Other constraints than hashes.json names are refused, because nobody has keys for them.
+// - SCRATCH: a folder to compile in.
+// - BUILD: the output folder of compile.mjs. If the instance is up to date there, it is copied
+//   instead of compiled.
+// - MODULES: the node_modules folder that contains the compiler, circom2.
+// - --look: compiles nothing, and exits with 0 if OUT is up to date, or with 1 if not.
 
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -40,7 +46,7 @@ if (got !== want.r1cs) {
   process.stderr.write(`${name}: compiled to ${got}, hashes.json says ${want.r1cs}\n`);
   process.exit(1);
 }
-// The program first: who finds the constraints finds both.
+// Move the witness generator first, so that a process that finds the constraints finds both files.
 renameSync(join(scratch, "one", `${name}_js`, `${name}.wasm`), program);
 renameSync(made, constraints);
 rmSync(join(scratch, "one"), { recursive: true, force: true });

@@ -1,4 +1,6 @@
-// Constraints that the wallet and tests of the node read without npm: vectors/NAME.r1cs.br, the instance's .r1cs in Brotli.
+// Maintains vectors/NAME.r1cs.br, the Brotli-compressed constraints of a few circuits. These files
+// are committed so that the wallet and the node's tests can use them without installing the
+// compiler from npm. Used by compile.mjs.
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -6,15 +8,22 @@ import { fileURLToPath } from "node:url";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import { sha } from "./circom.mjs";
 
+// The circuits whose constraints are committed.
 export const PACKED = ["comb-2", "g1-points-2", "transfer-16", "twist-lines-2"];
 
 const vectors = join(dirname(fileURLToPath(import.meta.url)), "vectors");
 
-// Whether the committed constraints of an instance are those of the file; `write` makes them so. Other compressors may give other
-// bytes for the same constraints, so only what is inside counts.
-export function packed(name, file, write) {
-  const [kept, constraints] = [join(vectors, `${name}.r1cs.br`), readFileSync(file)];
-  if (existsSync(kept) && sha(brotliDecompressSync(readFileSync(kept))) === sha(constraints))
+// Returns whether the committed constraints of the circuit `name` equal the compiled ones in
+// `file`. If `write` is set, replaces a missing or outdated copy and returns true.
+//
+// Compares the decompressed contents, because another version of the compressor could produce
+// different bytes for the same constraints.
+export function checkOrWritePacked(name, file, write) {
+  const [committed, constraints] = [join(vectors, `${name}.r1cs.br`), readFileSync(file)];
+  if (
+    existsSync(committed) &&
+    sha(brotliDecompressSync(readFileSync(committed))) === sha(constraints)
+  )
     return true;
   if (!write) return false;
   const params = {
@@ -22,6 +31,6 @@ export function packed(name, file, write) {
     [constants.BROTLI_PARAM_LGWIN]: 24,
     [constants.BROTLI_PARAM_SIZE_HINT]: constraints.length,
   };
-  writeFileSync(kept, brotliCompressSync(constraints, { params }));
+  writeFileSync(committed, brotliCompressSync(constraints, { params }));
   return true;
 }

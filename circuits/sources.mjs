@@ -1,7 +1,8 @@
-// The sources of all instances, as the compiler reads them.
+// Assembles the Circom sources in a build folder, for the scripts and tests that compile them.
 //
-// main/ has the instances that networks are proven with. instances.json has those for tests and benchmarks: by name, the file in
-// lib/ to include, the main component, and its public inputs if it has any.
+// An *instance* is a circuit with fixed parameters. The instances used in production have their
+// files in main/. The files of those for tests and benchmarks are generated from instances.json. It
+// maps each name to the file in lib/ to include, the main component, and any public inputs.
 
 import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -9,7 +10,8 @@ import { fileURLToPath } from "node:url";
 
 const home = dirname(fileURLToPath(import.meta.url));
 
-// Adds copies of Step and Join that have test/stand-in.circom for their verifiers.
+// Adds copies of Step and Join in which a small stub, test/stand-in.circom, replaces the Groth16
+// verifier. Tests use these copies because they compile in seconds.
 function writeStandIns(lib) {
   cpSync(join(home, "test/stand-in.circom"), join(lib, "stand-in.circom"));
   for (const name of ["step", "join"]) {
@@ -21,8 +23,11 @@ function writeStandIns(lib) {
   }
 }
 
-// Replaces lib/ and main/ in a build folder, with one file in main/ for every instance. Returns the sorted names of the instances.
-// `faulty` has other texts for files of lib/, by their names.
+// Recreates lib/ and main/ in the folder `build`, with one file in main/ for every instance.
+// Returns the sorted names of the instances.
+//
+// `faulty` maps names of files in lib/ to replacement contents. test/planted.mjs uses it to inject
+// bugs that the tests must detect.
 export function writeSources(build, faulty = {}) {
   for (const folder of ["lib", "main"]) {
     rmSync(join(build, folder), { recursive: true, force: true });

@@ -3,15 +3,32 @@ pragma circom 2.1.6;
 include "babyjub-constants.circom";
 include "bits.circom";
 
-// BabyJubJub: a x^2 + y^2 = 1 + d x^2 y^2 with a = 168700 (a square), d = 168696 (none), over the scalar field of
-// BN254. Its group is cyclic of order 8 l, l prime, 2^250 < l < 2^251. The same curve as Montgomery has it: v^2 = u^3 +
-// A u^2 + u with A = 168698, by u = (1 + y) / (1 - y), v = u / x. EIP-2494.
+// Arithmetic on the BabyJubJub curve (EIP-2494), with which eddsa.circom verifies signatures.
 //
-// A quotient q = a / b is a hint with the constraint q b = a, which pins it iff b is not 0: each template says why b is not.
+// The curve is defined over the scalar field of BN254, whose modulus is called p in this file. Its
+// group is cyclic of order 8 l, where l is a prime between 2^250 and 2^251. The templates use two
+// forms of the curve:
+//
+// - Edwards form: a x^2 + y^2 = 1 + d x^2 y^2, where a = 168700 is a square and d = 168696 is not.
+//   Its addition law is *complete*: one formula works for every pair of points.
+// - Montgomery form: v^2 = u^3 + A u^2 + u, where A = 168698. Two points are added along the
+//   *chord*, the line through both. That needs fewer constraints, but the chord's slope is
+//   undefined if the points are equal or opposite.
+//
+// The map from the first form to the second is u = (1 + y) / (1 - y), v = u / x.
+//
+// A constraint cannot divide. So the prover supplies each quotient q = n / m, and the circuit
+// checks q m = n. This determines q only if m is not 0, so each template explains why its divisors
+// are not 0.
+//
+// O1 and O2 are the compiler's optimisation levels.
 
-// (x, y) is a point of the curve.
+// Checks that (x, y) is a point of the curve in Edwards form.
 //
-// x, y: any field elements. x2, y2: their squares. Constraints: 3.
+// - x, y: any field elements.
+// - x2, y2: their squares, for the caller to reuse.
+//
+// Constraints: 3.
 template OnCurve() {
     signal input x;
     signal input y;
@@ -22,11 +39,12 @@ template OnCurve() {
     168696 * x2 * y2 === 168700 * x2 + y2 - 1;
 }
 
-// (x, y) = (x1, y1) + (x2, y2).
+// Computes (x, y) = (x1, y1) + (x2, y2). The caller must ensure that both inputs are on the curve.
 //
-// Inputs: two points of the curve, any, the caller's duty. Constraints: 6.
+// Soundness: a is a square and d is not, so d x1 x2 y1 y2 is never 1 or -1 for points of the curve.
+// Hence neither divisor is 0.
 //
-// Why: a is a square and d is not, so the law is complete: d x1 x2 y1 y2 is never 1 or -1 on the curve.
+// Constraints: 6.
 template EdwardsAdd() {
     signal input x1;
     signal input y1;
@@ -40,17 +58,18 @@ template EdwardsAdd() {
     signal tau <== beta * gamma;
     x <-- (beta + gamma) / (1 + 168696 * tau);
     x * (1 + 168696 * tau) === beta + gamma;
-    // delta = y1 y2 - a x1 x2 - a beta + gamma
+    // Expanded, delta = y1 y2 - a x1 x2 - a beta + gamma. So the numerator is y1 y2 - a x1 x2.
     y <-- (delta + 168700 * beta - gamma) / (1 - 168696 * tau);
     y * (1 - 168696 * tau) === delta + 168700 * beta - gamma;
 }
 
-// (x, y) = 2 (x1, y1), given the squares of x1 and y1.
+// Computes (x, y) = 2 (x1, y1). The caller must ensure that (x1, y1) is on the curve, and that
+// `squareX` and `squareY` are the squares of x1 and y1.
 //
-// Inputs: a point of the curve, any, and its squares, the caller's duty. Constraints: 3.
+// Soundness: this is the formula of `EdwardsAdd` for two equal points, with d x1^2 y1^2 substituted
+// from the curve's equation. The divisors have the same values as there, so they are not 0.
 //
-// Why: the sum of equal points, with d x1^2 y1^2 replaced by the curve's equation; the denominators are those of
-// EdwardsAdd.
+// Constraints: 3.
 template EdwardsDouble() {
     signal input x1;
     signal input y1;
@@ -66,14 +85,17 @@ template EdwardsDouble() {
     y * (2 - sum) === squareY - 168700 * squareX;
 }
 
-// 4 A of a public key A: in Edwards form (x, y), and in Montgomery form (u, v). No solution if A is no point of the
-// curve, or if 8 A is neutral.
+// Validates a public key K and computes 4 K, both in Edwards form (x, y) and in Montgomery form
+// (u, v). Rejects K if it is not on the curve, or if 8 K is the identity. So 4 K has order l or
+// 2 l, as `MinusKeyTimesOdd` requires.
 //
-// ax, ay: any field elements. Constraints: 14.
+// - ax, ay: the coordinates of K. They can be any field elements.
 //
-// Why: 8 A is neutral iff 4 A is neutral or (0, -1), the one point of order 2; both have x = 0, and no other point of
-// the curve has. So x != 0, whose inverse is one constraint, refuses just those, and then y != 1 and the map to (u, v) is
-// defined. Its v is not 0.
+// Soundness: 8 K is the identity iff 4 K is the identity or (0, -1), the only point of order 2.
+// These two are the only points with x = 0. So one constraint, that x has an inverse, rejects
+// exactly these keys. For all other keys y != 1, so the map to (u, v) is defined, and v is not 0.
+//
+// Constraints: 14.
 template KeyTimesFour() {
     signal input ax;
     signal input ay;
@@ -106,19 +128,33 @@ template KeyTimesFour() {
     v <== u * inverse;
 }
 
-// (x, y) = scalar * B8, in Edwards form, for the generator B8 of the subgroup of order l. No solution for scalar >= l.
+// Computes (x, y) = scalar * B8 in Edwards form, where B8 is the generator of the subgroup of order
+// l. `scalar` can be any field element, but is rejected unless it is below l.
 //
-// scalar: any field element. Constraints: 819 at O1 (816 at O2).
+// The scalar has 251 bits. The lowest 250 are split into 125 *windows* of two bits, and each window
+// selects a precomputed point. Window k reads bits 2k and 2k + 1 as signs s0 and s1 (-1 for 0, and
+// +1 for 1), which give the digit D = s0 + 2 s1 in {-3, -1, 1, 3}. With B' = B8 / 2, the window's
+// point is D 4^k B', and
 //
-// Why. The 251 bits of scalar spell a number below 2^251 < p, and the bound makes it less than l: one string of bits. Bits
-// 2k and 2k + 1, as signs s0 and s1, are the digit D = s0 + 2 s1 in {-3, -1, 1, 3} of 4^k, and with B' = B8 / 2
-//   sum over k < 125 of D 4^k B' = (scalar mod 2^250) B8 - (4^125 - 1) B'.
-// +-D is 3 iff both bits are equal: one product gives u of the digit's point, and v is a sum over the signs. Additions
-// are chords, defined if the two points are not equal or opposite. The sum of the windows before k is m B' with m odd
-// and |m| < 4^k, window k adds D 4^k B' with 4^k <= |D 4^k| < 4^(k+1): m +- D 4^k is not 0, and smaller than 4^(k+1) <=
-// 4^125 < l, so it is not 0 mod l.
-// The sum of all is m B' with m odd and |m| < 4^125 < l, a point of order l, so its v is not 0; u = -1 has no point,
-// since A - 2 = d is no square. The last addition, of the shift and of bit 250, is the complete one.
+//     sum over k < 125 of D 4^k B' = (scalar mod 2^250) B8 - (4^125 - 1) B'.
+//
+// A final addition supplies the missing (4^125 - 1) B', plus 2^250 B8 if bit 250 is set. `shift`
+// holds the point for each of these two cases.
+//
+// Soundness:
+//
+// 1. The bits encode a number below 2^251 < p, so they are unique. `bound` checks that the number
+//    is below l.
+// 2. Every chord is defined. The windows before k sum to m B', with m odd and |m| < 4^k. Window k
+//    adds D 4^k B', with 4^k <= |D 4^k| <= 3 * 4^k. So m +- D 4^k is not 0, and its absolute value
+//    is below 4^(k+1) <= 4^125 < l. Hence it is not 0 mod l, and the two points are neither equal
+//    nor opposite.
+// 3. The conversion to Edwards form, which divides by v and u + 1, is defined. All windows sum to
+//    m B', with m odd and |m| < 4^125 < l. This point has order l, so its v is not 0. No point has
+//    u = -1, because A - 2 = d is not a square.
+// 4. The final addition uses the complete law.
+//
+// Constraints: 819 at O1, 816 at O2.
 template BaseTimes() {
     signal input scalar;
     signal output x;
@@ -143,6 +179,8 @@ template BaseTimes() {
     for (var k = 0; k < 125; k++) {
         var b0 = bits.out[2 * k];
         var b1 = bits.out[2 * k + 1];
+        // The u of the window's point depends only on |D|, which is 3 iff the two bits are equal.
+        // Its v is linear in the two signs. So selecting the point costs a single product.
         both[k] <== b0 * b1;
         var equal = 1 - b0 - b1 + 2 * both[k];
         var windowU = table[4 * k] + equal * (table[4 * k + 1] - table[4 * k]);
@@ -174,26 +212,44 @@ template BaseTimes() {
     y <== last.y;
 }
 
-// (x, y) = -(2 e + 1) P, in Edwards form, for a challenge e as a number below the modulus and P in Montgomery form.
+// Computes (x, y) = -(2 e + 1) P in Edwards form. This is the term of a signature's equation that
+// multiplies the public key.
 //
-// challenge: any field element, see below. u, v: a point P of the curve of order l or 2 l, the caller's duty.
+// - challenge: e, any field element, read as an integer below p. It should be a hash, because a few
+//   values are rejected (see Completeness).
+// - u, v: P in Montgomery form. The caller must ensure that P is a curve point of order l or 2 l.
+//
+// The template uses the bits of N = e + 12 l instead of e, because N always has 255 bits with a top
+// bit of 1. The result is the same: 24 l P is the identity, so (2 N + 1) P = (2 e + 1) P.
+//
+// The top bit sets the accumulator Q to 3 P. Each of the other 254 bits b is read as a sign
+// s = 2 b - 1, and replaces Q with (Q + s P) + Q. So if the bits read so far encode the number n,
+// then Q = m P with m = 2 n + 1.
+//
+// Soundness, part 1: the bits are those of N. Bit i is stored as sign[i] = s v. The constraint
+// sign^2 = v^2 allows only v and -v. These differ, because P does not have order 2, so v is not 0.
+// The constraint on `total` ensures N = e + 12 l mod p, and the two bounds ensure
+// 12 l <= N < 12 l + p. Only one integer satisfies both, so the bits are unique.
+//
+// Soundness, part 2: the prover cannot choose any slope, which would allow a forgery. A chord is
+// undefined only if its two points have the same u.
+//
+// - For 3 P, the tangent at P divides by 2 v, which is not 0. The chord through 2 P and P is
+//   defined because 3 P is not the identity.
+// - Q and s P have the same u iff m is 1 or -1 modulo the order of P, and then n is 0 or -1 mod l.
+//   But n is at least 1, and is below l - 1 while it has fewer than 251 bits. That leaves the last
+//   four steps, where `apart` proves that the two u differ. (Only a P of order 2 l needs this
+//   check. Q can then reach the point of order 2, after which the next Q is s P.)
+// - Q + s P and Q are never equal, because s P is not the identity. So they have the same u iff
+//   2 Q + s P is the identity. The slope's constraint then requires that the v of Q is 0, so that Q
+//   has order 2. But then 2 Q + s P = s P is not the identity. So this case has no solution.
+//
+// Completeness: every accepted result is correct, but a challenge is rejected if one of the last
+// chords is undefined or if the result has v = 0. For such a challenge, N >> i is 0 or -1 mod l for
+// some i >= 1, or is (l - 1) / 2 mod l for some i >= 0. There are 60 such challenges, or 52 if P
+// has order 2 l. It is infeasible to make a hash hit one of 60 values.
+//
 // Constraints: 1,667.
-//
-// Why the bits are those of e. The number spelled is N = e + 12 l, of 255 bits with the top bit 1. The other 254 are
-// b = (s + 1) / 2 for signs s. The signal sign[i] = s v carries one: sign^2 = v^2 has the roots v and -v, which differ
-// since v is not 0 (P is not of order 2). The sum constraint says N = e + 12 l mod p, the two bounds say 12 l <= N < 12 l + p:
-// so N is that number, and e has one string of bits. 24 l P is neutral, so (2 N + 1) P = (2 e + 1) P.
-// Why the steps are additions. The top bit gives 3 P. Each further bit does Q -> (Q + s P) + Q, so Q = m P with
-// m = 2 n + 1 for the number n that the bits up to there spell. A chord is undefined for equal and opposite points:
-//   Q and s P: their u are equal iff m is 1 or -1 mod the order of P, and then n is 0 or -1 mod l. n is at least 1, and
-//     less than l - 1 while it has less than 251 bits. For the last four steps a constraint says that the u differ. (It is met
-//     for order 2 l alone: there Q may be of order 2, and the next Q is s P. A free slope would be a forgery.)
-//   Q + s P and Q: s P is not neutral, so their u are equal iff 2 Q + s P is neutral. Then the constraint reads 0 = 2 v, and v
-//     is 0 only for Q of order 2, where 2 Q + s P = s P. So it has no solution.
-//   3 P: the tangent divides by 2 v; the chord after it is defined since 3 P is not neutral.
-// So what is accepted is right, for every input. Refused although it may be right: challenges for which one of the last
-// chords is undefined or the result has v = 0. For these N >> i is 0 or -1 mod l for an i from 1 on, or (l - 1) / 2 for
-// any i. They are 60 numbers, 52 if P is of order 2 l. The challenge is to be a hash: nobody finds one of 60 values.
 template MinusKeyTimesOdd() {
     signal input challenge;
     signal input u;
@@ -201,7 +257,7 @@ template MinusKeyTimesOdd() {
     signal output x;
     signal output y;
     var A = 168698;
-    // 12 l - 2^254
+    // 12 l - 2^254: the smallest N, without its top bit.
     var LOW = 3884341998429863977476862365713935669604271499492666100538191929403086066508;
     assert(LOW == 12 * 2736030358979909402780800718157159386076813972158567259200215660948447373041 - 4 * 2**252);
 
@@ -213,7 +269,7 @@ template MinusKeyTimesOdd() {
     signal sumU[254];
     signal sumV[254];
 
-    // 3 P = (P + P) + P.
+    // Start the accumulator at 3 P = (P + P) + P.
     signal u2 <== u * u;
     signal tangent;
     tangent <-- (3 * u2 + 2 * A * u + 1) / (2 * v);
@@ -225,7 +281,7 @@ template MinusKeyTimesOdd() {
     signal threeU <== chord * chord - A - u - twiceU;
     signal threeV <== chord * (u - threeU) - v;
 
-    // N - 2^254, which may be more than p, in two parts.
+    // N - 2^254 can exceed p, so compute its low 128 bits and its high bits separately.
     var MASK = 2**128 - 1;
     var numberLow = (challenge & MASK) + (LOW & MASK);
     var numberHigh = (challenge >> 128) + (LOW >> 128) + (numberLow >> 128);
@@ -252,7 +308,7 @@ template MinusKeyTimesOdd() {
         atU = sumU[i];
         atV = sumV[i];
     }
-    // sum of s 2^i = 2 sum of b 2^i - (2^254 - 1)
+    // Tie the signs to the challenge, using (sum of s 2^i) = 2 (sum of b 2^i) - (2^254 - 1).
     v * (2 * (challenge + LOW) - (4 * 2**252 - 1)) === total;
     component low = DigitsBound(254, -1, LOW >> 128, LOW & MASK, 0);
     var HIGH = (LOW & MASK) + (-1 & MASK);
@@ -262,7 +318,8 @@ template MinusKeyTimesOdd() {
     low.unit <== v;
     high.unit <== v;
 
-    // The result may be of order 2, where v is 0: a constraint says it is not. u = -1 has no point.
+    // Negate Q and convert it to Edwards form. If Q has order 2, the divisor `atV` is 0, so a
+    // constraint excludes that case. The other divisor is never 0, because no point has u = -1.
     signal inverse;
     inverse <-- 1 / atV;
     inverse * atV === 1;

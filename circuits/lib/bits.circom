@@ -1,11 +1,18 @@
 pragma circom 2.1.6;
 
-// Bits and ranges. Every bit is a hint, pinned by bit (bit - 1) = 0 and by the sum of all bits: for n <= 253 bits the
-// sum is below the field's modulus, so a number has at most one string of bits.
-
-// in < 2^n, nothing else.
+// Bit decompositions and range checks, on which the other templates build.
 //
-// in: any field element. n: 1 to 253. Constraints: n. The lowest bit is what the others leave over and no signal of its own.
+// The prover supplies the bits of a number. The circuit checks bit (bit - 1) = 0 for each bit, and
+// that the bits, multiplied by their powers of 2, add up to the number. With at most 253 bits this
+// sum stays below the field's modulus p, so a number has at most one decomposition.
+
+// Checks that in < 2^n.
+//
+// - n: 1 to 253.
+// - in: any field element.
+//
+// Constraints: n. The lowest bit has no signal: it is what remains of `in` once the higher bits are
+// subtracted. That saves the constraint for the sum.
 template Range(n) {
     signal input in;
     assert(1 <= n && n <= 253);
@@ -19,9 +26,12 @@ template Range(n) {
     rest * (rest - 1) === 0;
 }
 
-// The bits of in, lowest first; no solution for in >= 2^n.
+// Decomposes `in` into n bits, lowest first. Rejects in >= 2^n.
 //
-// in: any field element. n: 1 to 253. out: 0 or 1 each. Constraints: n + 1.
+// - n: 1 to 253.
+// - in: any field element.
+//
+// Constraints: n + 1.
 template ToBits(n) {
     signal input in;
     signal output out[n];
@@ -35,9 +45,12 @@ template ToBits(n) {
     sum === in;
 }
 
-// The number that bits spell, lowest first.
+// Computes the number that n bits encode.
 //
-// in: 0 or 1 each, the caller's duty. n: 1 to 253. Constraints: 1, none where the sum is used by one other template alone.
+// - n: 1 to 253.
+// - in: the bits, lowest first. The caller must ensure that each is 0 or 1.
+//
+// Constraints: 1, or none if only one other template uses the sum.
 template FromBits(n) {
     signal input in[n];
     signal output out;
@@ -49,19 +62,31 @@ template FromBits(n) {
     out <== sum;
 }
 
-// A string of n two-valued digits, lowest first, spells a number on the right side of the constant
-// c = high 2^128 + low: at most c for side = 1, at least c for side = 0. (c may be larger than p.)
+// Checks that a number, given as n binary digits, is at most or at least a constant c.
 //
-// digit: each zero * unit (meaning 0) or unit (meaning 1), the caller's duty. unit: not 0, the caller's duty. zero: 0
-// for bits with unit 1; -1 for signs. n: 1 to 254. c: below 2^n. Constraints: one for each run of zeros in c for side = 1, of
-// ones for side = 0.
+// - n: 1 to 254.
+// - high, low: the parts of c = high * 2^128 + low, which must be below 2^n. c is passed in two
+//   parts because it can exceed p.
+// - side: 1 checks that the number is at most c, and 0 that it is at least c.
+// - zero, unit: how digits are encoded. A 1 is encoded as `unit`, and a 0 as zero * unit. Ordinary
+//   bits have zero = 0 and unit = 1. Signs, which are -unit or +unit, have zero = -1. The caller
+//   must ensure that `unit` is not 0.
+// - digit: the digits, lowest first. The caller must ensure that each has one of the two values.
 //
-// Why: let distance be 0 where a digit equals c's bit and otherwise the same number d = (1 - zero) * unit, which is not
-// 0. A sum of at most 254 distances is 0 iff each is. Take side = 1: a number exceeds c iff at some bit where c has 0
-// it has 1 and all bits above are equal. So for each run of zeros: if all above are equal, the run is zeros. That is
-// `above * ratio = run`: with above = 0 it forces run = 0; with above != 0 there is such a ratio for every run. Side =
-// 0 is the same with zeros and ones exchanged.
-// Not pinned: a ratio where above = 0. Nothing reads a ratio.
+// Soundness, for side = 1 (for side = 0, exchange zeros and ones):
+//
+// 1. The number exceeds c iff it has a 1 where c has a 0, and agrees with c in all higher bits. So
+//    it suffices to check each run of consecutive zeros in c: if all higher digits agree with c,
+//    then the digits in the run must agree too.
+// 2. Let a digit's *distance* be 0 if the digit agrees with c, and otherwise (1 - zero) * unit,
+//    which is not 0. A sum of at most 254 distances is 0 iff each distance is 0.
+// 3. `above` sums the distances of the higher digits, and `run` sums those in the run. The
+//    constraint is above * ratio = run. If above = 0, it forces run = 0. Otherwise a suitable ratio
+//    exists for any value of `run`.
+//
+// If above = 0, the ratio is unconstrained. That is harmless, because nothing else reads it.
+//
+// Constraints: one for each run of zeros in c if side = 1, or for each run of ones if side = 0.
 template DigitsBound(n, zero, high, low, side) {
     signal input digit[n];
     signal input unit;
@@ -93,11 +118,12 @@ template DigitsBound(n, zero, high, low, side) {
     }
 }
 
-// The 254 bits, lowest first, of in as a number below the modulus: one string of bits for every field element.
+// Decomposes any field element into the 254 bits, lowest first, of its unique value below p.
 //
-// in: any field element. Constraints: 308.
+// Soundness: 254 bits encode numbers up to 2^254 - 1. So if `in` is small, the bits of in + p also
+// have the right sum. `bound` rejects them, by comparing with p - 1 (written as -1).
 //
-// Why: 254 bits spell numbers up to 2^254 - 1, and in + p is one of them for small in. The bound refuses it.
+// Constraints: 308.
 template ToBitsCanonical() {
     signal input in;
     signal output out[254];

@@ -3,11 +3,23 @@ pragma circom 2.1.6;
 include "bits.circom";
 include "transcript.circom";
 
-// Random multipliers out of the transcript. A multiplier is a polynomial in Y of 8 coefficients of 15 bits each: 2^120
-// of them. At Y = 2^32 the coefficients do not overlap: the values are below 2^(7 * 32 + 15) = 2^239 < p, so different
-// polynomials are different numbers mod p and their differences are units.
+// Derives random challenges from the Fiat-Shamir transcript, a Poseidon sponge, for the circuit
+// that verifies Groth16 proofs (verifier.circom).
+//
+// That circuit computes modulo r, the order of BN254's scalar field, but has to check congruences
+// modulo p, the order of the base field. So it represents a large integer as a polynomial in Y
+// whose value at Y = 2^32 is the integer. It computes with the polynomials' values *at y*, a single
+// random point.
+//
+// A *multiplier* is a random factor with which many congruences are combined into one. It is a
+// polynomial with 8 coefficients of 15 bits each, so there are 2^120 multipliers. At Y = 2^32 the
+// coefficients do not overlap, and the value is below 2^(7 * 32 + 15) = 2^239 < p. So different
+// multipliers are different mod p, and their difference is invertible. The soundness argument in
+// closing.circom relies on this.
 
-// The powers y^0 ... y^(n - 1). Constraints: n - 2.
+// Computes the powers y^0 to y^(n - 1).
+//
+// Constraints: n - 2.
 template Powers(n) {
     signal input y;
     signal output out[n];
@@ -18,17 +30,22 @@ template Powers(n) {
     }
 }
 
-// Two multipliers, at y, out of the lowest 240 bits of an element.
+// Derives two multipliers from the lowest 240 bits of `element`, and outputs their values at y.
 //
-// element: any. power: y^1 to y^7. Constraints: 322.
+// - element: any field element.
+// - power: y^1 to y^7.
 //
-// Why canonical bits: an element below 2^254 - r has a second string of 254 bits that spells it, element + r. With n
-// elements a prover could choose among 2^n lists of multipliers.
+// Soundness: the bits must be canonical. An element below 2^254 - r has a second decomposition into
+// 254 bits, that of element + r. If both were allowed, n such elements would let the prover choose
+// among 2^n lists of multipliers.
+//
+// Constraints: 322.
 template Multipliers() {
     signal input element;
     signal input power[7];
     signal output out[2];
-    // Fits below p, see above; and what Closing counts with.
+    // A multiplier must be below p at Y = 2^32. The bounds in closing.circom also assume 8
+    // coefficients of 15 bits.
     assert(7 * 32 + 15 < 254);
     component bits = ToBitsCanonical();
     bits.in <== element;
@@ -52,10 +69,15 @@ template Multipliers() {
     }
 }
 
-// n multipliers from a transcript, at y.
+// Draws n multipliers from the transcript, and outputs their values at y. One state of the sponge
+// yields 16 elements, or 32 multipliers, after which it is permuted again.
 //
-// state: after the section that binds whatever the multipliers are for; that is the caller's duty. power: y^1 to y^7.
-// next: the state to go on from. Constraints: 323 for every two, 612 for every 32 beyond the first 32.
+// - state: the transcript's state. The caller must ensure that it has absorbed all values that the
+//   multipliers will be used to check.
+// - power: y^1 to y^7.
+// - next: the state from which the transcript continues.
+//
+// Constraints: 323 for every two multipliers, and 612 for every 32 beyond the first 32.
 template Challenges(n) {
     signal input state[17];
     signal input power[7];
@@ -100,9 +122,14 @@ template Challenges(n) {
     }
 }
 
-// The lowest 240 bits of an element as a word below 2^240 < p, at y.
+// Derives a random *word*, an integer in four 64-bit limbs, from the lowest 240 bits of `element`.
+// The word is below 2^240 < p. `Verifier` uses it as a random point of the base field.
 //
-// element: any. power: y^2, y^4, y^6. Constraints: 311.
+// - element: any field element.
+// - power: y^2, y^4 and y^6.
+// - at: the word's value at y.
+//
+// Constraints: 311.
 template RandomWord() {
     signal input element;
     signal input power[3];

@@ -2,19 +2,28 @@ pragma circom 2.1.6;
 
 include "poseidon.circom";
 
-// What a proof states about a triangle of shards. Step and Join have one public value: the hash of such a claim.
+// The hash of a *claim*, the statement that a proof makes about a triangle of shards. This hash is
+// the only public value of the circuits `Step` and `Join`.
+//
+// *Flows* are the totals of money sent and received since genesis. At each level of the hierarchy,
+// a shard or the triangle around it has two siblings, and flows are counted for each sibling.
 
-// The number of levels above its triangle for which a claim has flows.
+// Returns the number of levels above its triangle for which a claim has flows.
 function claimLevels() {
     return 6;
 }
 
-// The hash of a triangle's sums.
+// Hashes the numeric fields of a claim. The inputs can be any field elements.
 //
-// balanced: 1 if no part of the triangle has received more than was sent to it, 0 if that was not checked. money: the
-// supplies, and what is in flight inside the triangle. oldest: the time of the oldest header. epochs: the sum of all
-// epochs, which orders proofs. flow: per level above the triangle, the nearest first, and per sibling: the money sent
-// and received since genesis. Any field elements. Constraints: 1,386.
+// - balanced: 1 if no part of the triangle has received more than was sent to it, or 0 if that was
+//   not checked.
+// - money: the money in the triangle's shards, plus the money in flight between them.
+// - oldest: the time of the oldest of the shards' headers.
+// - epochs: the sum of the headers' epochs. Of two proofs, the one with the higher sum is newer.
+// - flow: flow[level][sibling] is [sent, received], for the levels above the triangle, nearest
+//   first.
+//
+// Constraints: 1,386.
 template Sums() {
     signal input balanced;
     signal input money;
@@ -34,10 +43,16 @@ template Sums() {
     hash <== list.out;
 }
 
-// The hash of a claim: Poseidon of the tag "smt claim" and the inputs.
+// Hashes a claim with Poseidon, under the domain tag "smt claim". The inputs can be any field
+// elements.
 //
-// keys: Poseidon of the hashes of both verifying keys, Step's first. origin: the triangle's root at genesis, which fixes
-// its network, place and height. root: its root now. sums: the hash of Sums. Any field elements. Constraints: 318.
+// - keys: Poseidon(hash of `Step`'s verifying key, hash of `Join`'s verifying key).
+// - origin: the Merkle root over the triangle's headers at genesis. It determines the triangle's
+//   network, position and height.
+// - root: the Merkle root over the triangle's current headers.
+// - sums: the output of `Sums`.
+//
+// Constraints: 318.
 template Claim() {
     signal input keys;
     signal input origin;

@@ -4,33 +4,62 @@ include "challenge.circom";
 include "pairing-constants.circom";
 include "word.circom";
 
-// All congruences mod p at once. A relation is a polynomial R(Y) with integer coefficients, made of words' polynomials
-// by sums and products of at most three; its claim is R(2^32) = 0 mod p. Relation j stands at place b = j mod 36 of
-// block a = j div 36. With multipliers mu_a and nu_b drawn after every word is fixed, the prover gives k and C with
+// Checks many congruences mod p with a single equation, the *closing equation*. The circuit that
+// verifies Groth16 proofs (verifier.circom) checks all its curve arithmetic this way.
 //
-//     sum_a mu_a(Y) sum_b nu_b(Y) R_ab(Y) = k(Y) p(Y) + (Y - 2^32) C(Y),
+// The circuit computes in BN254's scalar field Fr, of order r, but the curve's coordinates are
+// integers mod p. The prover supplies each as a *word*, an integer in four limbs of 64, 64, 64 and
+// 62 bits. The limbs define the polynomial w(Y) = w0 + w1 Y^2 + w2 Y^4 + w3 Y^6, so that w(2^32) is
+// the word. p(Y) is made from the limbs of p in the same way.
 //
-// and after these are fixed the two sides are compared at one random y of Fr.
+// A *relation* R(Y) is a sum of products of at most three such polynomials, with integer
+// coefficients. It *holds* if R(2^32) = 0 mod p. Relations are grouped in *blocks* of 36: relation
+// j is called R_ab, with the block a = j div 36 and the position b = j mod 36.
 //
-// Why that suffices. (1) Both sides are polynomials in Y fixed before y, of degree at most 36: if they differ in Fr[Y]
-// they agree at y with probability 36/r. (2) Every coefficient of their difference is smaller than r (asserted, see
-// closingCarryBits), so if they agree mod r they agree over the integers. (3) At Y = 2^32 the last term vanishes: the
-// sum of mu_a nu_b R_ab is 0 mod p. (4) Let some R_ab not be 0 mod p. The mu_a, nu_b are drawn from 2^120 residues
-// each, all different mod p (challenge.circom). For fixed nu the sum is linear in mu; it is the zero form only if, for
-// each a, sum_b nu_b R_ab = 0: probability at most 2^-120 for the a in question; and if it is not the zero form, it
-// vanishes with probability at most 2^-120. So 2^-119 in all, for each list of words that the prover tries.
+// The check has three phases. Its random values come from a Fiat-Shamir transcript.
 //
-// A block may come with random factors of its own in the place of nu_b, drawn before some of its words
-// (miller.circom): then it is one number that is 0 mod p or not, and mu does the rest. Its bounds are the same.
+// 1. Once the transcript has absorbed every word, random *multipliers* are drawn: mu_a for each
+//    block and nu_b for each position. Each is a polynomial with 8 coefficients of 15 bits.
+// 2. The prover supplies a *quotient* k and a polynomial C of *carries* such that
 //
-// What a relation weighs is [t0, t1, t2, t3]: t_i is the sum of the absolute multipliers of its products of i words.
-// Constants count as words where they are written in limbs, in t0 where they are small numbers.
+//        sum_a mu_a(Y) sum_b nu_b(Y) R_ab(Y) = k(Y) p(Y) + (Y - 2^32) C(Y).
+//
+// 3. Once the transcript has absorbed k and C, both sides are compared at a random point y of Fr.
+//
+// Soundness:
+//
+// 1. Both sides have degree at most 36, and are fixed before y is drawn. So if they differ in
+//    Fr[Y], they agree at y with probability at most 36/r.
+// 2. Every coefficient of their difference is smaller than r, as `closingCarryBits` asserts. So if
+//    the sides agree mod r, they agree over the integers.
+// 3. At Y = 2^32 the term with C vanishes, so the sum of all mu_a nu_b R_ab is 0 mod p.
+// 4. Suppose that a relation in block a does not hold. Each multiplier is drawn from 2^120 values
+//    that are distinct mod p (challenge.circom). So the block's sum, sum_b nu_b R_ab, is 0 with
+//    probability at most 2^-120. If the block's sum is not 0, only one value of mu_a can make the
+//    total 0, which again has probability at most 2^-120. So each list of words that a cheating
+//    prover tries succeeds with probability at most 2^-119.
+//
+// A block can use its own random factors instead of the nu_b, even factors that were drawn before
+// some of its words. miller.circom does this. The equation then shows, through mu_a, only that the
+// block's sum is 0 mod p. The same bounds apply to such a block.
+//
+// The bounds on the coefficients follow from the relations' *weights* [t0, t1, t2, t3]. t_i counts
+// the terms that are products of i words, each as often as the absolute value of its coefficient.
+// For example, u - 3 v w has the weights [0, 1, 3, 0]. A constant in limbs counts as a word, and a
+// small constant term counts towards t0.
 
-// The worst coefficients, Y^0 first, of the left side for relations of these weights in all.
+// Returns an upper bound for each coefficient of the closing equation's left side, Y^0 first. t0 to
+// t3 are the total weights of all relations.
 //
-// The limbs of a word are at most 2^64 - 1 and 2^62 - 1, so no coefficient of a product of i words is larger than that
-// of L^i, L = (2^64 - 1)(1 + Y^2 + Y^4) + (2^62 - 1) Y^6; multipliers are at most M = (2^15 - 1)(1 + ... + Y^7). The
-// bound is M^2 (t0 + t1 L + t2 L^2 + t3 L^3). Nothing here wraps mod r: with weights below 2^16 each, a coefficient is
+// The word and the multiplier with the largest coefficients are
+//
+//     L = (2^64 - 1)(1 + Y^2 + Y^4) + (2^62 - 1) Y^6,
+//     M = (2^15 - 1)(1 + Y + ... + Y^7).
+//
+// No coefficient of a product of i words exceeds that of L^i, and each relation has two
+// multipliers. So the bound is M^2 (t0 + t1 L + t2 L^2 + t3 L^3).
+//
+// This computation itself cannot wrap around mod r. With each weight below 2^16, a coefficient is
 // below 4 * 2^16 * (64 * 2^30) * (64 * 2^192) = 2^252.
 function closingBound(t0, t1, t2, t3) {
     var LIMB[7] = [2**64 - 1, 0, 2**64 - 1, 0, 2**64 - 1, 0, 2**62 - 1];
@@ -70,14 +99,18 @@ function closingBound(t0, t1, t2, t3) {
     return out;
 }
 
-// The bits of C's coefficients for relations of these weights: coefficients are written plus 2^(bits - 1). Asserts
-// every bound there is.
+// Returns the number of bits that a coefficient of C needs, for relations with these total weights.
+// A coefficient can be negative, so the prover supplies it with 2^(bits - 1) added.
 //
-// k is written in 16 limbs of 64 bits plus 2^1020. The left side at 2^32 must lie within 2^1020 p, p > 2^253: each of
-// its 33 terms below 2^(1273 - 6). k p has, at any power, four products of limbs with |limb of k| < 2^64 (the offset
-// moves limb 15 alone) and limbs of p below 2^64: 4 * 2^128.
-// C: coefficient i is (C_(i-1) - D_i) / 2^32 for D = left side - k p, so |C_i| <= (|C_(i-1)| + |D_i|) / 2^32.
-// Against wrapping: |left| + |k p| + |C_(i-1)| + 2^32 |C_i| < r for every power of Y, with C anywhere in its range.
+// Also asserts, at compile time, all bounds on which the closing equation relies:
+//
+// 1. k fits in its 16 limbs of 64 bits, in which it is supplied with 2^1020 added. For that, the
+//    absolute value of the left side at Y = 2^32 must be below 2^1020 p. Since p > 2^253, it
+//    suffices that each of the left side's 33 terms is below 2^(1273 - 6).
+// 2. C fits in `bits`. Let D be the left side minus k p. Then C_i = (C_(i-1) - D_i) / 2^32, so
+//    |C_i| <= (|C_(i-1)| + |D_i|) / 2^32.
+// 3. No coefficient wraps around. For every power Y^i, and every C that passes the range checks,
+//    |left_i| + |(k p)_i| + |C_(i-1)| + 2^32 |C_i| < r.
 function closingCarryBits(t0, t1, t2, t3) {
     assert(t0 < 2**16 && t1 < 2**16 && t2 < 2**16 && t3 < 2**16);
     var left[33] = closingBound(t0, t1, t2, t3);
@@ -85,6 +118,8 @@ function closingCarryBits(t0, t1, t2, t3) {
     var most = 0;
     var largest = 0;
     for (var i = 0; i < 37; i++) {
+        // `size` bounds |D_i|. A coefficient of k p sums at most four products of two limbs. Each
+        // limb is below 2^64 in absolute value, even limb 15 of k, which alone carries the offset.
         var size = 4 * 2**128;
         if (i < 33) {
             size += left[i];
@@ -100,14 +135,20 @@ function closingCarryBits(t0, t1, t2, t3) {
         bits++;
     }
     assert(bits <= 219);
-    // Below r / 2 (each term is below 2^252, so this sum does not wrap either), where r would be enough.
+    // This is bound 3. It requires less than 2^252 < r / 2, although less than r would suffice.
+    // Each term is below 2^252, so this sum does not wrap around either.
     assert(largest + 2**(bits - 1) + 2**(bits + 31) < 2**252);
     return bits;
 }
 
-// The multipliers of m relations: mu for their blocks, nu for their places.
+// Draws the multipliers for m relations, and outputs their values at y: `mu` for the blocks, and
+// `nu` for the positions in a block.
 //
-// state: of the transcript after every word of every relation. Constraints: those of Challenges.
+// - state: the transcript's state after it has absorbed every word of every relation.
+// - power: y^1 to y^7.
+// - next: the state from which `Closing` continues the transcript.
+//
+// Constraints: those of `Challenges`.
 template ClosingMultipliers(m) {
     signal input state[17];
     signal input power[7];
@@ -127,10 +168,20 @@ template ClosingMultipliers(m) {
     next <== challenges.next;
 }
 
-// The beginning of a claim whose words are all one section: their values at y, and the multipliers of its m relations.
+// Performs phase 1 for a circuit whose n words can all be absorbed at once, such as the test
+// circuits `G1Points` and `TwistLines`. Checks the words' ranges, absorbs the words into a new
+// transcript, and draws the multipliers for m relations.
 //
-// word: limbs. tag: the transcript's. digest: of the words. power: y^0 to y^35. Constraints: 258 a word, the section's, the
-// multipliers', 34.
+// - tag: the transcript's domain separator.
+// - word: the limbs of each word.
+// - y: the random point. `Closing` checks it against the transcript.
+// - digest: a hash of the words.
+// - at: the words' values at y.
+// - mu, nu, next: as in `ClosingMultipliers`.
+// - power: y^0 to y^35.
+//
+// Constraints: 258 per word and 34 for the powers, plus those of the transcript and the
+// multipliers.
 template ClaimOpening(n, m, tag) {
     signal input word[n][4];
     signal input y;
@@ -165,12 +216,18 @@ template ClaimOpening(n, m, tag) {
     next <== multipliers.next;
 }
 
-// The relations hold mod p.
+// Checks the closing equation, and thereby that all m relations hold.
 //
-// m: how many. t0 to t3: at least what they weigh in all, the caller's duty. weighted: per relation nu[j mod 36], or
-// its block's factor, times its value at y. mu, state: of ClosingMultipliers. k, c: hints, plus their offsets. power:
-// y^0 to y^35. Constraints, with C's bits w: 1,024 + 36 w for ranges, blocks + 52 for the equation, 3 blocks of the
-// transcript, 7 linear ones.
+// - t0 to t3: the caller must ensure that these are at least the total weights of the relations.
+// - weighted: for each relation j, its value at y times nu[j mod 36], or times the factor that its
+//   block uses instead.
+// - mu, state: the outputs `mu` and `next` of `ClosingMultipliers`.
+// - k, c: the limbs of k and the coefficients of C. The prover supplies them with the offsets that
+//   `closingCarryBits` describes.
+// - power: y^0 to y^35.
+//
+// Constraints: 1,024 + 36 * CARRY for the range checks, blocks + 52 for the equation, 7 linear
+// ones, and those of 3 permutations of the transcript.
 template Closing(m, t0, t1, t2, t3) {
     signal input weighted[m];
     var blocks = (m + 35) \ 36;
@@ -186,14 +243,15 @@ template Closing(m, t0, t1, t2, t3) {
     component cRange[36];
     component section = TranscriptSection(6 + 36, 0);
     section.state <== state;
-    // Three limbs an element: 192 bits.
+    // Absorb k with three limbs, or 192 bits, in each element.
     for (var i = 0; i < 6; i++) {
         section.in[i] <== k[3 * i] + (i < 5 ? k[3 * i + 1] * 2**64 + k[3 * i + 2] * 2**128 : 0);
     }
     for (var i = 0; i < 36; i++) {
         section.in[6 + i] <== c[i];
     }
-    // y is the transcript's, after k and C. It is an input only so that everything else can be computed from it.
+    // Check that y is the challenge that the transcript yields after k and C. The prover supplies y
+    // as an input only so that all other signals can be computed from it.
     component squeezed = Squeezed(1);
     squeezed.state <== section.out;
     squeezed.out[0] === power[1];
@@ -209,6 +267,7 @@ template Closing(m, t0, t1, t2, t3) {
         left += block[a];
     }
     signal kTerm[16];
+    // Remove the offset of k, which is 2^1020 = 2^60 Y^30 at Y = 2^32.
     var quotient = -(2**60) * power[30];
     for (var i = 0; i < 16; i++) {
         kRange[i] = Range(64);

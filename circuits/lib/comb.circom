@@ -2,40 +2,85 @@ pragma circom 2.1.6;
 
 include "closing.circom";
 
-// The point vk_x = IC0 + h IC1 of a key for one public input h, by a comb of signed bits.
+// Computes the point vk_x = IC0 + h IC1 for the circuit that verifies Groth16 proofs
+// (verifier.circom). IC0 and IC1 are points of the verifying key, and h is the only public input.
 //
-// h is an odd number D = h mod r, written with digits +-1: D = 2 b - (2^n - 1) for n bits b. Any such D gives the same
-// point, for IC1 has order r, so nothing asks for the least. The n bits are 8 teeth of `columns` columns; two tables of
-// 8 points hold the sums of four teeth with the first digit -1, and the others are their negatives. Per column, highest
-// first: acc = 2 acc + entry of table 0, acc = acc + entry of table 1. acc starts at O, so at the end IC0 - 2^columns O
-// is added. The tables and that point are words of the key: their limbs go into the transcript one by one and have no
-// range check, because who holds the key's digest knows limbs of 64 bits that give it, and there are no others.
+// # Words and relations
 //
-// Slopes are hints, and a slope is free where two points of a sum are equal. acc is [a] O + [b] IC1 with a = a power of
-// 2, and so are the sums within a column; an entry is [c] IC1 and the last point IC0 - [2^columns] O. Equal, they would
-// give the discrete logarithm of O to the base IC1 (or a relation of O, IC0 and IC1). O is a hash of a public string,
-// fixed before any key is made: nobody knows one, whatever he knows about the key. The same argument excludes a sum
-// with its own negative, which has no solution.
+// The circuit computes in BN254's scalar field, of order r, but the curve's coordinates are in the
+// base field Fp. So the prover supplies each element of Fp as a *word*: an integer in four limbs of
+// up to 64 bits. The limbs are also read as the coefficients of a polynomial. A word *at y* is that
+// polynomial's value at a random challenge y, which is drawn from the Fiat-Shamir transcript. This
+// challenge is unrelated to the y-coordinates of points.
+//
+// A *relation* is a formula in words that must be 0 mod p. A template with the output `weighted`
+// does not enforce its relations. It evaluates each relation at y, multiplies the value by a random
+// multiplier from `nu`, and outputs the product. The caller must pass these products to `Closing`
+// (closing.circom), which checks all relations in one equation.
+//
+// `Closing` also needs the relations' *weights* [t0, t1, t2, t3], to rule out overflow. t_i counts
+// the terms that are products of i words, each as often as the absolute value of its coefficient.
+// For example, a - 3 b c has the weights [0, 1, 3, 0].
+//
+// # The comb method
+//
+// The prover supplies a number b of n bits. Each bit stands for a *digit*: -1 for 0, and +1 for 1.
+// The digits encode the odd number D = 2 b - (2^n - 1), which must be congruent to h mod r. IC1 has
+// order r, so every such D gives the same point, and D need not be the smallest.
+//
+// The digits are split into 8 rows, the *teeth*, of `columns` consecutive digits each. A *column*
+// has one digit of each tooth. Two *tables* of precomputed multiples of IC1 cover four teeth each.
+// Four digits have 16 combinations, but a table holds only the 8 whose first digit is -1, because
+// the others are their negatives.
+//
+// An accumulator `acc` starts at a fixed point O, which is not the point at infinity. For each
+// column, highest first:
+//
+//     acc = 2 acc + (the column's entry of table 0)
+//     acc = acc + (the column's entry of table 1)
+//
+// Finally the *last point*, IC0 - 2^columns O, is added, which also cancels O. The tables and the
+// last point are supplied as part of the key.
+//
+// # Soundness
+//
+// The prover supplies the slope of each addition. The relations determine the slope unless the two
+// points are equal, and O serves to rule that case out.
+//
+// Every intermediate sum has the form i O + j IC1, where i is a power of 2. A table's entry is a
+// multiple of IC1. So two equal points in an addition would reveal the discrete logarithm of O to
+// the base IC1. In the final addition they would reveal a linear dependency between O, IC0 and IC1.
+// But O is the hash of a public string, and was fixed before any key was made. So nobody can find
+// either, even with the key's secrets.
+//
+// The same argument rules out adding a point to its negative, for which no slope exists.
 
-// What relations weigh (closing.circom).
+// Returns the total weights of the relations of `DoubleAdd`.
 function doubleAddWeights() {
     return [0, 12, 10, 0];
 }
 
+// Returns the total weights of the relations of `Add`.
 function addWeights() {
     return [0, 7, 5, 0];
 }
 
-// V y = 1 and U + V x = 0.
+// Returns the total weights of the two relations with which `CombSums` converts vk_x to (U, V).
 function vkxWeights() {
     return [1, 1, 2, 0];
 }
 
-// Two coordinates of one of 8 points or of its negative: bit[0] = 1 says negative, and bits 1 to 3, or their
-// complements then, the place.
+// Selects the point for four digits from a table, and outputs its coordinates.
 //
-// table: x, y at the transcript's y. bit: 0 or 1, the caller's duty, and fixed before y. Then x and y are the values of
-// one entry's polynomials, not mixtures. Constraints: 19.
+// If bit[0] is 0, then bits 1 to 3 are the index of the entry. If bit[0] is 1, their complements
+// are the index, and the entry is negated.
+//
+// - table: the coordinates of the 8 entries, as words at the challenge y.
+// - bit: the caller must ensure that each is 0 or 1, and that the transcript absorbs the bits
+//   before y is drawn. Then the outputs are the values of a single entry's polynomials, and not a
+//   mixture of several entries.
+//
+// Constraints: 19.
 template Select8() {
     signal input table[8][2];
     signal input bit[4];
@@ -65,9 +110,16 @@ template Select8() {
     y <== chosen[1] * (1 - 2 * bit[0]);
 }
 
-// acc' = 2 acc + Q as (acc + Q) + acc.
+// Evaluates the relations which state that the new accumulator is 2 acc + Q, computed as
+// (acc + Q) + acc. The following inputs are words at y:
 //
-// word: slope and x of acc + Q, slope, x and y of acc'. The second slope is -l - 2 y / (x3 - x). Constraints: 10.
+// - acc, q: the coordinates (x1, y1) of the accumulator, and those of Q.
+// - word: the slope l of the first addition, the x-coordinate x3 of acc + Q, the slope of the
+//   second addition, and the two coordinates of the result.
+//
+// The second slope is -l - 2 y1 / (x3 - x1), so the y-coordinate of acc + Q is not needed.
+//
+// Constraints: 10.
 template DoubleAdd() {
     signal input acc[2];
     signal input q[2];
@@ -87,7 +139,13 @@ template DoubleAdd() {
     weighted[4] <== nu[4] * (product[4] - acc[1] - word[4]);
 }
 
-// acc' = acc + Q. word: slope, x and y of acc'. Constraints: 6.
+// Evaluates the relations which state that the new accumulator is acc + Q. The following inputs are
+// words at y:
+//
+// - acc, q: the coordinates of the accumulator and of Q.
+// - word: the slope, and the two coordinates of the result.
+//
+// Constraints: 6.
 template Add() {
     signal input acc[2];
     signal input q[2];
@@ -103,7 +161,13 @@ template Add() {
     weighted[2] <== nu[2] * (product[2] - acc[1] - word[2]);
 }
 
-// A word of the key: bound by the key's digest alone. Constraints: 3.
+// Evaluates a word of the verifying key at y. `power` is y^2, y^4 and y^6.
+//
+// The limbs need no range checks, because the transcript absorbs them one by one into the key's
+// digest. The digest of a known key is computed from limbs of 64 bits, and it is infeasible to find
+// other limbs with the same digest.
+//
+// Constraints: 3.
 template KeyWord() {
     signal input limb[4];
     signal input power[3];
@@ -114,7 +178,7 @@ template KeyWord() {
     at <== limb[3] * power[2] + limb[0] + term[0] + term[1];
 }
 
-// What the sums weigh in all.
+// Returns the total weights of the relations of `CombSums`.
 function combWeights(columns) {
     var DOUBLE[4] = doubleAddWeights();
     var ADD[4] = addWeights();
@@ -126,7 +190,10 @@ function combWeights(columns) {
     return out;
 }
 
-// h as digits: bits lowest first, 0 or 1 each, and 128 of them an element for the transcript. Constraints: 8 columns + 1.
+// Checks that `bit` consists of bits, lowest first, whose digits encode a number D = h mod r.
+// Outputs the bits in `pack`, 128 to an element, for the transcript to absorb.
+//
+// Constraints: 8 * columns + 1.
 template CombDigits(columns) {
     var bits = 8 * columns;
     var packs = (bits + 127) \ 128;
@@ -146,12 +213,20 @@ template CombDigits(columns) {
     }
 }
 
-// The sums, at y: the last two words are V and U of vk_x.
+// Evaluates the relations for all additions of the comb. It also converts their result
+// vk_x = (x1, y1) to (U, V) = (-x1 / y1, 1 / y1), the form that the pairing uses.
 //
-// columns: 32 for every h; fewer take only |D| < 2^(8 columns), for tests. bit: of CombDigits, and fixed before y.
-// key: 32 words of tables, by table, place, x and y, then the last point's x and y. word: 8 a column, 3, V and U.
-// power: y^2, y^4, y^6. nu: all 36. first: the place of the first relation. Constraints: per column 38 to choose and 16 for
-// the sums, 10.
+// - columns: 32 suffices for every h. Tests use fewer, which allows only |D| < 2^(8 * columns).
+// - bit: the bits that `CombDigits` has checked. The transcript must absorb them before y is drawn.
+// - key: words at y. The first 32 are the tables, ordered by table, entry and coordinate. The other
+//   two are the coordinates of the last point.
+// - word: words at y. Each column has 5 for `DoubleAdd` and 3 for `Add`. Then come 3 for adding the
+//   last point, and finally V and U, in this order.
+// - power: y^2, y^4 and y^6, with which constant words are evaluated at y.
+// - nu: all 36 multipliers. Relation j of the whole circuit uses nu[j mod 36].
+// - first: the index, in the whole circuit, of this template's first relation.
+//
+// Constraints: per column, 38 for the selections and 16 for the additions. The end needs 10 more.
 template CombSums(columns, first) {
     var words = 8 * columns + 5;
     signal input bit[8 * columns];
@@ -192,7 +267,7 @@ template CombSums(columns, first) {
                 weighted[8 * i + j] <== doubleAdd[i].weighted[j];
             }
         }
-        // The sum within a column, and after the columns the last one.
+        // Add the column's entry of table 1 or, after all columns, the last point.
         var at = i < columns ? 8 * i + 5 : 8 * columns;
         add[i] = Add();
         add[i].q[0] <== i < columns ? select[i < columns ? i : 0][1].x : key[32];
@@ -208,7 +283,7 @@ template CombSums(columns, first) {
             weighted[at + j] <== add[i].weighted[j];
         }
     }
-    // V y = 1, U + V x = 0.
+    // Convert the result (x1, y1) to (U, V), with the relations V y1 = 1 and U + V x1 = 0.
     var end = 8 * columns + 1;
     signal last[2];
     last[0] <== word[end + 2] * word[end + 1];
@@ -220,10 +295,17 @@ template CombSums(columns, first) {
     weighted[end + 3] <== lastWeighted[1];
 }
 
-// (U, V) = (-x / y, 1 / y) of vk_x = IC0 + h IC1 for the key with this digest; the last two words are V and U.
+// Checks that the last two words are V and U of vk_x = IC0 + h IC1. Tests use this circuit to run
+// `CombSums` on its own.
 //
-// columns, bit, key, word: as CombSums has them. h: the public input. y, k, c: as Closing has them. keyDigest: of the
-// key's limbs, first in the transcript. Constraints: 258 a word; those of the sums; the transcript's; 102 for the key's words.
+// - h: the public input of the Groth16 proof.
+// - columns, bit, key, word: as in `CombSums`, except that words are given as limbs.
+// - k, c: the quotient and the carries of the equation in `Closing`, supplied by the prover.
+// - y: the challenge. `Closing` checks it against the transcript.
+// - keyDigest: the hash of the key's limbs, which the transcript absorbs first.
+//
+// Constraints: 258 per word and 102 for the key's words, plus those of `CombSums` and the
+// transcript.
 template Comb(columns) {
     var bits = 8 * columns;
     var words = 8 * columns + 5;

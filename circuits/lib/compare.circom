@@ -2,15 +2,20 @@ pragma circom 2.1.6;
 
 include "bits.circom";
 
-// Comparisons. Ranges are the caller's duty where a header says so: a comparison of numbers that may wrap means
-// nothing.
+// General templates for equality tests, comparisons and selection.
+//
+// Field elements wrap around at the modulus p, so their order is meaningful only within a known
+// range. The comparisons do not check the ranges of their inputs. Each states what its caller must
+// ensure.
+//
+// O1 is the compiler's optimisation level that this project uses.
 
-// out = 1 if in = 0, otherwise 0.
+// Outputs 1 if in = 0, and otherwise 0. `in` can be any field element.
 //
-// in: any field element. Constraints: 2.
+// Soundness: if `in` is not 0, then in * out = 0 forces out = 0. If `in` is 0, the other constraint
+// forces out = 1. `inverse` is then unconstrained, which is harmless because nothing else reads it.
 //
-// Why: in * out = 0 makes out 0 where in is not; where in = 0 the other constraint says out = 1.
-// Not pinned: inverse where in = 0. Nothing else reads it.
+// Constraints: 2.
 template IsZero() {
     signal input in;
     signal output out;
@@ -20,9 +25,9 @@ template IsZero() {
     in * out === 0;
 }
 
-// out = 1 if a = b, otherwise 0.
+// Outputs 1 if a = b, and otherwise 0. a and b can be any field elements.
 //
-// a, b: any field elements. Constraints: 2 as a part, and 1 more for the difference at O1.
+// Constraints: 2 for `IsZero`, and at O1 one more for the difference.
 template IsEqual() {
     signal input a;
     signal input b;
@@ -32,9 +37,11 @@ template IsEqual() {
     out <== zero.out;
 }
 
-// in != 0.
+// Checks that in != 0. `in` can be any field element.
 //
-// in: any field element. Constraints: 1. Why: 0 has no inverse, and any other number has one.
+// Soundness: every element except 0 has an inverse.
+//
+// Constraints: 1.
 template NotZero() {
     signal input in;
     signal inverse;
@@ -42,20 +49,26 @@ template NotZero() {
     in * inverse === 1;
 }
 
-// out = 1 if a < b, otherwise 0.
+// Outputs 1 if a < b, and otherwise 0.
 //
-// a, b: below 2^n, the caller's duty. n: 1 to 252. Constraints: n + 1.
+// - n: 1 to 252.
+// - a, b: the caller must ensure that both are below 2^n.
 //
-// Why: out is 0 or 1, and a - b + 2^n out has n bits. a - b is in (-2^n, 2^n): negative, it needs 2^n to have bits at
-// all; otherwise 2^n would be one bit too many. n <= 252 keeps a - b mod p apart from numbers of n bits.
+// Soundness: the constraints require that `out` is 0 or 1, and that a - b + 2^n out fits in n bits.
+// The difference a - b lies strictly between -2^n and 2^n. If it is negative, it fits only once 2^n
+// is added, so out = 1. Otherwise adding 2^n makes it too large, so out = 0. Since n <= 252, a
+// negative difference cannot wrap around to a number of n bits.
+//
+// Constraints: n + 1.
 template LessThan(n) {
     signal input a;
     signal input b;
     signal output out;
     assert(1 <= n && n <= 252);
-    // 2^n + a - b is a number of n + 1 bits, whose top bit says a >= b.
+    // 2^n + a - b fits in n + 1 bits, and the top bit is set iff a >= b.
     out <-- 1 - (((2**n + a - b) >> n) & 1);
     out * (out - 1) === 0;
+    // Check that `number` fits in n bits. Its lowest bit is what remains in `rest`.
     signal bit[n - 1];
     var number = a - b + 2**n * out;
     var rest = number;
@@ -67,11 +80,15 @@ template LessThan(n) {
     rest * (rest - 1) === 0;
 }
 
-// a <= b.
+// Checks that a <= b.
 //
-// a, b: below 2^n, the caller's duty. n: 1 to 252. Constraints: n, and 1 more for the difference at O1.
+// - n: 1 to 252.
+// - a, b: the caller must ensure that both are below 2^n.
 //
-// Why: b - a in [0, 2^n). A negative difference is at least p - 2^n, which has more than n bits.
+// Soundness: b - a must fit in n bits. A negative difference wraps around to at least p - 2^n,
+// which has more than n bits.
+//
+// Constraints: n, and at O1 one more for the difference.
 template AssertAtMost(n) {
     signal input a;
     signal input b;
@@ -80,7 +97,8 @@ template AssertAtMost(n) {
     range.in <== b - a;
 }
 
-// a < b. As AssertAtMost, for b - a - 1.
+// Checks that a < b. It works like `AssertAtMost` and has the same preconditions, but checks the
+// range of b - a - 1.
 template AssertLess(n) {
     signal input a;
     signal input b;
@@ -89,13 +107,16 @@ template AssertLess(n) {
     range.in <== b - a - 1;
 }
 
-// least is the least of count numbers.
+// Checks that `least` is the minimum of the numbers in `in`. To check a maximum, negate all inputs.
 //
-// count: at least 1. n: 1 to 252. in - least: within 2^252 of 0, the caller's duty. Constraints: count (n + 2)
-// at O1.
+// - count: at least 1.
+// - n: the number of bits in which each difference in[i] - least must fit, 1 to 252.
+// - in, least: the caller must ensure that each difference is within 2^252 of 0.
 //
-// Why: no difference is negative, and their product is 0, so one of them is. For the greatest, all with their signs
-// turned.
+// Soundness: the range checks show that no difference is negative. The product of the differences
+// is 0, so one of the numbers equals `least`.
+//
+// Constraints: count * (n + 2) at O1.
 template AssertLeast(count, n) {
     signal input in[count];
     signal input least;
@@ -110,9 +131,9 @@ template AssertLeast(count, n) {
     product[count - 1] === 0;
 }
 
-// out = on if bit = 1, off if bit = 0.
+// Outputs `on` if bit = 1, and `off` if bit = 0. The caller must ensure that `bit` is 0 or 1.
 //
-// bit: 0 or 1, the caller's duty. Constraints: 1.
+// Constraints: 1.
 template Choose() {
     signal input bit;
     signal input on;

@@ -2,9 +2,15 @@ pragma circom 2.1.6;
 
 include "bits.circom";
 
-// Money between triangles: no child has received more of a sibling than that one sent, and nothing comes or goes.
+// Checks that transfers between shards neither create nor destroy money. `Step` and `Join` use
+// these templates.
+//
+// A triangle has three *children*, which are shards or smaller triangles, so each child has two
+// *siblings*. No child is allowed to have received more from a sibling than that sibling has sent
+// to it. Money that has been sent but not yet received is *in flight*.
 
-// The least b with 3^k <= 2^b: as many bits more has a sum of 3^k numbers.
+// Returns the smallest b with 3^k <= 2^b. A sum over 3^k shards needs up to b more bits than its
+// terms.
 function bitsOfShards(k) {
     var b = 0;
     while (2**b < 3**k) {
@@ -13,18 +19,26 @@ function bitsOfShards(k) {
     return b;
 }
 
-// The three children of a node: for each ordered pair, received <= sent. inFlight: what has been sent and not received.
+// Checks that received <= sent for each ordered pair of a triangle's children, and outputs the
+// total in flight between them.
 //
-// width: 1 to 252. sent, received: per child, with its first and its second sibling in the order of their words, since
-// genesis; below 2^width, the caller's duty. Constraints: 6 width + 7 at O1.
+// - width: 1 to 252.
+// - sent, received: the totals since genesis, indexed by child and then by sibling. The caller must
+//   ensure that they are below 2^width.
 //
-// | child | siblings | its entry with them |
+// Each child lists its two siblings in ascending order. `back` is the child's own index in a
+// sibling's list:
+//
+// | child | its siblings | `back` for each sibling |
 // | --- | --- | --- |
 // | 0 | 1, 2 | 0, 0 |
 // | 1 | 0, 2 | 0, 1 |
 // | 2 | 0, 1 | 1, 1 |
 //
-// Why: a difference of two numbers below 2^width that has width bits is not negative.
+// Soundness: a negative difference of two numbers below 2^width would wrap around to a field
+// element of more than `width` bits, and fail its range check.
+//
+// Constraints: 6 width + 7 at optimisation level O1.
 template Triangle(width) {
     signal input sent[3][2];
     signal input received[3][2];
@@ -43,14 +57,22 @@ template Triangle(width) {
     inFlight <== sum;
 }
 
-// In every triangle received <= sent for each ordered pair of children, and all supplies with all that is in flight are
-// total.
+// Applies `Triangle` to every triangle in a hierarchy of 3^height shards. Also checks that the
+// money in the shards and all money in flight add up to `total`.
 //
-// height: 0 to 9. supply: below 2^64. sent, received: per shard, ancestor level (level 1 first) and sibling; below
-// 2^128. The caller's duties. total: any field element. Constraints: 776, 3,125, 10,184 for height 1 to 3.
+// - height: 0 to 9.
+// - supply: the money in each shard. The caller must ensure that it is below 2^64.
+// - sent, received: indexed by shard, level and sibling. The first level is that of the top
+//   triangle's children. The siblings are those of the child that contains the shard at that level.
+//   The caller must ensure that the amounts are below 2^128.
+// - total: any field element.
 //
-// Why: sums of 3^k numbers of 128 bits have the width that Triangle asks for. In flight is then at least 0 and at most
-// 2 height 3^height 2^128, so the last constraint is one of integers.
+// Soundness: a child of 3^k shards sums 3^k numbers of 128 bits, so its totals fit in the width
+// that is passed to `Triangle`. The money in flight is then between 0 and
+// 2 * height * 3^height * 2^128. So the final sum cannot wrap around, and the last constraint holds
+// over the integers.
+//
+// Constraints: 776, 3,125 and 10,184 for heights 1, 2 and 3.
 template Conservation(height) {
     var SHARDS = 3**height;
     signal input supply[SHARDS];

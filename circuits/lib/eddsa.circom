@@ -3,16 +3,31 @@ pragma circom 2.1.6;
 include "babyjub.circom";
 include "poseidon.circom";
 
-// For enabled != 0: (r, s) is a valid EdDSA-Poseidon signature of message under the key a, just as smt-types'
-// `JubPublicKey::verify` decides for a key and an R in canonical packed form: a is a point of the curve with 8 A != 0,
-// s < l, and s B8 = R + Poseidon(R, A, message) 8 A. For enabled = 0: a and s are as before, and R is free.
+// Verification of EdDSA signatures on the BabyJubJub curve, with Poseidon as the hash. `Quorum`
+// (quorum.circom) uses it for the replicas' signatures on snapshot headers.
 //
-// All inputs: any field elements. enabled: 0 or 1, or any number. Constraints: 2,835 at O1 (2,832 at O2).
+// The curve's group has order 8 l for a prime l, and the point B8 generates the subgroup of order
+// l. O1 and O2 are the compiler's optimisation levels.
+
+// Checks that (R, s) is a valid signature of `message` under the public key A:
 //
-// Why. R' = s B8 - e 8 A is computed, e being the number below p that Poseidon gives, and compared with r by its
-// coordinates. So an R that is accepted is on the curve, and neither it nor s has a second form. With P = 4 A, of order
-// l or 2 l, e 8 A = (2 e + 1) P - P: two complete additions give R' = (s B8 + P) - (2 e + 1) P.
-// The one difference from the native check: 60 challenges that MinusKeyTimesOdd refuses.
+// 1. A is on the curve, and 8 A is not the identity.
+// 2. s < l.
+// 3. s B8 = R + 8 e A, where the challenge e is Poseidon(R, A, message), read as an integer below
+//    the field's modulus.
+//
+// A is (ax, ay) and R is (rx, ry). All inputs can be any field elements. If `enabled` is 0, check 3
+// is skipped and R is arbitrary, but checks 1 and 2 still apply. Any other value enables all three.
+//
+// The node's `JubPublicKey::verify` gives the same verdict for a key and an R in canonical
+// compressed form. The only exceptions are 60 values of e that `MinusKeyTimesOdd` rejects.
+//
+// Soundness: the circuit computes R' = s B8 - 8 e A, and compares both coordinates with R. So an
+// accepted R is on the curve, and neither R nor s has a second encoding. To compute R', let
+// P = 4 A, which has order l or 2 l. Then 8 e A = (2 e + 1) P - P, so
+// R' = (s B8 + P) - (2 e + 1) P. Both additions use a formula that is valid for all points.
+//
+// Constraints: 2,835 at O1, 2,832 at O2.
 template EdDSAPoseidon() {
     signal input enabled;
     signal input ax;

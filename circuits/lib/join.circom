@@ -5,9 +5,19 @@ include "compare.circom";
 include "conservation.circom";
 include "proof.circom";
 
-// The inner nodes of the tree of proofs: a triangle of any height, proven from the proofs of its three children.
+// The circuit `Join`, which combines the proofs of three triangles, the *children*, into a proof of
+// their parent triangle. A network's proofs form a tree, with `Step`s as leaves and `Join`s as
+// inner nodes at any height.
+//
+// *Flows* are the totals of money sent and received since genesis. At each level of the hierarchy,
+// a shard or the triangle around it has two siblings, and flows are counted for each sibling. A
+// claim has flows for the six levels above its triangle.
 
-// Join without its verifiers: claim holds if each claim in `child` has a proof under childKey. Inputs: as in Join.
+// Does all the work of `Join` except verifying the children's proofs. The inputs are as in `Join`.
+//
+// `claim` is the hash of the parent's claim, and `child` has the hashes of the children's claims.
+// The parent's claim holds if each child's claim has a proof under the verifying key whose hash is
+// `childKey`.
 template JoinBody() {
     signal input keys[2];
     signal input ofSteps;
@@ -44,7 +54,8 @@ template JoinBody() {
         childClaim[i].root <== root[i];
         childClaim[i].sums <== childSums[i].hash;
         child[i] <== childClaim[i].hash;
-        // The nearest level is settled here, and the others move down by one.
+        // The flows of level 0 are between the three children, so `triangle` checks them. The
+        // others are summed for the parent, whose level l - 1 is the children's level l.
         for (var t = 0; t < 2; t++) {
             triangle.sent[i][t] <== flow[i][0][t][0];
             triangle.received[i][t] <== flow[i][0][t][1];
@@ -76,17 +87,34 @@ template JoinBody() {
     claim <== parent.hash;
 }
 
-// Three triangles have balanced proofs, none has received more from another than that one has sent, and the claim is
-// that of the triangle above them.
+// Proves that three children have proofs of balanced claims, and that no child has received more
+// from a sibling than that sibling has sent to it. Outputs the hash of the parent's claim.
 //
-// keys: the hashes of the verifying keys of Step and Join. ofSteps: 1 if the three proofs are Steps, 0 if they are Joins.
-// oldest: the least of time. origin, root, money, time, epochs, flow: the children's claims, as in Claim and Sums. hint:
-// as in Proof. Any field elements. The reader must compare keys, origin and money with those of genesis, and demand
-// flows of 0. Constraints: 1,877,842.
+// The inputs can be any field elements:
 //
-// Why: the children's numbers need no ranges here, because their proofs have computed them from numbers with ranges. A
-// flow is shifted out after six Joins, so it is a sum over at most 3^8 shards. Nothing here compares places or heights.
-// The origin does: it is a tree's root, so it has only one list of children, and a header is never a node.
+// - keys: the hashes of the verifying keys of `Step` and `Join`.
+// - ofSteps: 1 if the three proofs are `Step`s, or 0 if they are `Join`s.
+// - oldest: the minimum of `time`.
+// - origin, root: the Merkle root over each child's headers, at genesis and now.
+// - money: the money in each child, including what is in flight between its shards.
+// - time, epochs: the time of each child's oldest header, and the sum of its headers' epochs.
+// - flow: flow[child][level][sibling] is [sent, received], with the nearest level first.
+// - hint: each child's proof, with the verifying key and the auxiliary values that `Proof` needs.
+//
+// The circuit knows nothing about a particular network. A client that verifies the proof of a whole
+// network must compare the claim's keys, origin and money with genesis, and require that all flows
+// are 0.
+//
+// Soundness: the children's numbers need no range checks here, because their proofs have computed
+// them from range-checked numbers. Each `Join` consumes one of the six levels. So a flow that is
+// checked here has passed through a `Step` of up to 3^3 shards and at most five `Join`s, and is a
+// sum over at most 3^8 shards.
+//
+// No constraint checks the children's positions or heights, because the client's check of the
+// origin covers both. A Merkle root has only one list of children, and a header's digest can never
+// pass for an inner node.
+//
+// Constraints: 1,877,842.
 template Join() {
     signal input keys[2];
     signal input ofSteps;

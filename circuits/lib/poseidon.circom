@@ -2,15 +2,27 @@ pragma circom 2.1.6;
 
 include "poseidon-constants.circom";
 
-// Poseidon over the scalar field of BN254: x^5, 8 full rounds, circomlib's parameters. The only constraints are those of the
-// S-boxes, 3 each (square, fourth power, fifth power); all linear layers are expressions. Every signal is assigned by
-// `<==`: there are no hints, and one output for every input.
-// Source: eprint 2019/458. Constants and the form of the partial rounds: consensus/vectors/circuit_constants.py.
-
-// Element 0 after the permutation of (0, in) for fixed = 1, of (0, head, in) for fixed = 2.
+// The Poseidon hash (eprint 2019/458), with which the circuits hash headers, claims, Merkle nodes
+// and notes. It works over the scalar field of BN254 with circomlib's parameters: the S-box is x^5,
+// and there are 8 full rounds.
 //
-// t: 2 to 13 elements of state. in: any field elements. head: a constant. Constraints: 3 (8 t + partial rounds - fixed):
-// S-boxes of the first round on known elements are constants.
+// Only the S-boxes cost constraints, 3 each: for the square, the fourth power and the fifth power.
+// The linear layers are expressions instead of signals, so they cost nothing. Every signal is
+// computed and constrained in one statement, so the input determines the output.
+//
+// consensus/vectors/circuit_constants.py generates the constants, and derives the form in which the
+// partial rounds are computed here.
+
+// Applies the Poseidon permutation to a state of t elements, and outputs element 0 of the result.
+//
+// - t: 2 to 13.
+// - fixed: the number of constants at the start of the state. The state is (0, in) if fixed = 1,
+//   and (0, head, in) if fixed = 2.
+// - head: a constant first input of the hash, such as a domain tag or a length.
+// - in: any field elements.
+//
+// Constraints: 3 (8 t + partial rounds - fixed). In the first round, the compiler itself evaluates
+// the S-boxes of the constant elements.
 template PoseidonState(t, fixed, head) {
     signal input in[t - fixed];
     signal output out;
@@ -18,6 +30,9 @@ template PoseidonState(t, fixed, head) {
     assert(fixed == 1 || fixed == 2);
     var n = t - 1;
     var PARTIAL = poseidonPartialRounds(t);
+    // Offsets into the constants `k`, which begin with the round constants. ENTER and EXIT locate
+    // the matrices into and out of the partial rounds' basis, FEEDBACK and TAPS the coefficients of
+    // those rounds' recurrence, and FULL the matrix of a full round.
     var ENTER = 8 * t + PARTIAL;
     var FEEDBACK = ENTER + t * t;
     var TAPS = FEEDBACK + n;
@@ -42,7 +57,8 @@ template PoseidonState(t, fixed, head) {
     }
     for (var round = 0; round < 8; round++) {
         if (round == 4) {
-            // Between the halves: the partial rounds as a recurrence, in the basis in which it has few constants.
+            // The partial rounds come after the first four full rounds. They are computed as a
+            // linear recurrence, in a basis that needs few constants.
             for (var step = 0; step < PARTIAL; step++) {
                 var x = s[0] + k[8 * t + step];
                 square[at] <== x * x;
@@ -92,7 +108,8 @@ template PoseidonState(t, fixed, head) {
             }
         }
     }
-    // The last fifth power and the sum that is the result share one constraint.
+    // Finish the last round, for element 0 only. The last fifth power and the final sum share one
+    // constraint.
     var sum = 0;
     for (var i = 1; i < t; i++) {
         square[at] <== s[i] * s[i];
@@ -106,9 +123,10 @@ template PoseidonState(t, fixed, head) {
     out <== k[FULL] * fourth[at] * s[0] + sum;
 }
 
-// Poseidon of n elements; smt-types' `poseidon`, circomlib's `Poseidon(n)`.
+// Hashes n field elements, for n from 1 to 12. The result equals that of the node's `poseidon` and
+// of circomlib's `Poseidon(n)`.
 //
-// n: 1 to 12. in: any field elements. Constraints: 213, 240, 261, 297, 321, 354, 381, 405, 417, 459, 465, 504 for n = 1 to 12.
+// Constraints, for n = 1 to 12: 213, 240, 261, 297, 321, 354, 381, 405, 417, 459, 465, 504.
 template Poseidon(n) {
     signal input in[n];
     signal output out;
@@ -117,9 +135,10 @@ template Poseidon(n) {
     out <== state.out;
 }
 
-// Poseidon of a list; smt-types' `poseidon_many`: h = n, then h = Poseidon(h, the next up to 11 elements).
+// Hashes a list of n >= 1 field elements, like the node's `poseidon_many`. It starts with h = n,
+// and computes h = Poseidon(h, block) for each block of up to 11 elements.
 //
-// n: at least 1. in: any field elements. Constraints: those of the hashes, 3 less for the first, whose head is a constant.
+// Constraints: those of the individual hashes, minus 3 because the first h is a constant.
 template PoseidonMany(n) {
     signal input in[n];
     signal output out;

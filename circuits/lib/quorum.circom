@@ -2,9 +2,17 @@ pragma circom 2.1.6;
 
 include "eddsa.circom";
 
-// A committee as one element; smt-types' `Committee::element`: Poseidon of its digest in two halves and of all keys.
+// Checks that a quorum of a committee has signed a message. `Slot` (slot.circom) uses these
+// templates to verify a shard's snapshot header. Keys are points of the BabyJubJub curve.
+
+// Computes the field element by which headers identify a committee, like the node's
+// `Committee::element`. It is the Poseidon hash of the inputs, which can be any field elements.
 //
-// n: 1 to 27. list: the halves. key: x and y of each replica. Any field elements. Constraints: those of PoseidonMany(2 + 2 n).
+// - n: the number of replicas, 1 to 27.
+// - list: the two halves of the committee's digest.
+// - key: x and y of each replica's public key.
+//
+// Constraints: those of PoseidonMany(2 + 2 n).
 template Committee(n) {
     signal input list[2];
     signal input key[n][2];
@@ -19,14 +27,22 @@ template Committee(n) {
     element <== hash.out;
 }
 
-// For enabled != 0: q different places of the list of keys hold keys under which message has a valid signature.
+// Checks that q different replicas out of n have signed `message`, unless `enabled` is 0.
 //
-// n, q: 1 <= q <= n <= 27. key: x and y of each replica. pick[j][i]: 1 if signature j is replica i's, otherwise 0. r,
-// s: the signatures. Any field elements; for enabled = 0 the picked keys must be keys and s below l. Constraints: 2,835 q + 3
-// q n + 3 q + n at O1: 5,697 for 2 of 3.
+// - n, q: 1 <= q <= n <= 27.
+// - key: x and y of each replica's public key.
+// - pick: pick[j][i] is 1 if signature j is by replica i, and otherwise 0.
+// - r, s: the point and the scalar of each EdDSA signature.
 //
-// Why: each row of pick is bits that add up to 1, so it names one replica; each column adds up to 0 or 1, so no replica
-// is named twice. Sums of at most 27 bits do not wrap. Places differ; that the keys do too is the committee's duty.
+// The inputs can be any field elements. Even if `enabled` is 0, the picked keys must be valid
+// public keys, and each s must be below the order of the curve's prime subgroup.
+//
+// Soundness: each row of `pick` consists of bits that add up to 1, so it selects one replica. Each
+// column adds up to 0 or 1, so no replica is selected twice. Sums of at most 27 bits cannot wrap
+// around. This shows only that the signers' indices differ, so a committee must not list a key
+// twice.
+//
+// Constraints: 2,835 q + 3 q n + 3 q + n at optimisation level O1. That is 5,697 for 2 of 3.
 template Quorum(n, q) {
     signal input enabled;
     signal input message;

@@ -3,20 +3,31 @@ pragma circom 2.1.6;
 include "bits.circom";
 include "quorum.circom";
 
-// One shard's place in a Step.
+// The part of the circuit `Step` that advances one shard from an old snapshot header to a new one.
+// `Step` has one such *slot* for each shard. These slots are unrelated to those of payments.
+//
+// A header states the shard's *supply*, which is the money in the shard, and its flows. *Flows* are
+// the totals of money sent and received since genesis. At each level of the hierarchy, a shard or
+// the triangle around it has two siblings, and flows are counted for each sibling.
 
-// The number of levels for which a header has flows. Those above the network's height are 0.
+// Returns the number of levels for which a header has flows. At levels above the network's height,
+// the flows are 0.
 function headerLevels() {
     return 9;
 }
 
-// The Poseidon digest of a header, with the tag "smt header"; smt-types' `Header::poseidon`.
+// Computes a header's Poseidon digest under the domain tag "smt header", like the node's
+// `SnapshotHeader::poseidon`. The inputs can be any field elements.
 //
-// address: network, level and index in one number. field: epoch, time, supply, committee, next committee, both halves
-// of the whole header's BLAKE3 digest, and the hash of its flows. Any field elements. Constraints: 456.
+// - address: the network, and the shard's level and index, packed into one number.
+// - field: the epoch, the time, the supply, the committee's hash, the next committee's hash, the
+//   two halves of the whole header's BLAKE3 digest, and the hash of the flows.
 //
-// The width is the same at every height and differs from that of a tree node. Otherwise a committee could sign a
-// header that is also a node, with headers of its own choice below it.
+// The digests are the leaves of a Merkle tree. This hash has ten inputs in a network of any height,
+// whereas an inner node has three. If the two counts were equal, a committee could sign a header
+// that is also an inner node, with headers of its own choice below it.
+//
+// Constraints: 456.
 template HeaderDigest() {
     signal input address;
     signal input field[8];
@@ -30,17 +41,30 @@ template HeaderDigest() {
     digest <== hash.out;
 }
 
-// A shard's new header is the old one (fresh = 0), or has a higher epoch and is signed by q replicas of the committee
-// that the old one names as the next (fresh = 1). Its epoch, time and supply have 64 bits, and its flows 128.
+// Checks that a shard's new header is a valid successor of its old header:
 //
-// n, q, list, key, pick, r, s: as in Committee and Quorum; for fresh = 0 the keys may be those of any committee. old:
-// the fields of HeaderDigest. new: the same without the last. flow: of the new header, per level, the nearest first,
-// and per sibling: sent, received. digest: of the old and the new header. Any field elements, but the caller must
-// ensure that the old epoch has 64 bits. Constraints: 13,698 for Slot(3, 2).
+// - If `fresh` is 0, the two headers are the same.
+// - If `fresh` is 1, the new header has a higher epoch, and is signed by q of the n replicas of the
+//   committee that the old header names as the next.
 //
-// Why: headers with one digest have the same fields. Both digests have the same address, so a header cannot move to
-// another shard. Nobody knows keys whose committee is 0, so a header whose next committee is 0 stays for ever. Such
-// headers fill the unused slots of a small network.
+// Also checks that the new epoch, time and supply fit in 64 bits, and each flow in 128 bits. The
+// caller must ensure that the old epoch fits in 64 bits. All other inputs can be any field
+// elements.
+//
+// - address, old: the inputs of `HeaderDigest` for the old header.
+// - new: the new header's fields, except the hash of the flows, which is computed here.
+// - flow: the new header's flows. flow[level][sibling] is [sent, received], nearest level first.
+// - list, key: the two halves of the signing committee's digest, and its replicas' public keys. If
+//   `fresh` is 0, any committee will do.
+// - pick, r, s: the signatures (r, s). pick[j][i] is 1 if signature j is by replica i.
+// - digest: outputs the digests of the old and the new header.
+//
+// Soundness: headers with the same digest have the same fields. Both digests use the same address,
+// so a header cannot move to another shard. Nobody knows a committee whose hash is 0, so a header
+// that names 0 as the next committee can never be replaced. Such headers fill the unused slots of a
+// small network.
+//
+// Constraints: 13,698 for Slot(3, 2).
 template Slot(n, q) {
     var FLOWS = 4 * headerLevels();
     signal input fresh;

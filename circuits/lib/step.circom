@@ -7,16 +7,36 @@ include "proof.circom";
 include "slot.circom";
 include "ternary.circom";
 
-// The leaves of the tree of proofs: a triangle of 3^span shards, proven from their headers.
+// The circuit `Step`, which proves a triangle of 3^span shards from their snapshot headers. It
+// advances each shard from an old header to a new one, and verifies the previous `Step`, which
+// vouches for the old headers. `Step`s are the leaves of the tree of proofs that `Join` builds.
+//
+// A header states the shard's *supply*, which is the money in the shard, and its flows. *Flows* are
+// the totals of money sent and received since genesis. At each level of the hierarchy, a shard or
+// the triangle around it has two siblings, and flows are counted for each sibling. A header has
+// flows for nine levels, nearest first. The first `span` levels are inside the triangle, and the
+// claim passes the next six on to `Join`.
+//
+// A claim's *sums* are its numeric fields: `balanced`, `money`, `oldest`, the sum of the epochs,
+// and the flows.
 
-// The hash of Sums for the headers of 3^span shards. For balanced = 1, no part of the triangle has received more from
-// another than that one has sent. For balanced = 0, what was received inside the triangle counts as 0.
+// Checks a claim's sums against the headers of 3^span shards, and outputs the hash of the sums.
 //
-// span: 1 to 3. balanced, money, oldest: as in Sums; any field elements. epoch, time, supply, flow: with the widths that
-// Slot checks, the caller's duty.
+// - span: 1 to 3.
+// - balanced: if 1, checks that no part of the triangle has received more from another part than
+//   that part has sent. If 0, all amounts received from inside the triangle count as 0, so this
+//   check always passes.
+// - money: must equal the supplies plus the money in flight inside the triangle.
+// - oldest: must equal the minimum of `time`.
+// - epoch, time, supply: the fields of each header.
+// - flow: flow[shard][level][sibling] is [sent, received].
 //
-// Why: sums of 27 such numbers do not wrap. With span < 3 a header has more levels than a claim can pass on. No Join
-// would check those flows, so they must be 0; none is negative, so it suffices that their sum is.
+// The caller must ensure, as `Slot` does, that epochs, times and supplies fit in 64 bits, and flows
+// in 128 bits. The other inputs can be any field elements.
+//
+// Soundness: sums of 27 such numbers cannot wrap around. If span < 3, a header has more levels than
+// the claim can pass on. No `Join` would check the flows of those levels, so they must be 0. No
+// flow is negative, so it suffices that their sum, `beyond`, is 0.
 template StepSums(span) {
     var SHARDS = 3**span;
     signal input balanced;
@@ -40,6 +60,7 @@ template StepSums(span) {
         epochs += epoch[i];
         for (var t = 0; t < 2; t++) {
             for (var l = 0; l < span; l++) {
+                // `Conservation` orders the levels from the top down.
                 conservation.sent[i][span - 1 - l][t] <== flow[i][l][t][0];
                 conservation.received[i][span - 1 - l][t] <== balanced * flow[i][l][t][1];
             }
@@ -68,7 +89,10 @@ template StepSums(span) {
     hash <== sums.hash;
 }
 
-// Step without its verifier: claim holds if first is 1, or if the claim `previous` holds. Inputs: as in Step.
+// Does all the work of `Step` except verifying the previous proof. The inputs are as in `Step`.
+//
+// `claim` is the hash of the claim about the new headers, and `previous` is the hash of the claim
+// about the old headers. The new claim holds if `first` is 1, or if the previous claim holds.
 template StepBody(span, n, q) {
     var SHARDS = 3**span;
     signal input keys[2];
@@ -136,18 +160,37 @@ template StepBody(span, n, q) {
     claim <== newClaim.hash;
 }
 
-// Every header under the claim's root is the one under origin, or is signed by a committee that descends from it, and
-// the claim's sums are those of these headers.
+// Proves that each new header is either its shard's genesis header, or is signed by a committee
+// that descends from the genesis committee. Outputs the hash of a claim with the Merkle root and
+// the sums of the new headers.
 //
-// span: 1 to 3. n, q: the size of a committee and of its quorum. keys: the hashes of the verifying keys of Step and Join.
-// first: 1 if the old headers are those of genesis, 0 if hint has a proof about them. oldSums: the sums in that proof's
-// claim. balanced, money, oldest: as in Sums. The inputs per shard: as in Slot. hint: as in Proof. Any field elements.
-// The reader must compare keys, origin and money with those of genesis, and demand balanced = 1 and flows of 0.
-// Constraints: 1,014,114 for Step(3, 3, 2), 888,697 for Step(2, 9, 7).
+// The input signals can be any field elements:
 //
-// Why: by induction. The old headers are those under origin, or the new ones of a Step with the same keys and origin.
-// So their epochs have 64 bits, as Slot demands. The sums depend on the new headers alone, so the predecessor need not
-// be balanced. That lets a prover pass a committee's last header, whatever the other shards had sent by then.
+// - span: 1 to 3.
+// - n, q: the sizes of a committee and of its quorum.
+// - keys: the hashes of the verifying keys of `Step` and `Join`.
+// - origin: the Merkle root over the genesis headers.
+// - first: 1 if the old headers are the genesis headers, or 0 if a previous `Step` proves them.
+// - oldSums: the hash of the sums in the previous `Step`'s claim.
+// - balanced, money, oldest: as in `StepSums`.
+// - fresh: for each shard, 1 if its header changes, and otherwise 0.
+// - address, old, new, flow: each shard's old and new header, as in `Slot` (slot.circom).
+// - list, key, pick, r, s: each shard's committee and signatures, as in `Slot`.
+// - hint: the previous proof, with the verifying key and the auxiliary values that `Proof` needs.
+//
+// The circuit knows nothing about a particular network. A client that verifies the proof of a whole
+// network must compare the claim's keys, origin and money with genesis, and require that
+// balanced = 1 and that all flows are 0.
+//
+// Soundness, by induction: the old headers are either those under `origin`, or the new headers of a
+// `Step` with the same keys and origin. So their epochs fit in 64 bits, as `Slot` requires.
+//
+// The sums depend only on the new headers, so the previous claim need not be balanced. This matters
+// because a prover cannot skip a committee's last header, which names the next committee. If that
+// header counts money that the other shards' headers have not sent yet, the prover gets past it
+// with an unbalanced `Step`.
+//
+// Constraints: 1,014,114 for Step(3, 3, 2), and 888,697 for Step(2, 9, 7).
 template Step(span, n, q) {
     var SHARDS = 3**span;
     signal input keys[2];

@@ -2,18 +2,24 @@ pragma circom 2.1.6;
 
 include "poseidon.circom";
 
-// The ternary tree above the shards; smt-types' `hierarchy`.
+// Ternary Merkle trees, in which each node is the Poseidon hash of its three children. `Step` uses
+// such a tree over the shards' headers, as smt-types' module `hierarchy` does. The shielded pool
+// uses one over its notes.
 
-// The root over 3^height leaves in shard order: a node is Poseidon of its three children, as `global_root` has it.
+// Computes the root over 3^height leaves, like smt-types' `global_root`.
 //
-// height: 0 to 9. leaf: any field elements. Constraints: 261 a node, (3^height - 1) / 2 nodes.
+// - height: 0 to 9.
+// - leaf: any field elements, in the order of the shards.
+//
+// Constraints: 261 for each of the (3^height - 1) / 2 nodes.
 template TernaryRoot(height) {
     signal input leaf[3**height];
     signal output root;
     assert(0 <= height && height <= 9);
     var nodes = (3**height - 1) \ 2;
     component node[nodes];
-    // Lowest constraint first; its children are leaves.
+    // Fill `node` row by row, starting with the parents of the leaves. The current row begins at
+    // index `at`, and the row of its children at `below`.
     var below = 0;
     var at = 0;
     for (var row = 1; row <= height; row++) {
@@ -34,11 +40,13 @@ template TernaryRoot(height) {
     }
 }
 
-// The root that leaf has at a place of the tree; smt-types' `GlobalPath::root`.
+// Computes the root from a leaf and its Merkle path, like smt-types' `GlobalPath::root`.
 //
-// trit: the place, leaf side first, as two bits each: (0, 0) for child 0, (1, 0) for child 1, (0, 1) for child 2. Any
-// field elements; others have no solution. sibling: per level, leaf side first, the two siblings in order. Constraints: 267 a
-// level at O1.
+// - trit: for each level from the leaf up, which child lies on the path. (0, 0) means child 0,
+//   (1, 0) child 1, and (0, 1) child 2. Any other pair of field elements is rejected.
+// - sibling: for each level from the leaf up, the other two children in order.
+//
+// Constraints: 267 per level at optimisation level O1.
 template TernaryPath(height) {
     signal input leaf;
     signal input trit[height][2];
@@ -54,8 +62,8 @@ template TernaryPath(height) {
         two * (two - 1) === 0;
         one * two === 0;
         var own = i == 0 ? leaf : node[i - 1].out;
-        // Child 0 is own or the first sibling, child 2 own or the second, and the three are the same numbers in any
-        // order.
+        // Child 0 is `own` or the first sibling, and child 2 is `own` or the second sibling. The
+        // three children have the same sum in any order, so child 1 follows by subtraction.
         first[i] <== own + (one + two) * (sibling[i][0] - own);
         third[i] <== sibling[i][1] + two * (own - sibling[i][1]);
         node[i] = Poseidon(3);

@@ -2,23 +2,37 @@ pragma circom 2.1.6;
 
 include "poseidon-17-constants.circom";
 
-// The transcript of the verifier: a sponge over Poseidon with 17 elements of state, circomlib's parameters (8 full and
-// 68 partial rounds). Element 0 is the capacity and is never given out; elements 1 to 16 are the rate. A transcript is
-// a list of sections; how many there are, how long each is and what is squeezed where is fixed by the circuit, so no
-// lengths are hashed. Every section starts at a block of its own: what is squeezed before it cannot depend on it, and
-// the state after it depends on all of it.
+// The Fiat-Shamir transcript of the circuit that verifies Groth16 proofs (verifier.circom). It
+// hashes the prover's inputs, and derives the random challenges from them.
 //
-// Between templates a state is handed on as the 17 S-box outputs of its last round, before the last linear layer: that
-// layer is an expression of who goes on, and costs no constraints. As Poseidon in poseidon.circom: no hints, one result.
+// The transcript is a sponge over Poseidon with circomlib's parameters: 8 full rounds, 68 partial
+// rounds, and a state of 17 elements. Element 0 is the capacity, which is never squeezed. Elements
+// 1 to 16 are the rate, so a *block* of input has 16 elements.
+//
+// Input is absorbed in *sections*, and challenges are squeezed between them. Each section starts a
+// new block. So earlier challenges cannot depend on a section, and later challenges depend on all
+// of it. No lengths are hashed, because the circuit fixes the number of sections, their lengths,
+// and what is squeezed after each.
+//
+// Templates pass the state on as the 17 S-box outputs of the last round, before its linear layer.
+// The receiving template applies that layer as an expression, which costs no constraints. Every
+// signal is computed and constrained in one statement, so the input determines the output.
 
-// Adds 16 elements to the rate and permutes. tag: as TranscriptSection has it. Constraints: 612, a few less for constants.
+// Absorbs one block: adds `in` to the rate, and applies the permutation. `tag` is as in
+// `TranscriptSection`.
 //
-// A template of its own, so that the compiler works out its long sums once and not for every block.
+// This is a separate template so that the compiler expands its long sums once, instead of once per
+// block.
+//
+// Constraints: 612, or a few less if some inputs are constants.
 template TranscriptBlock(tag) {
     signal input state[tag == 0 ? 17 : 0];
     signal input in[16];
     signal output out[17];
     var PARTIAL = 68;
+    // Offsets into the constants `k`, which begin with the round constants. ENTER and EXIT locate
+    // the matrices into and out of the partial rounds' basis, FEEDBACK and TAPS the coefficients of
+    // those rounds' recurrence, and FULL the matrix of a full round.
     var ENTER = 8 * 17 + PARTIAL;
     var FEEDBACK = ENTER + 17 * 17;
     var TAPS = FEEDBACK + 16;
@@ -44,7 +58,8 @@ template TranscriptBlock(tag) {
     }
     for (var round = 0; round < 8; round++) {
         if (round == 4) {
-            // The partial rounds as a recurrence, in the basis in which it has few constants.
+            // The partial rounds come after the first four full rounds. They are computed as a
+            // linear recurrence, in a basis that needs few constants.
             for (var step = 0; step < PARTIAL; step++) {
                 var x = s[0] + k[8 * 17 + step];
                 square[at] <== x * x;
@@ -91,10 +106,14 @@ template TranscriptBlock(tag) {
     }
 }
 
-// Adds n elements to the rate, 16 a block, and permutes after each block. n = 0 permutes once: for more to squeeze.
+// Absorbs a section of n elements block by block, and outputs the new state. With n = 0 it permutes
+// once, which yields 16 more elements to squeeze.
 //
-// tag: 0 goes on from `state`; any other number starts a transcript with that capacity, and there is no `state`. in:
-// any field elements; the last block is filled with zeros. Constraints: 612 a block, a few less for constants in the first.
+// - tag: 0 continues the transcript from `state`. Any other number starts a new transcript with
+//   that number as its capacity element, and `state` is then empty.
+// - in: any field elements. The last block is padded with zeros.
+//
+// Constraints: 612 per block, or a few less if the first block has constants.
 template TranscriptSection(n, tag) {
     signal input state[tag == 0 ? 17 : 0];
     signal input in[n];
@@ -126,11 +145,15 @@ template TranscriptSection(n, tag) {
     }
 }
 
-// The first n elements of the rate. n: 1 to 16. Constraints: n (linear).
+// Squeezes n elements, for n from 1 to 16: applies the pending linear layer to `state`, and outputs
+// the first n elements of the rate.
+//
+// Constraints: n, all linear.
 template Squeezed(n) {
     signal input state[17];
     signal output out[n];
     assert(1 <= n && n <= 16);
+    // The offset of a full round's matrix in the constants, as in `TranscriptBlock`.
     var FULL = 8 * 17 + 68 + 17 * 17 + 16 + 16 + 16 * 16;
     var k[FULL + 17 * 17] = poseidon17Constants();
     for (var i = 0; i < n; i++) {
@@ -142,10 +165,14 @@ template Squeezed(n) {
     }
 }
 
-// m elements that hash a list of n, as a transcript of one section.
+// Hashes a list of n elements to m elements, using a transcript of one section.
 //
-// tag: not 0, one for each kind of list, so that no list of one kind is a list of another. m: 1 to 16. in: any field
-// elements; lists of another length are other circuits. Constraints: 612 a block of 16 and m.
+// - tag: a nonzero domain separator. Give each kind of list its own, so that lists of different
+//   kinds cannot be confused.
+// - m: 1 to 16.
+// - in: any field elements. The length is not hashed, because the circuit fixes it.
+//
+// Constraints: 612 per block, plus m.
 template TranscriptDigest(n, tag, m) {
     signal input in[n];
     signal output out[m];

@@ -4,21 +4,43 @@ include "bits.circom";
 include "poseidon.circom";
 include "ternary.circom";
 
-// A transfer in the shielded pool: the owner of two notes spends them, makes two new ones, and releases the rest in public.
-// smt-pool computes the same values.
+// The circuit for private payments in the shielded pool. A wallet proves it, and the pool's program
+// verifies the proof. The crate smt-pool computes the same values outside the circuit:
 //
-//   viewing key = Poseidon(secret)        note      = Poseidon(Poseidon(owner, blinding), amount)
-//   owner       = Poseidon(viewing key)   nullifier = Poseidon(viewing key, note, position)
+//   viewing key  = Poseidon(secret)
+//   owner        = Poseidon(viewing key)
+//   hidden owner = Poseidon(owner, blinding)
+//   note         = Poseidon(hidden owner, amount)
+//   nullifier    = Poseidon(viewing key, note, position)
 //
-// The one public value is `claim`. The pool computes it too, and must check that `root` is one of its tree's, that both
-// nullifiers are new and differ, and that `released` is below 2^64. `binding` is a hash of all else that nobody may change.
-// trit, sibling: as for TernaryPath. All other inputs: any field elements.
+// Notes are the leaves of a ternary Merkle tree, and a note's position is the index of its leaf.
+
+// Proves that the owner of two notes spends them, creates two new notes, and releases the remaining
+// amount publicly. A spent note of amount 0 need not be in the tree, so it can stand in for a
+// missing second note.
 //
-// Why no money appears: a spent amount is 0 or that of a note in the tree. Those are below 2^64, because each came from a
-// deposit or from this circuit. So neither side of the sum can wrap.
-// Why a note has one nullifier: the note fixes its owner and so the viewing key, and the path fixes the position. Two equal
-// notes have different positions, so a payer cannot make the second one worthless.
-// A note of amount 0 need not be in the tree. It stands in for a missing second note.
+// The inputs can be any field elements:
+//
+// - root: the root of the tree, which has `depth` levels.
+// - released: the public amount, which pays the fees and any withdrawal.
+// - binding: a hash of the transfer's other data, so that nobody can reuse the proof with that data
+//   changed.
+// - secret: the owner's spending key.
+// - amount, blinding: the contents of the spent notes.
+// - trit, sibling: the Merkle paths of the spent notes, as in `TernaryPath`.
+// - newHiddenOwner, newAmount: the contents of the new notes.
+//
+// The only public value is the hash `claim`, which the pool recomputes. The pool must also check
+// that `root` is a root that its tree has had, that the two nullifiers are new and distinct, and
+// that `released` is below 2^64.
+//
+// No money is created: each spent amount is 0 or belongs to a note in the tree. Such a note came
+// from a deposit or from this circuit, so its amount is below 2^64. Hence neither side of the
+// equation between the amounts can wrap around.
+//
+// Each note has exactly one nullifier: the note determines its owner and thus the viewing key, and
+// the path determines the position. If a payer sends two identical notes, their positions and thus
+// their nullifiers differ, so the payee can spend both.
 template Transfer(depth) {
     signal input root;
     signal input released;

@@ -2,48 +2,102 @@ pragma circom 2.1.6;
 
 include "closing.circom";
 
-// B, the proof's point of G2: that it is on the twist and in the subgroup of order r, and the lines of its Miller loop.
+// Checks a Groth16 proof's point B, for the circuit that verifies such proofs (verifier.circom). B
+// must be in G2, the subgroup of order r on the twist of BN254's curve. The prover also supplies
+// the lines of B's Miller loop. They are checked here, and miller.circom uses them for the pairing.
 //
-// Elements of Fp2 = Fp[u] / (u^2 + 1) are two words, the real one first. The twist is y^2 = x^3 + b'. A line y = l x -
-// n has a slope l and an intercept n = l x - y. Each step of the loop has six words: l, n, and the abscissa x' of the
-// point after it; ordinates never appear. All is affine, so B is not the point at infinity.
+// # Words and relations
 //
-// The loop: T = B; for each signed digit of 6 x + 2 below its leading 1: T = 2 T, and T = T +- B where it is not 0;
-// then T + psi(B) and T - psi^2(B), with psi the Frobenius of the twist. -psi^2(x, y) = (psi^2 x, y).
+// The circuit computes in BN254's scalar field, of order r, but the curve's coordinates are in the
+// base field Fp. So the prover supplies each element of Fp as a *word*: an integer in four limbs of
+// up to 64 bits. The limbs are also read as the coefficients of a polynomial. A word *at y* is that
+// polynomial's value at a random challenge y, which is drawn from the Fiat-Shamir transcript. This
+// challenge is unrelated to the y-coordinates in the formulas below.
 //
-// Why the lines are the right ones. Let T be right before a step (the line before it, or for the first step the pair
-// l = 0, n = y_B, gives T's ordinate as n_p - l_p x). Both lines meet at x: l x - n = n_p - l_p x = y, so the new line
-// goes through T. Tangent: with x' = l^2 - 2 x and n = l x - y the third relation 2 x' x + x^2 = 2 n l is 2 l y = 3
-// x^2. Linear in l, and y != 0, for the order of the twist is odd. Chord: the line goes through Q too, and x != x_Q
-// leaves one slope. x = x_Q never happens, whatever point of the twist B is: T = -Q has no slope, and T = Q would leave
-// it free, but for no prime factor of the twist's order is a prefix of the digits +-1, nor 6 x + 2 = +-mu, nor 6 x + 2
-// + mu = +-mu^2 for an eigenvalue mu of psi. (The order is r c, c = 10069 * 5864401 * 1875725156269 * a prime of 178
-// bits, all different. That depends on these very digits; circuit_constants.py recomputes it.)
+// A *relation* is a formula in words that must be 0 mod p. A template with the output `weighted`
+// does not enforce its relations. It evaluates each relation at y, multiplies the value by a random
+// multiplier from `nu`, and outputs the product. The caller must pass these products to `Closing`
+// (closing.circom), which checks all relations in one equation.
 //
-// Why the subgroup. The end point is -psi^3(B): 6 x + 2 + psi - psi^2 + psi^3 annihilates B. Modulo psi^2 - t psi + p
-// its norm has the greatest common divisor r with the order of the twist (recomputed there as well), so B has order r.
+// `Closing` also needs the relations' *weights* [t0, t1, t2, t3], to rule out overflow. t_i counts
+// the terms that are products of i words, each as often as the absolute value of its coefficient.
+// For example, a - 3 b c has the weights [0, 1, 3, 0].
+//
+// # The loop
+//
+// The twist is y^2 = x^3 + b' over Fp2 = Fp[u] / (u^2 + 1). An element of Fp2 is two words, the
+// real part first, so an equation in Fp2 is two relations. Coordinates are affine, so B cannot be
+// the point at infinity.
+//
+// Let psi be the Frobenius map of the twist. The loop count is s = 6 x0 + 2, where x0 is BN254's
+// parameter. The loop keeps a running point T:
+//
+// 1. It starts at T = B.
+// 2. It makes one *step* for each signed binary digit of s after the leading 1. The step doubles T
+//    along a *tangent*. If the digit is 1 or -1, it then adds B or -B along a *chord*.
+// 3. Two final chords add psi(B) and -psi^2(B). The latter has the same y-coordinate as B.
+//
+// A line y = l x - n has the *slope* l and the *intercept* n. For each line the prover supplies six
+// words: l, n, and the x-coordinate x' of the resulting T. The y-coordinate of T is never supplied.
+// The previous line (l_p, n_p) passes through -T, so y = n_p - l_p x.
+//
+// # Soundness: the lines are correct
+//
+// Assume that T = (x, y) is correct before a line. The relation (l + l_p) x = n + n_p means
+// l x - n = n_p - l_p x = y, so the new line passes through T. It remains to determine the slope.
+//
+// For a tangent, substitute x' = l^2 - 2 x and n = l x - y into the relation 2 x' x + x^2 = 2 n l.
+// This gives 2 l y = 3 x^2. The twist has odd order, so y != 0, and only one l is a solution.
+//
+// A chord also passes through the added point Q, which determines the slope if x != x_Q. (For
+// T = -Q there would be no slope, and for T = Q the prover could choose any.) The case x = x_Q
+// never occurs, for any B on the twist. It would require one of the following to hold modulo a
+// prime factor of the twist's order, where mu is an eigenvalue of psi:
+//
+// - m = +-1, where T = m B before the chord of a digit.
+// - s = +-mu, for the first final chord.
+// - s + mu = +-mu^2, for the second final chord.
+//
+// The order is the product of five distinct primes: r, 10069, 5864401, 1875725156269, and a prime
+// of 178 bits. consensus/vectors/circuit_constants.py checks that none of the cases holds for any
+// of them. This result depends on the exact digits used for s.
+//
+// # Soundness: B is in the subgroup
+//
+// `TwistEnd` requires that the loop ends at -psi^3(B), so the map s + psi - psi^2 + psi^3 sends B
+// to infinity. The order of B therefore divides the norm of this map, computed modulo psi's
+// characteristic polynomial psi^2 - t psi + p. The greatest common divisor of that norm and the
+// twist's order is r, as the same script checks. So B has order r.
 
-// What relations weigh (closing.circom).
+// Returns the total weights of the relations of `TwistPoint`.
 function twistPointWeights() {
     return [0, 10, 22, 0];
 }
 
+// Returns the total weights of the relations of `Tangent`.
 function tangentWeights() {
     return [0, 10, 32, 0];
 }
 
+// Returns the total weights of the relations of `Chord`.
 function chordWeights() {
     return [0, 14, 16, 0];
 }
 
-// The end, with what its abscissa, four products, adds to the last chord in the place of two words.
+// Returns the total weights of the relations of `TwistEnd`. They include four extra products for
+// the last chord, whose x' consists of these products instead of two words.
 function twistEndWeights() {
     return [0, 2, 8, 8];
 }
 
-// B is on the twist, and its images under psi.
+// Evaluates the relations which state that B is on the twist, and that the supplied images of B
+// under psi are correct.
 //
-// word: x, y, x^2, psi(B)'s x and y, psi^2(B)'s x; two words each, at y. power: y^2, y^4, y^6, for constants. Constraints: 27.
+// - word: six elements of Fp2, as two words at y each. They are B's two coordinates, the square of
+//   B's x-coordinate, the two coordinates of psi(B), and the x-coordinate of psi^2(B).
+// - power: y^2, y^4 and y^6, with which constant words are evaluated at y.
+//
+// Constraints: 27.
 template TwistPoint() {
     signal input word[12];
     signal input power[3];
@@ -59,7 +113,7 @@ template TwistPoint() {
     for (var i = 0; i < 5; i++) {
         psi[i] = PSI[i][0] + PSI[i][1] * power[0] + PSI[i][2] * power[1] + PSI[i][3] * power[2];
     }
-    // Squares of x and y: (a + b u)^2 = (a - b)(a + b) + 2 a b u.
+    // Square both coordinates of B, using (a + b u)^2 = (a - b)(a + b) + 2 a b u.
     signal square[2][2];
     for (var i = 0; i < 2; i++) {
         square[i][0] <== (word[2 * i] - word[2 * i + 1]) * (word[2 * i] + word[2 * i + 1]);
@@ -67,13 +121,15 @@ template TwistPoint() {
     }
     weighted[0] <== nu[0] * (square[0][0] - word[4]);
     weighted[1] <== nu[1] * (square[0][1] - word[5]);
+    // The twist's equation. x^3 = x^2 x takes three products, by Karatsuba's method.
     signal cube[3];
     cube[0] <== word[4] * word[0];
     cube[1] <== word[5] * word[1];
     cube[2] <== (word[4] + word[5]) * (word[0] + word[1]);
     weighted[2] <== nu[2] * (square[1][0] - cube[0] + cube[1] - b[0]);
     weighted[3] <== nu[3] * (square[1][1] - cube[2] + cube[0] + cube[1] - b[1]);
-    // psi: (c + d u) conj(a + b u) = c a + d b + (d a - c b) u.
+    // psi conjugates each coordinate a + b u, and multiplies it by a constant c + d u. The result
+    // is c a + d b + (d a - c b) u.
     signal image[2][4];
     for (var i = 0; i < 2; i++) {
         image[i][0] <== psi[2 * i] * word[2 * i];
@@ -83,6 +139,7 @@ template TwistPoint() {
         weighted[4 + 2 * i] <== nu[4 + 2 * i] * (image[i][0] + image[i][1] - word[6 + 2 * i]);
         weighted[5 + 2 * i] <== nu[5 + 2 * i] * (image[i][2] - image[i][3] - word[7 + 2 * i]);
     }
+    // psi^2 multiplies the x-coordinate by a constant of Fp.
     signal second[2];
     for (var i = 0; i < 2; i++) {
         second[i] <== psi[4] * word[i];
@@ -90,29 +147,34 @@ template TwistPoint() {
     }
 }
 
-// l, n is the tangent at the point with abscissa x on the line before, x' the abscissa of twice that point.
+// Evaluates the relations which state that (l, n) is the tangent at T, and that x' is the
+// x-coordinate of 2 T. The following inputs are words at y:
 //
-// line: l, n, x'. before: l, n of the line before. Constraints: 17.
+// - line: l, n and x'.
+// - before: l_p and n_p of the previous line.
+// - x: the x-coordinate of T.
+//
+// Constraints: 17.
 template Tangent() {
     signal input line[6];
     signal input before[4];
     signal input x[2];
     signal input nu[6];
     signal output weighted[6];
-    // l^2 = 2 x + x'
+    // x' follows from the slope: l^2 = 2 x + x'.
     signal square[2];
     square[0] <== (line[0] - line[1]) * (line[0] + line[1]);
     square[1] <== 2 * line[0] * line[1];
     weighted[0] <== nu[0] * (square[0] - 2 * x[0] - line[4]);
     weighted[1] <== nu[1] * (square[1] - 2 * x[1] - line[5]);
-    // (l + l_p) x = n + n_p
+    // The line passes through T: (l + l_p) x = n + n_p.
     signal meet[3];
     meet[0] <== (line[0] + before[0]) * x[0];
     meet[1] <== (line[1] + before[1]) * x[1];
     meet[2] <== (line[0] + before[0] + line[1] + before[1]) * (x[0] + x[1]);
     weighted[2] <== nu[2] * (meet[0] - meet[1] - line[2] - before[2]);
     weighted[3] <== nu[3] * (meet[2] - meet[0] - meet[1] - line[3] - before[3]);
-    // (2 x' + x) x = 2 n l
+    // The slope is that of the tangent: (2 x' + x) x = 2 n l.
     signal left[3];
     left[0] <== (2 * line[4] + x[0]) * x[0];
     left[1] <== (2 * line[5] + x[1]) * x[1];
@@ -125,9 +187,10 @@ template Tangent() {
     weighted[5] <== nu[5] * (left[2] - left[0] - left[1] - 2 * (right[2] - right[0] - right[1]));
 }
 
-// l, n is the chord through Q and the point with abscissa x on the line before, x' the abscissa of their sum.
+// Evaluates the relations which state that (l, n) is the chord through T and Q, and that x' is the
+// x-coordinate of T + Q. `q` has the coordinates of Q, and the other inputs are as in `Tangent`.
 //
-// As Tangent; q: Q's coordinates. Constraints: 14.
+// Constraints: 14.
 template Chord() {
     signal input line[6];
     signal input before[4];
@@ -135,20 +198,20 @@ template Chord() {
     signal input q[4];
     signal input nu[6];
     signal output weighted[6];
-    // l^2 = x + x_Q + x'
+    // x' follows from the slope: l^2 = x + x_Q + x'.
     signal square[2];
     square[0] <== (line[0] - line[1]) * (line[0] + line[1]);
     square[1] <== 2 * line[0] * line[1];
     weighted[0] <== nu[0] * (square[0] - x[0] - q[0] - line[4]);
     weighted[1] <== nu[1] * (square[1] - x[1] - q[1] - line[5]);
-    // (l + l_p) x = n + n_p
+    // The line passes through T: (l + l_p) x = n + n_p.
     signal meet[3];
     meet[0] <== (line[0] + before[0]) * x[0];
     meet[1] <== (line[1] + before[1]) * x[1];
     meet[2] <== (line[0] + before[0] + line[1] + before[1]) * (x[0] + x[1]);
     weighted[2] <== nu[2] * (meet[0] - meet[1] - line[2] - before[2]);
     weighted[3] <== nu[3] * (meet[2] - meet[0] - meet[1] - line[3] - before[3]);
-    // l x_Q = n + y_Q
+    // The line passes through Q: l x_Q = n + y_Q.
     signal through[3];
     through[0] <== line[0] * q[0];
     through[1] <== line[1] * q[1];
@@ -157,9 +220,16 @@ template Chord() {
     weighted[5] <== nu[5] * (through[2] - through[0] - through[1] - line[3] - q[3]);
 }
 
-// The last chord's third point is psi^3(B): its abscissa goes in the place of x' there, and l x - n is its ordinate.
+// Computes psi^3(B), and evaluates the relations which state that it lies on the last chord. The
+// caller must use the output `x` as that chord's x'. Then psi^3(B) is the chord's third point on
+// the twist, so the loop ends at -psi^3(B).
 //
-// point: B's x and y. line: l and n of the last chord. x: psi^3(B)'s. Constraints: 13.
+// - point: the coordinates of B, as words at y.
+// - line: l and n of the last chord, as words at y.
+// - power: y^2, y^4 and y^6, with which constant words are evaluated at y.
+// - x: the x-coordinate of psi^3(B).
+//
+// Constraints: 13.
 template TwistEnd() {
     signal input point[4];
     signal input line[4];
@@ -190,7 +260,7 @@ template TwistEnd() {
     weighted[1] <== nu[1] * (product[2] - product[0] - product[1] - line[3] - y[1]);
 }
 
-// How many chords digits have.
+// Returns the number of chords in the first `steps` steps: one for each nonzero digit.
 function twistChords(steps, digits) {
     var chords = 0;
     for (var i = 0; i < steps; i++) {
@@ -199,11 +269,18 @@ function twistChords(steps, digits) {
     return chords;
 }
 
-// B and all lines of its loop. whole = 0 leaves out the end, and then says nothing of the subgroup: for tests of few
-// steps.
+// Evaluates the relations for B and for all lines of its loop.
 //
-// word: at y, the 12 of TwistPoint and 6 a line, in the loop's order; the last line has no x'. nu: all 36. first: the
-// place of the first relation. Constraints: 27, 17 a tangent, 14 a chord, 13.
+// - steps, digits: the number of steps, 64 for the full loop, and their digits, highest first.
+// - whole: 1 includes the two final chords and `TwistEnd`. Tests with few steps pass 0, which omits
+//   them and thus the subgroup check.
+// - word: words at y. The 12 of `TwistPoint` come first, then 6 for each line in the loop's order.
+//   If `whole` is 1, the last line has no x', because `TwistEnd` computes it.
+// - power: y^2, y^4 and y^6, with which constant words are evaluated at y.
+// - nu: all 36 multipliers. Relation j of the whole circuit uses nu[j mod 36].
+// - first: the index, in the whole circuit, of this template's first relation.
+//
+// Constraints: 27 for B, 17 per tangent, 14 per chord, and 13 for `TwistEnd`.
 template TwistLoop(steps, digits, whole, first) {
     var chords = twistChords(steps, digits) + 2 * whole;
     var lines = steps + chords;
@@ -251,7 +328,8 @@ template TwistLoop(steps, digits, whole, first) {
                 tangent[step].nu[i] <== nu[(first + 10 + 6 * line + i) % 36];
             }
             for (var i = 0; i < 2; i++) {
-                // Before the first step: a line of slope 0 through (x, -y), that is n = y.
+                // The first tangent has no previous line, so use the horizontal line through -B.
+                // Its slope is 0, and its intercept is the y-coordinate of B.
                 tangent[step].before[i] <== line == 0 ? 0 : word[6 + 6 * line + i];
                 tangent[step].before[2 + i] <== line == 0 ? word[2 + i] : word[8 + 6 * line + i];
                 tangent[step].x[i] <== line == 0 ? word[i] : word[10 + 6 * line + i];
@@ -295,10 +373,14 @@ template TwistLoop(steps, digits, whole, first) {
     }
 }
 
-// B is a point of the twist, of the subgroup for whole = 1, and the words are the lines of its loop. digest: binds
-// them.
+// Checks that B is on the twist and that the words are the lines of its loop. If `whole` is 1, also
+// checks that B is in the subgroup. Tests use this circuit to run `TwistLoop` on its own.
 //
-// digits: 64, of which `steps` count, highest first. word: limbs. y, k, c: as Closing has them.
+// - steps, digits, whole: as in `TwistLoop`.
+// - word: the limbs of the words of `TwistLoop`.
+// - k, c: the quotient and the carries of the equation in `Closing`, supplied by the prover.
+// - y: the challenge. `Closing` checks it against the transcript.
+// - digest: a hash that commits to the words.
 template TwistLines(steps, digits, whole) {
     var chords = twistChords(steps, digits) + 2 * whole;
     var lines = steps + chords;

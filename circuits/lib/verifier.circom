@@ -4,40 +4,91 @@ include "comb.circom";
 include "g1-point.circom";
 include "miller.circom";
 
-// A Groth16 proof on BN254, verified: A, C in G1 and B in G2 with e(-A, B) e(vk_x, gamma) e(C, delta) e(alpha, beta)
-// = 1, vk_x = IC0 + h IC1, for a key with one public input whose gamma is the generator of G2.
+// Verifies a Groth16 proof on BN254 inside a circuit. This is how `Step` and `Join` verify earlier
+// proofs. The verifying key must have one public input h, and its gamma must be the generator of
+// G2. A proof (A, B, C) is valid if
 //
-// One transcript binds everything, in sections that each depend on all before:
+//     e(-A, B) e(vk_x, gamma) e(C, delta) e(alpha, beta) = 1,   vk_x = IC0 + h IC1.
 //
-// | section | absorbed | drawn then |
+// The circuit computes in BN254's scalar field, of order r, but the curve's coordinates are in the
+// base field Fp. So the prover supplies each element of Fp as a *word*: an integer in four limbs of
+// up to 64 bits. The limbs are also read as the coefficients of a polynomial. A word *at y* is that
+// polynomial's value at a random challenge y, which is drawn from the Fiat-Shamir transcript.
+//
+// The prover also supplies the intermediate results, and the circuit only checks *relations*:
+// formulas in words that must be 0 mod p. This file connects five parts:
+//
+// 1. `G1Point` has the relations which state that A and C are in G1.
+// 2. `TwistLoop` has those which state that B is in G2, and that the lines of its Miller loop are
+//    correct.
+// 3. `CombSums` has those for vk_x, which it computes from precomputed tables by the comb method.
+// 4. `MillerProduct` has those for the pairing equation. The prover supplies the Miller loop's
+//    value f_j after every second step, and a *root* in Fp12, which replaces the final
+//    exponentiation. These must satisfy polynomial *identities*. The identities are combined with
+//    random factors rho, and checked at a random point z with the help of a quotient polynomial Q.
+// 5. `Closing` combines all relations with random multipliers mu and nu, and checks them in one
+//    equation at y.
+//
+// The prover must be bound to each input before learning the challenge that tests it. So a single
+// transcript absorbs the inputs in *sections*, and each challenge depends on all sections so far:
+//
+// | section | absorbs | drawn afterwards |
 // | --- | --- | --- |
-// | key | each limb of the key's words | nothing; the state's first element is the key's hash |
-// | points | words of points, lines, sums, c, c', f_j; h, its digits, base and factor | rho |
-// | quotient | Q | z |
-// | values | values at z | mu, nu |
-// | closing | k and C | y |
+// | key | each limb of `vk` | no challenge, but the key's hash |
+// | points | `word`, `bit`, `h`, `base` and `factor` | rho |
+// | quotient | `quotient` | z |
+// | values | `value` | mu and nu |
+// | closing | `k` and `c` | y |
 //
-// Every section is filled to whole blocks of its own, with all bits of its words.
+// Each section includes all bits of its words, and is padded to a multiple of the sponge's rate.
 
-// Words of a key: T, slope and intercept of each of delta's lines, the comb's tables and last point.
+// Returns the number of words in a verifying key: 12 for the precomputed Miller loop of (alpha,
+// beta), 4 for the slope and intercept of each of delta's lines, and 34 for the comb's tables and
+// the point that it adds last. The parameters are as in `Verifier`.
 function verifierKeyWords(steps, digits, whole) {
     return 12 + 4 * millerLines(steps, digits, whole) + 34;
 }
 
-// Words of the section of points: A, C; B and its lines; the sums; c, c', the f_j.
+// Returns the number of words in the section "points". In order, they are:
+//
+// - 8 for -A and C.
+// - 12 for B, and 6 for each of its lines. The last line of a whole loop has only 4.
+// - 8 for each column of the comb, and 5 for its result.
+// - 24 for the root and its inverse.
+// - 12 for each f_j.
 function verifierWords(steps, digits, whole, columns) {
     return 8 + 12 + 6 * millerLines(steps, digits, whole) - 2 * whole + 8 * columns + 5 + 24 + 12 * ((steps + 1) \ 2);
 }
 
-// There is a proof with these points for the public input h, under the key whose hash is keyHash.
+// Checks that `word` contains a valid proof for the public input h under the key `vk`, and outputs
+// the key's hash.
 //
-// steps, digits, whole, columns: 64, loopDigits(), 1, 32; fewer steps and columns are no verification, and for tests.
-// h: any element. base: 1 says that there is none, and leaves out the pairing equation alone; 0 or 1, the caller's
-// duty. factor: i = 1, i = 2 (miller.circom). bit: h's digits (comb.circom). vk, word, quotient, value: limbs. k, c,
-// y: as Closing has them. Constraints: 623,063: 258 a word (1,770), 612 for 16 elements of the transcript, and 35,000.
+// A real verification has the parameters (64, loopDigits(), 1, 32). Smaller ones verify nothing,
+// and serve only for tests.
 //
-// Limbs of the key have no ranges here: who holds the key computes its hash from limbs of 64 bits, and nobody finds
-// others with that hash. So keyHash must be compared with a key that somebody holds.
+// - steps, digits: the number of steps of the Miller loop, and the signed digit of each.
+// - whole: 1 includes the loop's two final lines, and the check that B is in the subgroup.
+// - columns: the number of the comb's columns, each of which covers 8 digits of h.
+//
+// The inputs are:
+//
+// - h: any field element.
+// - base: 1 for the base case of a recursion, which has no proof to verify. This skips the pairing
+//   equation, but no other check. The caller must ensure that it is 0 or 1.
+// - factor: two flags, of which at most one is set. They select the constant by which the loop's
+//   result is multiplied so that the root exists (miller.circom).
+// - bit: the signed digits of h, as bits (comb.circom).
+// - vk, word: the limbs of the words that `verifierKeyWords` and `verifierWords` list.
+// - quotient, value: the limbs of Q's coefficients, and of the intermediate values at z.
+// - k, c: the quotient and the carries of the equation in `Closing`, supplied by the prover.
+// - y: the challenge. `Closing` checks it against the transcript.
+//
+// The caller must compare `keyHash` with the hash of a known key. This also replaces range checks
+// on the key's limbs: the known hash is computed from limbs of 64 bits, and it is infeasible to
+// find other limbs with the same hash.
+//
+// Constraints: 623,063. They are 258 for each of 1,770 words, 612 for every 16 elements of the
+// transcript, and about 35,000 others.
 template Verifier(steps, digits, whole, columns) {
     var lines = millerLines(steps, digits, whole);
     var windows = (steps + 1) \ 2;
@@ -45,6 +96,8 @@ template Verifier(steps, digits, whole, columns) {
     var values = millerValues(steps, digits, whole);
     var keyWords = verifierKeyWords(steps, digits, whole);
     var words = verifierWords(steps, digits, whole, columns);
+    // The transcript absorbs one element for each word's low 253 bits. `spills` counts the extra
+    // elements for the words' top bits, and `packs` the elements for the digits of h.
     var spills = (words + 252) \ 253;
     var packs = (8 * columns + 127) \ 128;
     signal input h;
@@ -64,7 +117,7 @@ template Verifier(steps, digits, whole, columns) {
     powers.y <== y;
     var power[3] = [powers.out[2], powers.out[4], powers.out[6]];
 
-    // The key.
+    // Absorb the key, and output its hash.
     component keyWord[keyWords];
     component keySection = TranscriptSection(4 * keyWords, 4);
     for (var i = 0; i < keyWords; i++) {
@@ -79,7 +132,7 @@ template Verifier(steps, digits, whole, columns) {
     first.state <== keySection.out;
     keyHash <== first.out[0];
 
-    // Points and what follows from them.
+    // Absorb the proof's points and the results derived from them, and draw rho.
     factor[0] * (factor[0] - 1) === 0;
     factor[1] * (factor[1] - 1) === 0;
     factor[0] * factor[1] === 0;
@@ -105,7 +158,7 @@ template Verifier(steps, digits, whole, columns) {
         rho.power[i] <== powers.out[i + 1];
     }
 
-    // The quotient.
+    // Absorb Q, and draw z.
     component quotientWords = Words(quotients);
     quotientWords.limb <== quotient;
     quotientWords.power <== power;
@@ -118,7 +171,7 @@ template Verifier(steps, digits, whole, columns) {
     z.element <== drawn.out[0];
     z.power <== power;
 
-    // Values at z.
+    // Absorb the values at z.
     component valueWords = Words(values);
     valueWords.limb <== value;
     valueWords.power <== power;
@@ -126,7 +179,10 @@ template Verifier(steps, digits, whole, columns) {
     valueSection.state <== quotientSection.out;
     valueSection.in <== valueWords.element;
 
-    // Places of the relations. The identities are a block of their own.
+    // Number the relations. The six of A and C come first. Those of `TwistLoop` start at `loop`,
+    // those of `CombSums` at `sum`, and those of `MillerProduct` at `product`. `Closing` adds up
+    // relations in blocks of 36. Only the sum of the identities' terms is 0, so they get a block of
+    // their own, which starts at `identities`.
     var loop = 6;
     var sum = loop + 10 + 6 * lines + 2 * whole;
     var product = sum + 8 * columns + 5;
@@ -138,6 +194,8 @@ template Verifier(steps, digits, whole, columns) {
     for (var i = 0; i < 7; i++) {
         multipliers.power[i] <== powers.out[i + 1];
     }
+    // Add up the relations' *weights*: t[i] counts the products of i words. `Closing` needs them to
+    // rule out overflow.
     var G1[4] = g1PointWeights();
     var POINT[4] = twistPointWeights();
     var TANGENT[4] = tangentWeights();

@@ -1,18 +1,32 @@
 pragma circom 2.1.6;
 
-// Elements of the base field Fp of BN254 in circuits over its scalar field Fr, where they do not fit. A word is any
-// integer below 2^254 in four limbs of 64, 64, 64 and 62 bits, lowest first; it stands for its class mod p. Nothing
-// compares words or hashes a class: every claim is a congruence mod p, and a word w + p in the place of w is harmless
-// because what is hashed is the word, before any challenge.
+// Represents curve coordinates for the circuit that verifies Groth16 proofs (verifier.circom).
 //
-// A word as a polynomial is w(Y) = w0 + w1 Y^2 + w2 Y^4 + w3 Y^6, and w(2^32) is the word. Arithmetic is done on values
-// w(y) at one random y; Closing says why that is enough.
+// The circuit computes in BN254's scalar field, of order r. Coordinates are in the larger base
+// field Fp, so they do not fit in a signal. The prover therefore supplies an element of Fp as a
+// *word*: an integer below 2^254, in four limbs of 64, 64, 64 and 62 bits, lowest first.
+//
+// The limbs also define a polynomial w(Y) = w0 + w1 Y^2 + w2 Y^4 + w3 Y^6, and w(2^32) is the word.
+// The circuit does its arithmetic on the values w(y) at one random challenge y. closing.circom
+// explains why that suffices. Challenges are drawn from a Fiat-Shamir transcript, which absorbs the
+// words in groups called *sections*.
+//
+// A word need not be reduced mod p, so the prover can sometimes supply w + p instead of w. That is
+// harmless. The circuit checks only congruences mod p, never the equality of words. And the
+// transcript absorbs the exact integer, so the prover must choose before seeing the challenges.
 
-// One word: its value at y, and its 254 bits as what the transcript absorbs.
+// Checks the ranges of a word's limbs, evaluates the word at y, and encodes it for the transcript.
 //
-// limb: hints, pinned here to their widths. power: y^2, y^4, y^6. at: w(y). pack: bits 0 to 252 as a number; spill: bit
-// 253. (pack, spill) is one to one with the word: pack < 2^253 < r. A number of 254 bits would not be, mod r. Constraints: 254
-// for bits, 3 for the value, 1 (linear) for the pack.
+// - limb: the limbs, supplied by the prover.
+// - power: y^2, y^4 and y^6.
+// - at: w(y).
+// - pack: bits 0 to 252 of the word, as one number.
+// - spill: bit 253.
+//
+// The top bit is kept apart because two numbers of 254 bits can be equal mod r. Since
+// pack < 2^253 < r, the pair (pack, spill) identifies the word uniquely.
+//
+// Constraints: 254 for the bits, 3 for `at`, and a linear one for `pack`.
 template Word() {
     signal input limb[4];
     signal input power[3];
@@ -21,7 +35,7 @@ template Word() {
     signal output spill;
     signal wordBit[4][63];
     for (var k = 0; k < 4; k++) {
-        // As in Range: the lowest bit is what the others leave over.
+        // The lowest bit has no signal: it is what remains once the higher bits are subtracted.
         var bits = k == 3 ? 62 : 64;
         var rest = limb[k];
         for (var i = 1; i < bits; i++) {
@@ -42,11 +56,16 @@ template Word() {
     pack <== limb[0] + limb[1] * 2**64 + limb[2] * 2**128 + (limb[3] - spill * 2**61) * 2**192;
 }
 
-// n words of one section of the transcript.
+// Applies `Word` to the n words of one section of the transcript.
 //
-// at: their values at y. element: what the section absorbs for them: n packs, then the spills, 253 an element. All of
-// it goes into the same section: a spill that is absorbed after a challenge is a bit that the prover chooses knowing
-// it. Constraints: 258 n, and 1 (linear) for every 253 spills.
+// - at: the words' values at y.
+// - element: what the transcript must absorb. The n `pack` values come first, followed by the
+//   `spill` bits, 253 to an element.
+//
+// The caller must absorb all of `element` in the same section. If a `spill` bit were absorbed after
+// a challenge, the prover could choose that bit knowing the challenge.
+//
+// Constraints: 258 n, and a linear one for every 253 `spill` bits.
 template Words(n) {
     signal input limb[n][4];
     signal input power[3];

@@ -1,4 +1,10 @@
-// First, so that the styles of views come after the shared ones.
+// The entry point of the explorer, the web page that every node serves. It renders the view that
+// the URL selects, between a header and a footer that all views share.
+//
+// The *route* is the part of the URL after `#/`, split at its slashes. Its first element names the
+// view, and its second the view's *subject*, as in `#/account/ADDRESS`.
+//
+// `ui.js` is imported first, so that the styles of the views come after the shared styles.
 import "./ui.js";
 import { render } from "preact";
 import { AccountPage } from "./money/account.js";
@@ -20,18 +26,24 @@ import { EndpointForm, ProofChip, ProofPage, TrustAlerts, useNetwork } from "./v
 import { developed, routeToObject } from "./workbench/dev.js";
 import { Workbench } from "./workbench/workbench.js";
 
+/**
+ * Renders the view for a route. Most views need `info`, the node's description of itself and its
+ * network. Until that has arrived, this renders a placeholder, or a form for choosing another node
+ * if this node is unreachable.
+ */
 function View({
   route: [page = "", subject = "", ...rest],
   info,
-  isLost,
+  isUnreachable,
 }: {
   route: string[];
   info?: NodeInfo;
-  isLost: boolean;
+  isUnreachable: boolean;
 }) {
   if (page === "proof") return <ProofPage />;
+  // `useRoute` redirects here if the URL contains the secret viewing key of a private account.
   if (page === "secret") return <ViewingKeyRefused />;
-  const connecting = isLost ? (
+  const connecting = isUnreachable ? (
     <Page title="Choose a node" subtitle="No node has answered so far. Enter the URL of one.">
       <EndpointForm />
     </Page>
@@ -70,26 +82,33 @@ function View({
   }
 }
 
+/**
+ * Renders the whole page. It polls the node's info, and provides all components with the network's
+ * parameters from the genesis file, such as the currency.
+ */
 function App() {
   const route = useRoute();
   const node = useReply<NodeInfo>("smt_nodeInfo", {}, 5000);
   const network = useNetwork().reply;
-  const isLost = useIsUnreachable() || node.error !== undefined;
-  // A view starts afresh for another subject, and keeps its state between its own tabs.
+  const isUnreachable = useIsUnreachable() || node.error !== undefined;
+  // Used as a key, this resets a view's state when the subject changes. The state survives when
+  // only later parts of the route change, for example when the user switches the view's tabs.
   const view = route.slice(0, 2).join("/");
   return (
     <NetworkContext.Provider value={network}>
       <Shell route={route} node={node} chip={<ProofChip />} alerts={<TrustAlerts />}>
         <Boundary key={view}>
-          <View route={route} info={node.reply} isLost={isLost} />
+          <View route={route} info={node.reply} isUnreachable={isUnreachable} />
         </Boundary>
       </Shell>
     </NetworkContext.Provider>
   );
 }
 
-// A developer watches the page while typing in an editor.
+// Polling normally slows down while the user is idle. Prevent that if `smt-node object dev` serves
+// the page, because a developer watches it while typing in an editor.
 if (developed) stayAwake(Infinity);
+// Redirect short links, such as `#ADDRESS`, to the object's view.
 routeToObject();
 addEventListener("hashchange", routeToObject);
 render(

@@ -1,14 +1,23 @@
+// The explorer's connection to a node, and the hooks with which views load and poll data.
+//
+// The *endpoint* is the URL of the node's JSON-RPC interface. By default it is the server that has
+// served this page. A self-hosted copy of the page can set another endpoint in `index.html`, and
+// `?endpoint=URL` in a link overrides both.
 import { useEffect, useState } from "preact/hooks";
 import { OUT_OF_DATE } from "../../../sdk/typescript/src/retry.js";
 import { Connection, type Network, SmtError } from "../../../sdk/typescript/src/index.js";
 import { atNextBeat } from "./pace.js";
 import { Signal, useSignal } from "./signal.js";
 
-/** What the publisher of the page's files has set in a `<meta>` of index.html. */
+/** Returns a setting that the page's host has put into a `<meta>` tag of `index.html`. */
 export const preset = (name: string) =>
   document.querySelector<HTMLMetaElement>(`meta[name="${name}"]`)?.content || undefined;
 
-/** An endpoint's URL for HTTP, unless the text is none. A user name is refused, because it can pass for the host. */
+/**
+ * Converts an HTTP or WebSocket URL to the endpoint's HTTP URL, and returns `undefined` for any
+ * other text. URLs with credentials are rejected, because a reader could mistake the user name for
+ * the host, as in `https://trusted.example@evil.example`.
+ */
 export function endpointOf(text: string): string | undefined {
   if (!URL.canParse(text)) return undefined;
   const { protocol, username, password, href } = new URL(text);
@@ -17,15 +26,19 @@ export function endpointOf(text: string): string | undefined {
     : undefined;
 }
 
-/** The preset endpoint, or else where this page comes from, also behind a proxy and under a path. */
+/**
+ * The endpoint to use unless the link names another: the one set in `index.html`, or else the
+ * directory of the page's URL. Using the directory also works behind a proxy that adds a path.
+ */
 export const usualEndpoint =
   endpointOf(preset("smt-endpoint") ?? "") ?? new URL("./", location.href).href;
 const linked = new URLSearchParams(location.search).get("endpoint");
 export const endpoint = endpointOf(linked ?? "") ?? usualEndpoint;
+/** Whether the link has an `endpoint` parameter that is invalid, and was therefore ignored. */
 export const badEndpoint = linked !== null && !endpointOf(linked);
 
-/** What this browser has kept under a name. Some browsers forbid pages to keep anything. */
-export function kept(name: string): string | undefined {
+/** Reads from `localStorage`. Returns `undefined` if the item is absent or storage is blocked. */
+export function readStored(name: string): string | undefined {
   try {
     return localStorage.getItem(name) ?? undefined;
   } catch {
@@ -33,14 +46,20 @@ export function kept(name: string): string | undefined {
   }
 }
 
+/** Whether the WebSocket is connected, or `undefined` before its first connection. */
 const connected = new Signal<boolean | undefined>(undefined);
+/** The WebSocket connection that all views share. */
 export const connection = new Connection(endpoint, {
   status: (isConnected) => connected.set(isConnected),
 });
 
 const wasConnected = () => connected.value !== undefined;
 
-/** A call. The socket needs two round trips before its first one, so until then it is also sent as a request of its own. */
+/**
+ * Calls an RPC method over the WebSocket. Opening the socket takes two round trips, so until it has
+ * connected for the first time, the call is also sent over HTTP, and the first result wins. Errors
+ * of the HTTP request are ignored.
+ */
 export const call = <T>(method: string, params: object = {}) =>
   new Promise<T>((done, failed) => {
     connection.call<T>(method, params).then(done, failed);
@@ -56,16 +75,21 @@ export const call = <T>(method: string, params: object = {}) =>
 
 export const useConnected = () => useSignal(connected);
 
-/** Whether no node has answered in the first seconds. A call waits much longer before it fails. */
+/**
+ * Returns whether the socket failed to connect within the first two seconds. This lets the page
+ * report an unreachable node early, because a call takes much longer to time out.
+ */
 export function useIsUnreachable(): boolean {
   const [isLate, setLate] = useState(false);
   useEffect(() => void setTimeout(() => setLate(!wasConnected()), 2000), []);
   return isLate;
 }
 
+/** The state of a request. Both fields are absent while it is loading. */
 export interface Reply<T> {
+  /** The latest successful result. */
   reply?: T;
-  /** Why there is no reply, or no newer one. */
+  /** The error of the latest attempt, if that failed. `reply` is then absent or older. */
   error?: SmtError;
 }
 
@@ -73,8 +97,15 @@ export const asError = (error: unknown) =>
   error instanceof SmtError ? error : new SmtError("internal", String(error));
 
 /**
- * What `ask` finds, asked again every `everyMs`; without that, until it is there. It starts anew with other `inputs`, and rests while nobody
- * sees the page. The event `change` of `changes` makes it ask at once.
+ * Runs the request `ask` for a component, and returns its latest result and error. `ask` receives
+ * its own previous result.
+ *
+ * With `everyMs`, the request is repeated at that interval. Without it, the request is retried
+ * until it succeeds or fails with an error that is not retryable. No requests are made while the
+ * browser tab is hidden.
+ *
+ * `inputs` identifies the request: when it changes, the result is discarded and loading starts
+ * again. While the hook is polling, a `change` event on `changes` triggers an immediate refresh.
  */
 export function useAsked<T>(
   ask: (before?: T) => Promise<T>,
@@ -85,52 +116,63 @@ export function useAsked<T>(
   const [state, setState] = useState<Reply<T> & { inputs?: string }>({});
   useEffect(() => {
     let cancel = () => {};
-    let known: T | undefined;
-    let over = false;
-    // How many looks were wanted since the open question was asked. One at a time, or answers could overtake each other.
-    let wanted = 0;
-    const look = async () => {
-      if (over || document.hidden || wanted++ > 0) return;
-      const found: Reply<T> = await ask(known).then(
+    let lastReply: T | undefined;
+    let isStopped = false;
+    // Counts the running refresh and those requested while it runs. Only one request runs at a
+    // time, because replies could otherwise arrive out of order.
+    let refreshCount = 0;
+    const refresh = async () => {
+      if (isStopped || document.hidden || refreshCount++ > 0) return;
+      const found: Reply<T> = await ask(lastReply).then(
         (reply) => ({ reply }),
         (error) => ({ error: asError(error) }),
       );
-      // The answer to an old question would replace that to a newer one.
-      if (over) return;
-      // The page says when its connection is lost. Nothing would say that an answer is old.
-      known = OUT_OF_DATE.includes(found.error?.kind ?? "") ? undefined : (found.reply ?? known);
-      setState({ reply: known, error: found.error, inputs });
-      over = everyMs === undefined && !found.error?.retryable;
+      // The inputs have changed or the component is gone. This reply must not replace a newer one.
+      if (isStopped) return;
+      // After an error, keep showing the previous result, since the page warns of a lost connection
+      // anyway. But drop the result if the node has no recent state of the shard, because nothing
+      // else would tell the user that it is stale.
+      lastReply = OUT_OF_DATE.includes(found.error?.kind ?? "")
+        ? undefined
+        : (found.reply ?? lastReply);
+      setState({ reply: lastReply, error: found.error, inputs });
+      isStopped = everyMs === undefined && !found.error?.retryable;
       cancel();
-      // A figure that rarely changes should not be missing for long after a passing failure.
+      // If a transient error has left nothing to show, retry within two seconds, even if the
+      // polling interval is long. `not_yet` only means that the data does not exist yet.
       const isMissing =
-        known === undefined && found.error?.retryable && found.error.kind !== "not_yet";
-      cancel = atNextBeat(Math.min(everyMs ?? 1000, isMissing ? 2000 : Infinity), look);
-      if (wanted > 1) queueMicrotask(look);
-      wanted = 0;
+        lastReply === undefined && found.error?.retryable && found.error.kind !== "not_yet";
+      cancel = atNextBeat(Math.min(everyMs ?? 1000, isMissing ? 2000 : Infinity), refresh);
+      if (refreshCount > 1) queueMicrotask(refresh);
+      refreshCount = 0;
     };
     setState({});
-    document.addEventListener("visibilitychange", look);
-    changes?.addEventListener("change", look);
-    void look();
+    document.addEventListener("visibilitychange", refresh);
+    changes?.addEventListener("change", refresh);
+    void refresh();
     return () => {
-      over = true;
+      isStopped = true;
       cancel();
-      document.removeEventListener("visibilitychange", look);
-      changes?.removeEventListener("change", look);
+      document.removeEventListener("visibilitychange", refresh);
+      changes?.removeEventListener("change", refresh);
     };
   }, [inputs, everyMs]);
-  // The first render with new inputs comes before the effect.
+  // The first render with new inputs happens before the effect resets the state, so hide the result
+  // for the old inputs here.
   return state.inputs === inputs ? state : {};
 }
 
-/** The reply of a method. */
+/** Calls an RPC method through `useAsked`: once, or every `everyMs` if that is given. */
 export const useReply = <T>(method: string, params: object = {}, everyMs?: number): Reply<T> =>
   useAsked(() => call<T>(method, params), JSON.stringify([method, params]), everyMs);
 
+/** The connections that `signingConnection` has opened, by genesis hash. */
 const connections = new Map<string, Connection>();
 
-/** A connection that signs for this network only. It outlives the view, so that a payment goes on when the user looks elsewhere. */
+/**
+ * Returns a connection through which payments and operations can be signed for `network` only. It
+ * stays open when the view closes, so that a payment continues if the user navigates away.
+ */
 export function signingConnection(network: Network): Connection {
   if (!connections.has(network.hash))
     connections.set(network.hash, new Connection(endpoint, { network }));

@@ -1,6 +1,8 @@
+// Observable values, for state that several components share or that must outlive a view, such as
+// the status of the connection.
 import { useEffect, useState } from "preact/hooks";
 
-/** A value that lives outside the components. */
+/** A value that notifies its subscribers whenever it is set. */
 export class Signal<T> {
   readonly #listeners = new Set<(value: T) => void>();
   #value: T;
@@ -15,18 +17,18 @@ export class Signal<T> {
 
   set(value: T): void {
     this.#value = value;
-    this.#listeners.forEach((tell) => tell(value));
+    this.#listeners.forEach((listener) => listener(value));
   }
 
-  /** Passes on the present value and each later one, until the returned function is called. */
-  subscribe(tell: (value: T) => void): () => void {
-    tell(this.#value);
-    this.#listeners.add(tell);
-    return () => void this.#listeners.delete(tell);
+  /** Calls `listener` with the current and each later value. Returns a function to unsubscribe. */
+  subscribe(listener: (value: T) => void): () => void {
+    listener(this.#value);
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
   }
 }
 
-/** A signal's value. The component renders again when it changes. */
+/** Returns a signal's value, and re-renders the calling component when the value changes. */
 export function useSignal<T>(signal: Signal<T>): T {
   const [, setSeen] = useState(signal.value);
   useEffect(() => signal.subscribe(setSeen), [signal]);

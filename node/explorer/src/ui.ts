@@ -1,4 +1,5 @@
-// The components that all views are made of. `ui/theme.css` has the colours and what each one means.
+// Re-exports the shared components and formatting helpers from which all views are built, and loads
+// their styles. `ui/theme.css` defines the colours and what each colour means.
 import "./ui/theme.css";
 import "./ui/controls.css";
 import "./ui/layout.css";

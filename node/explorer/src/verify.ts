@@ -1,4 +1,9 @@
-// Green means verified. `verify/verified.ts` alone makes `Verified` values, and `verify/marks.tsx` alone shows green, from such a value.
+// Re-exports the hooks that verify a node's replies in the browser, and the components that show
+// the results.
+//
+// The explorer uses green only for what the browser has verified. Two rules ensure that: only
+// `verify/verified.ts` can create a `Verified` value, and only `verify/marks.tsx` renders green,
+// for which it requires such a value.
 import "./verify/verify.css";
 
 export { ProofChip, TrustAlerts } from "./verify/alerts.js";

@@ -1,6 +1,7 @@
-"""Payments and shared objects of smt-node.
+"""The Python client of smt-node: make and receive payments, and call shared objects.
 
-`Connection`, `Wallet` and `SharedObject` block. `AsyncConnection`, `AsyncWallet` and `AsyncSharedObject` are the same for asyncio.
+The methods of `Connection`, `Wallet` and `SharedObject` block. `AsyncConnection`, `AsyncWallet` and
+`AsyncSharedObject` offer the same methods for asyncio.
 """
 
 from . import form as t

@@ -1,6 +1,10 @@
-"""The blocking classes. Each runs its asynchronous twin on a background thread, so both follow the same rules.
+"""The blocking API, for applications that do not use asyncio.
 
-Threads and forked processes may share all of them, except a stream or a session. Each process gets a WebSocket of its own.
+Each class here wraps the asynchronous class of the same name, its *twin*: `Wallet` wraps
+`AsyncWallet`, and so on. The twin's methods run on a background thread, so both APIs behave alike.
+
+Threads and forked processes can share instances of these classes, except for `Stream` and
+`PresenceSession`. Each process opens its own WebSocket.
 """
 
 import functools
@@ -10,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Self, Ty
 
 from .background import run
 from .connection import AsyncConnection
-from .endpoints import Wait
+from .endpoints import Deadline
 from .error import SmtError, invalid
 from .form import Form
 from .gas import Simulation
@@ -31,7 +35,7 @@ _P = ParamSpec("_P")
 def _blocking(
     method: Callable[Concatenate[Any, _P], Coroutine[Any, Any, _T]],
 ) -> Callable[Concatenate[Any, _P], _T]:
-    """The blocking form of a method of the twin, with its signature and its documentation."""
+    """Turns a twin's method into a blocking method with the same signature and docstring."""
 
     @functools.wraps(method)
     def blocking(self: Any, /, *args: _P.args, **kwargs: _P.kwargs) -> _T:
@@ -41,10 +45,13 @@ def _blocking(
 
 
 class Stream(Generic[_T]):
-    """Use it with `for`, from one thread at a time. It ends its subscription when you close it or drop it.
+    """An iterator over items from the network, such as payments or a getter's answers.
 
-    An error about one item goes to the function `failed`, if the stream has one. Otherwise it is raised, and you can read on. Other errors
-    end the stream: each further read raises them again.
+    Use it with `for`, from one thread at a time. Closing or dropping it ends its subscription.
+
+    An error that concerns only one item is passed to the callback `failed`, if you gave one when
+    you created the stream. Otherwise the error is raised, and you can keep reading. Any other error
+    ends the stream, and each further read raises it again.
     """
 
     def __init__(self, twin: AsyncStream[_T]) -> None:
@@ -63,15 +70,20 @@ class Stream(Generic[_T]):
         return self.next()
 
     def next(self, timeout: float | None = None) -> _T:
-        """Returns the next item, or raises `timeout` after so many seconds; by default it waits for ever. A later read gets the item."""
+        """Returns the next item. By default it waits forever.
+
+        After `timeout` seconds it raises the error `timeout`. No item is lost then: a later read
+        returns it.
+        """
         twin, started = self._twin, time.monotonic()
 
         async def read() -> _T | SmtError:
-            wait = Wait(timeout, float("inf"))
-            wait.end = started + wait.seconds
-            return await twin._item(wait)
+            deadline = Deadline(timeout, float("inf"))
+            deadline.end = started + deadline.seconds
+            return await twin._item(deadline)
 
-        # `failed` runs in the reader's thread, so it may block.
+        # Report errors here, on the caller's thread, so that the callback `failed` can block
+        # without stalling the event loop.
         while True:
             try:
                 item = run(read())
@@ -82,19 +94,23 @@ class Stream(Generic[_T]):
             twin._report(item)
 
     def close(self) -> None:
-        """Ends the stream. Another thread may call this to end the loop that reads it."""
+        """Ends the stream. Another thread can call this to stop a `for` loop over the stream."""
         run(self._twin.close())
 
 
 class Connection:
-    """Connects to one of several endpoints of a network, and to the next if that one fails. One WebSocket carries all calls and watches.
+    """A connection to a network. It uses one of `endpoints`, and fails over to the next.
 
-    `genesis` is the network's genesis hash, from a source that you trust. Without it, the connection reads anywhere, but signs and verifies
-    only on a development network. `genesis_file` saves fetching the file, which is long in a large network.
+    One WebSocket carries all requests and subscriptions.
 
-    With a `journal`, each call of a mutator is stored before it is sent, so that `finish_calls` gets its outcome after a crash.
+    `genesis` is the network's genesis hash, from a source that you trust. Without it, the
+    connection can read from any network, but signs and verifies only on a development network. Pass
+    `genesis_file` to avoid downloading that file, which is large in a large network.
 
-    Timeouts are in seconds. The default is 30, and 150 for what signs a call.
+    With a `journal`, each call of a mutator is stored before it is sent, so that `finish_calls` can
+    learn its outcome after a crash.
+
+    Timeouts are in seconds. The default is 30, or 150 for methods that sign an operation.
     """
 
     def __init__(
@@ -129,20 +145,28 @@ class Connection:
     finish_calls = _blocking(AsyncConnection.finish_calls)
 
     def history(self, address: Address, *, timeout: float | None = None) -> Stream[HistoryEntry]:
-        """An account's payments, newest first, according to the endpoint: see `AsyncConnection.history`."""
+        """Streams an account's payments, newest first. See `AsyncConnection.history`.
+
+        The entries come from the endpoint and are not verified.
+        """
         return Stream(self._twin.history(address, timeout=timeout))
 
     def incoming(
         self, address: Address, after: str | None = None, failed: Failed | None = None
     ) -> Stream[Payment]:
-        """The verified payments to an account, oldest first and for ever. Count each id once: see `AsyncConnection.incoming`."""
+        """Streams the verified payments to an account, oldest first, and then waits for new ones.
+
+        A payment can appear twice, so count each id once. See `AsyncConnection.incoming`.
+        """
         return Stream(self._twin.incoming(address, after, failed))
 
 
 class Wallet:
-    """Makes the payments of one key, or of another signer. All wallets of a key need the same journal, and may run at the same time.
+    """Makes payments from the account of a `Key` or of a custom `Signer`.
 
-    `folder` is the journal, or its folder. The default is a durable `Journal()` in the user's data directory.
+    `folder` is the journal, or the path of its folder. The default is a durable `Journal()` in the
+    user's data directory. Several wallets for one key can run at the same time, but they must use
+    the same journal.
     """
 
     def __init__(
@@ -165,16 +189,16 @@ class Wallet:
     faucet = _blocking(AsyncWallet.faucet)
 
     def history(self, *, timeout: float | None = None) -> Stream[HistoryEntry]:
-        """The connection's `history` of this account."""
+        """Streams this account's payments, newest first. See `Connection.history`."""
         return Stream(self._twin.history(timeout=timeout))
 
     def incoming(self, after: str | None = None, failed: Failed | None = None) -> Stream[Payment]:
-        """The connection's `incoming` for this account."""
+        """Streams the verified payments to this account. See `Connection.incoming`."""
         return Stream(self._twin.incoming(after, failed))
 
 
 class Answer(Generic[_T]):
-    """The answer of a method that only reads: get it once, or watch it."""
+    """A prepared call of a getter. Fetch its answer once with `get`, or follow it with `watch`."""
 
     def __init__(self, twin: AsyncAnswer[_T]) -> None:
         self._twin = twin
@@ -182,35 +206,50 @@ class Answer(Generic[_T]):
     if not TYPE_CHECKING:  # Type checkers would accept any attribute.
 
         def __getattr__(self, name):
+            """Explains the mistake of using this object as if it were the getter's result."""
             raise AttributeError(
-                f"an answer has no attribute {name!r}: fetch its value first, as in answer.get().{name}"
+                f"an answer has no attribute {name!r}: fetch its value first, as in "
+                f"answer.get().{name}"
             )
 
     def get(self, *, timeout: float | None = None) -> _T:
-        """Returns the answer. It is never older than one that this connection has seen."""
+        """Fetches the answer, from a state at least as recent as any this connection has seen."""
         return run(self._twin.get(timeout=timeout))
 
     def confirmed(self, *, timeout: float | None = None) -> _T:
-        """Returns the answer after everything that was answered to anybody before. Costs as much as an operation."""
+        """Fetches an answer that reflects every operation already answered to any client.
+
+        This costs as much as an operation.
+        """
         return run(self._twin.confirmed(timeout=timeout))
 
     def watch(self, failed: Failed | None = None) -> Stream[_T]:
-        """The answer now and whenever it changes: see `AsyncAnswer.watch`."""
+        """Streams the current answer, and then each new one. See `AsyncAnswer.watch`."""
         return Stream(self._twin.watch(failed))
 
     def watch_with(
         self, *others: "Answer[Any]", failed: Failed | None = None
     ) -> Stream[tuple[Any, ...]]:
-        """This answer and others of the same object, as tuples that each belong to one state: see `AsyncAnswer.watch_with`."""
+        """Watches this getter together with others of the same object.
+
+        Each item is a tuple of answers from one state of the object. See `AsyncAnswer.watch_with`.
+        """
         if not all(isinstance(other, Answer) for other in others):
             raise invalid("`watch_with` takes the answers of getters")
         return Stream(self._twin.watch_with(*(other._twin for other in others), failed=failed))
 
 
 class SharedObject:
-    """Generated clients extend this. Without a key, or another signer, it can only read. Answers are the endpoint's word.
+    """A client of one shared object, and the base class of the clients generated for programs.
 
-    With `own_gas`, the key's own gas pays for its calls. By default the object pays. Calls with different payers may overtake each other.
+    Without `key`, which is a `Key` or a custom `Signer`, it can only read. Answers come from the
+    endpoint without proof, except for calls with money.
+
+    By default the object pays the gas for calls. With `own_gas`, the key pays. Calls with different
+    gas payers can overtake each other.
+
+    In the methods that call the object, `method` is the id of the program's method, `values` are
+    its arguments, `form` encodes the arguments, and `returns` decodes the answer.
     """
 
     def __init__(
@@ -230,7 +269,7 @@ class SharedObject:
     def ask(
         self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T]
     ) -> Answer[_T]:
-        """Prepares a call of a method that only reads."""
+        """Prepares a call of a getter. Nothing is sent until you get or watch the answer."""
         return Answer(self._twin.ask(method, form, values, returns))
 
     def change(
@@ -242,7 +281,10 @@ class SharedObject:
         *,
         timeout: float | None = None,
     ) -> _T:
-        """Calls a method that may change the object. It takes effect at most once: see `AsyncSharedObject.change`."""
+        """Calls a mutator and returns its answer. The call takes effect at most once.
+
+        See `AsyncSharedObject.change`.
+        """
         return run(self._twin.change(method, form, values, returns, timeout=timeout))
 
     def change_paying(
@@ -257,7 +299,10 @@ class SharedObject:
         idempotency_period: float | None = None,
         timeout: float | None = None,
     ) -> _T:
-        """Calls a payable method. With money the call is a payment: see `AsyncSharedObject.change_paying`."""
+        """Calls a mutator that accepts money, and sends the amount `pay` with the call.
+
+        A call with money is a payment. See `AsyncSharedObject.change_paying`.
+        """
         change = self._twin.change_paying(
             method,
             form,
@@ -273,7 +318,10 @@ class SharedObject:
     def simulate(
         self, method: Callable[_P, _T], /, *values: _P.args, **options: _P.kwargs
     ) -> Simulation[_T]:
-        """Tries a mutator of a generated client, as in `chat.simulate(chat.post, "hello")`. See `simulate_change`."""
+        """Simulates a mutator of a generated client, as in `chat.simulate(chat.post, "hello")`.
+
+        See `simulate_change`.
+        """
         simulation: Simulation[_T] = StandIn(self.simulate_change).run(method, *values, **options)
         return simulation
 
@@ -286,24 +334,36 @@ class SharedObject:
         *,
         timeout: float | None = None,
     ) -> Simulation[_T]:
-        """Tries a call of `change` as the client's key, which logs in for it. This changes nothing and costs nothing."""
+        """Asks the endpoint what `change` would do, without any effect or cost.
+
+        The client's key logs in, so that the simulation runs with that key as the caller.
+        """
         return run(self._twin.simulate_change(method, form, values, returns, timeout=timeout))
 
     def operations(self, start: int | None = None) -> Stream[Operation]:
-        """The operations on this object in order and without omissions, from the ordinal `start` or from now on."""
+        """Streams this object's operations, in order and without omissions.
+
+        The stream begins at the ordinal `start`, or by default now.
+        """
         return Stream(run(self._twin.operations(start).__aenter__()))
 
     def events(
         self, name: str, form: Form[_T], start: int | None = None, failed: Failed | None = None
     ) -> Stream[Event[_T]]:
-        """The events of one name, from the ordinal `start` or from now on: see `AsyncSharedObject.events`."""
+        """Streams the events called `name` that this object's program emits.
+
+        The stream begins at the ordinal `start`, or by default now. See `AsyncSharedObject.events`.
+        """
         return Stream(run(self._twin.events(name, form, start, failed).__aenter__()))
 
     proof_of = _blocking(AsyncSharedObject.proof_of)
 
 
 class PresenceSession(Generic[_T]):
-    """A user's presence. The background thread keeps it up, across lost connections, until you leave or close the connection."""
+    """Keeps a user listed as online in an object, until you leave or close the connection.
+
+    The background thread renews the session regularly, and restores it after a reconnect.
+    """
 
     def __init__(self, twin: AsyncPresenceSession[_T]) -> None:
         self._twin = twin
@@ -316,30 +376,35 @@ class PresenceSession(Generic[_T]):
 
     @property
     def error(self) -> Exception | None:
-        """Why the last renewal has failed, if it has. The session keeps trying."""
+        """The error of the last renewal, or None if it succeeded. Failed renewals are retried."""
         return self._twin.error
 
     def update(self, value: _T, *, timeout: float | None = None) -> None:
-        """Changes the value. After an error, the session goes on with the one before."""
+        """Changes the user's value. If that fails, the session keeps the previous value."""
         run(self._twin.update(value, timeout=timeout))
 
     leave = _blocking(AsyncPresenceSession.leave)
 
 
 class Presence(Generic[_T]):
-    """The presence field of an object."""
+    """An object's list of online users, each with a value. Generated clients create this."""
 
     def __init__(self, of: SharedObject, form: Form[_T]) -> None:
         self._twin = AsyncPresence(of._twin, form)
 
     def join(self, value: _T, *, timeout: float | None = None) -> PresenceSession[_T]:
-        """Makes the client's key present with this value. It fails as a mutator does."""
+        """Lists the client's key as online with `value`, and returns the session that renews it.
+
+        It can fail with the same errors as a call of a mutator.
+        """
         return PresenceSession(run(self._twin.join(value, timeout=timeout)))
 
 
 def _twin_of(connection: Connection) -> AsyncConnection:
+    """Returns the `AsyncConnection` inside a `Connection`, and rejects any other argument."""
     if not isinstance(connection, Connection):
         raise invalid(
-            "a blocking client needs a `Connection`; with an `AsyncConnection`, use the class whose name begins with Async"
+            "a blocking client needs a `Connection`; with an `AsyncConnection`, use the class "
+            "whose name begins with Async"
         )
     return connection._twin

@@ -1,7 +1,17 @@
-"""Signs each call of an object once, and sends the same bytes until it has the outcome.
+"""Signs and submits operations, called *calls* here, for clients of objects and of the registry.
 
-An endpoint can turn a call away, because nobody pays for it or because it has failed a guest's trial. That ends the call only if no other
-attempt may have been accepted, or once the call has expired.
+A call must not run twice. So it is signed once, and the same bytes are resubmitted until its
+outcome is known. If the connection has a journal, the call is stored there before it is sent, so
+that `finish_calls` can learn its outcome after a crash. While a caller waits for a stored call, it
+holds a lock on it, the *claim*, so that `finish_calls` leaves the call alone.
+
+An endpoint can *turn a call away* instead of adding it to the log. It does so if no gas is
+available for the call, or if the call fails the trial run that endpoints make for guests. But an
+earlier submission whose reply was lost may have been accepted. In that case the call is *in doubt*,
+and we keep resubmitting it until it has run or expired.
+
+This module also tracks the highest ordinal seen for each object. Reads send that ordinal along, so
+that a lagging replica cannot answer from an older state.
 """
 
 import asyncio
@@ -13,7 +23,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from .endpoints import Endpoints, Wait, is_unproven
+from .endpoints import Endpoints, Deadline, is_retryable_or_unproven
 from .error import SmtError, invalid
 from .journal import Journal, Store
 from .key import (
@@ -27,26 +37,33 @@ from .key import (
     signature,
 )
 from .network import Network
-from .reply import Reply, decimal
+from .reply import decimal
 
 ARGUMENT_BYTES_MAX = 64 << 10
 FUEL_MAX = 10_000_000
-#: A call expires so long after it is signed.
+#: The time from signing a call until it expires.
 CALL_SECONDS = 120
-#: The default timeout. It outlasts the call, because an expired operation is answered with its outcome.
+#: The default timeout. It exceeds a call's lifetime, because after the expiry a node can give a
+#: definite answer: the call has either run or never will.
 OUTCOME_SECONDS = CALL_SECONDS + 30
-#: How far a shard's time may be ahead of this machine's: a day, which covers a clock that was set to the wrong time zone. A node that lies
-#: about it could hold a call back for so long.
+#: The maximum lead of a shard's time over this machine's clock. A day covers a clock that was set
+#: to the wrong time zone. There is a limit because we compute a call's expiry from the shard's
+#: time, so a node that lies about that time could hold the call back for this long.
 AHEAD_SECONDS_MAX = 86_400
-#: These errors say that an endpoint lacks the history.
+#: The errors by which an endpoint reports that it lacks the history to tell a call's outcome.
 FORGOTTEN = {"outcome_unknown", "pruned"}
-#: Network, object, caller, lane, seq, expiry, fuel, whether the caller pays, method, and the length of the arguments.
+#: The fixed-size start of an encoded operation: network, object, caller, lane, seq, expiry, fuel,
+#: whether the caller pays, method, and length of the arguments. The arguments and a 64-byte
+#: signature follow.
 _HEAD = struct.Struct("<I32s32sQQQQ?II")
 
 
 @dataclass(frozen=True)
 class OpenCall:
-    """A signed call whose outcome no caller has received. `arguments` are CBOR, and `expires` is in seconds since 1970."""
+    """A signed call whose outcome no caller has received yet.
+
+    `arguments` is CBOR, and `expires` is in seconds since 1970.
+    """
 
     id: str
     object: Address
@@ -59,55 +76,80 @@ class OpenCall:
 
 @dataclass
 class _Lane:
-    """Calls that run in the order of their seqs. Its number is random, so no other client with the same key uses it."""
+    """A sequence of calls that run in the order of their seqs.
+
+    The lane's number is random, so that other clients with the same key do not use the same lane.
+    """
 
     number: int
-    #: How far the shard's time is ahead of `time.time()`.
+    #: The number of seconds by which the shard's time is ahead of `time.time()`.
     ahead: float
-    #: When that was measured.
+    #: The value of `time.time()` when the lane was created and `ahead` was measured.
     opened_at: float
-    #: The signer's gas pays for its calls, and not the object's.
+    #: Whether the signer pays the gas for this lane's calls, instead of the object.
     own_gas: bool
+    #: The seq of the next call.
     next: int = 0
 
     def is_stale(self) -> bool:
-        """The shard forgets a lane whose calls have all expired. And `ahead` goes out of date, because a shard that is ahead runs at half speed."""
+        """Returns whether the lane is too old for another call.
+
+        There are two reasons to replace a lane. The shard forgets a lane once all its calls have
+        expired. And `ahead` becomes inaccurate, because a shard's time that is ahead advances at
+        half speed until the real time has caught up.
+        """
         return abs(time.time() - self.opened_at) > CALL_SECONDS / 2
 
 
 class Calls:
-    """What all clients of objects have in common on one connection."""
+    """Submits the calls of one connection. All its clients of objects share this instance."""
 
     def __init__(self, endpoints: Endpoints, journal: Journal | None) -> None:
         self._endpoints, self._journal = endpoints, journal
-        #: By object, the highest ordinal that an endpoint has reported, apart from `_doubted`.
+        #: For each object, the highest ordinal that an endpoint has reported, not counting an
+        #: ordinal that has been moved to `_doubted`.
         self._newest: dict[Address, int] = {}
-        #: By object, the highest one from before a confirmed read, which replaces it.
+        #: For each object, the ordinal that `begin_confirmed_read` has set aside. It is dropped
+        #: when that read succeeds.
         self._doubted: dict[Address, int] = {}
-        #: The lanes that are free for a next call, by event loop, object, key and payer. A forked process has another loop.
+        #: The idle lanes, by event loop, object, public key and `own_gas`. A forked process has a
+        #: new event loop, so it never reuses its parent's lanes.
         self._lanes: dict[tuple[asyncio.AbstractEventLoop, Address, bytes, bool], _Lane] = {}
 
     def newest(self, address: Address) -> int:
-        """No read may be older than this ordinal."""
+        """Returns the highest ordinal seen for an object. Reads must be at least this recent."""
         return max(self._newest.get(address, 0), self._doubted.get(address, 0))
 
-    def saw(self, address: Address, news: int | SmtError) -> bool:
-        """Notes an ordinal, or that of an operation that has failed. Returns whether there was one."""
-        ordinal = decimal(news.details.get("ordinal", "")) if isinstance(news, SmtError) else news
+    def note_ordinal(self, address: Address, reported: int | SmtError) -> bool:
+        """Records an ordinal that an endpoint has reported for an object.
+
+        `reported` is the ordinal, or an error, which contains an ordinal if the method ran and
+        failed. Returns False for an error without an ordinal.
+        """
+        ordinal = (
+            decimal(reported.details.get("ordinal", ""))
+            if isinstance(reported, SmtError)
+            else reported
+        )
         self._newest[address] = max(self._newest.get(address, 0), ordinal or 0)
         return ordinal is not None
 
-    def doubt(self, address: Address) -> Callable[[int | SmtError], None]:
-        """Call this before a confirmed read. Returns what notes its ordinal.
+    def begin_confirmed_read(self, address: Address) -> Callable[[int | SmtError], None]:
+        """Sets aside an object's highest ordinal, so that a confirmed read can correct it.
 
-        Such a read includes every true ordinal that was seen before it, so its own replaces them, and a false one is gone.
+        Returns a callback, to which the caller passes the read's ordinal or error.
+
+        Ordinals are not verified. If a lying endpoint has reported one that is too high, every
+        honest replica seems to be behind. A *confirmed* read reflects all operations that were
+        answered before it began, so its ordinal is at least as high as any genuine one seen by
+        then. The callback therefore replaces the old ordinal, even with a lower one.
         """
         doubted = self._doubted[address] = self._doubted.get(address) or self._newest.pop(
             address, 0
         )
 
-        def confirmed(news: int | SmtError) -> None:
-            if self.saw(address, news) and self._doubted.get(address) == doubted:
+        def confirmed(reported: int | SmtError) -> None:
+            if self.note_ordinal(address, reported) and self._doubted.get(address) == doubted:
                 self._doubted.pop(address, None)
 
         return confirmed
@@ -118,26 +160,30 @@ class Calls:
         address: Address,
         method: int,
         arguments: bytes,
-        wait: Wait,
+        deadline: Deadline,
         fuel: int = FUEL_MAX,
         *,
         own_gas: bool = False,
         is_journaled: bool = True,
     ) -> bytes:
-        """Returns the answer's CBOR. The calls of one key to one object go one after the other."""
+        """Signs and submits a call. Returns its answer in CBOR, or raises its error.
+
+        Calls with the same key, object and `own_gas` run one at a time.
+        """
         endpoints, caller = self._endpoints, public_key_of(signer)
         name = (asyncio.get_running_loop(), address, caller, own_gas)
         async with contextlib.AsyncExitStack() as held:
             claims = held.enter_context(contextlib.ExitStack())
-            async with endpoints.within(wait):
+            async with endpoints.within(deadline):
                 await held.enter_async_context(endpoints.session().lock(name))
-                network = await endpoints.network(wait)
+                network = await endpoints.network(deadline)
                 target = address_bytes(address, network.prefix)
-                # While no endpoint is there, the caller can still be told that nothing was signed.
-                await endpoints.repeat(endpoints.channel, wait)
+                # Connect before signing. If no endpoint is reachable, the caller then gets an error
+                # that means that nothing was signed, instead of `outcome_unknown`.
+                await endpoints.repeat(endpoints.channel, deadline)
                 lane = self._lanes.pop(name, None)
                 if lane is None or lane.is_stale():
-                    lane = await self._new_lane(address, own_gas, wait)
+                    lane = await self._new_lane(address, own_gas, deadline)
                 call = _open_call(
                     network, await _sign(signer, network, lane, target, method, arguments, fuel)
                 )
@@ -148,10 +194,11 @@ class Calls:
                 ):
                     store.claim(bytes.fromhex(call.id), claims)
                     await store.add_call(call.signed)
-            outcome = await self._submit(call, wait, is_in_doubt=False)
+            outcome = await self._submit(call, deadline, is_in_doubt=False)
             if store:
-                await _close(call, outcome, store)
-            # Only a call that is known to have run leaves its lane to the next one.
+                await _remove_if_finished(call, outcome, store)
+            # Reuse the lane only if the call is known to have run, successfully or not. Otherwise
+            # its seq may be unused, which would block the lane's next call.
             if isinstance(outcome, bytes) or "ordinal" in outcome.details:
                 lane.next += 1
                 self._lanes[name] = lane
@@ -160,19 +207,23 @@ class Calls:
             raise outcome
         return outcome
 
-    async def sign_alone(
+    async def sign_in_new_lane(
         self,
         signer: Signer,
         address: Address,
         method: int,
         arguments: bytes,
         own_gas: bool,
-        wait: Wait,
+        deadline: Deadline,
     ) -> bytes:
-        """Signs a call in a lane of its own, for somebody else to submit. The caller is `within` the `wait`."""
+        """Signs a call without submitting it, so that a node can submit it later.
+
+        The call gets its own lane, so it blocks no other call. The caller must enforce the deadline
+        with `Endpoints.within`.
+        """
         network, lane = (
-            await self._endpoints.network(wait),
-            await self._new_lane(address, own_gas, wait),
+            await self._endpoints.network(deadline),
+            await self._new_lane(address, own_gas, deadline),
         )
         return await _sign(
             signer,
@@ -184,53 +235,67 @@ class Calls:
             FUEL_MAX,
         )
 
-    async def open_calls(self, wait: Wait) -> list[OpenCall]:
+    async def open_calls(self, deadline: Deadline) -> list[OpenCall]:
+        """Returns the calls in the journal, oldest first."""
         if self._journal is None:
             return []
-        async with self._endpoints.within(wait):
-            network = await self._endpoints.network(wait)
+        async with self._endpoints.within(deadline):
+            network = await self._endpoints.network(deadline)
             return [
                 _open_call(network, signed)
                 for signed in await self._journal.store(network.hash).calls()
             ]
 
-    async def finish_calls(self, wait: Wait) -> list[tuple[OpenCall, bytes | SmtError]]:
+    async def finish_calls(self, deadline: Deadline) -> list[tuple[OpenCall, bytes | SmtError]]:
+        """Resubmits the journal's unclaimed calls, and returns each with its answer or error."""
         if self._journal is None:
             return []
         with contextlib.ExitStack() as claims:
-            async with self._endpoints.within(wait):
-                network = await self._endpoints.network(wait)
+            async with self._endpoints.within(deadline):
+                network = await self._endpoints.network(deadline)
                 store = self._journal.store(network.hash)
                 claimed = {
                     signed
                     for signed in await store.calls()
                     if store.claim(_id(signed[:-64]), claims)
                 }
-                # One may have been finished just before its claim was free.
+                # Read the journal again: another caller may have finished a call and released its
+                # claim between our first read and our claim.
                 calls = [
                     _open_call(network, signed)
                     for signed in await store.calls()
                     if signed in claimed
                 ]
-            outcomes = [(call, await self._submit(call, wait, is_in_doubt=True)) for call in calls]
-            # Only now, so that a cancellation loses no outcome.
+            outcomes = [
+                (call, await self._submit(call, deadline, is_in_doubt=True)) for call in calls
+            ]
+            # Remove the calls only after all submissions. If we are cancelled earlier, the calls
+            # stay in the journal and no outcome is lost.
             for call, outcome in outcomes:
-                await _close(call, outcome, store)
+                await _remove_if_finished(call, outcome, store)
             return outcomes
 
-    async def _submit(self, call: OpenCall, wait: Wait, *, is_in_doubt: bool) -> bytes | SmtError:
-        """Returns the answer, the node's definite error, or `outcome_unknown`. `is_in_doubt`: an endpoint may have accepted it before."""
+    async def _submit(
+        self, call: OpenCall, deadline: Deadline, *, is_in_doubt: bool
+    ) -> bytes | SmtError:
+        """Submits a signed call repeatedly, until its outcome is known or the deadline passes.
+
+        Returns the answer, the node's definite error, or the error `outcome_unknown`. `is_in_doubt`
+        tells whether an endpoint may already have accepted the call.
+        """
         endpoints, forgotten = self._endpoints, itertools.count(1)
         turned_away: SmtError | None = None
 
         async def attempt() -> bytes:
+            """Submits the call once. That leaves it in doubt, unless it was clearly rejected."""
             nonlocal is_in_doubt, turned_away
             was_in_doubt, is_in_doubt = is_in_doubt, True
             try:
                 reply = await endpoints.ask("smt_submitOperation", operation=call.signed.hex())
             except SmtError as error:
                 if _is_turned_away(error):
-                    # Its caller must not repeat it blindly, because that would sign a second call on an endpoint's word.
+                    # The application's copy of the error is not retryable. A retry would sign a
+                    # second call, and we have no proof that the endpoint has dropped the first.
                     turned_away = SmtError(
                         error.kind,
                         error.message,
@@ -241,34 +306,36 @@ class Calls:
                     )
                     is_in_doubt, error.retryable = (
                         was_in_doubt,
-                        was_in_doubt or _is_worth_waiting(error, wait),
+                        was_in_doubt or _is_worth_waiting(error, deadline),
                     )
                 elif error.kind in ("rate_limited", "unreachable") and not error.refused:
                     is_in_doubt = was_in_doubt
                 raise
             answer = reply.hex("answer")
-            self.saw(call.object, reply.number("ordinal"))
+            self.note_ordinal(call.object, reply.number("ordinal"))
             return answer
 
-        def again(error: SmtError) -> bool:
+        def should_retry(error: SmtError) -> bool:
+            """Returns whether to resubmit after `error`. `refused` marks the program's errors."""
             if error.refused:
                 return error.retryable
-            # Others may know what one replica has forgotten. At `seq_conflict` ours may still win in other replicas.
+            # Another replica may still have the history, so allow one try per endpoint.
             if error.kind in FORGOTTEN:
                 return next(forgotten) < len(endpoints.urls)
+            # `seq_conflict` means that another call is pending at our seq in this replica. Our call
+            # may still win that seq in the other replicas.
             return error.retryable or not error.from_node or error.kind == "seq_conflict"
 
         try:
-            async with endpoints.within(wait):
-                return await endpoints.repeat(attempt, wait, again)
+            async with endpoints.within(deadline):
+                return await endpoints.repeat(attempt, deadline, should_retry)
         except SmtError as error:
-            if turned_away and (
-                not is_in_doubt or (error.kind == "operation_expired" and not error.refused)
-            ):
+            has_expired = error.kind == "operation_expired" and not error.refused
+            if turned_away and (not is_in_doubt or has_expired):
                 return turned_away
             is_forgotten = error.kind in FORGOTTEN and not error.refused
             if error.from_node and not error.retryable and not is_forgotten:
-                self.saw(call.object, error)
+                self.note_ordinal(call.object, error)
                 return error
             cause = turned_away if turned_away and error.kind == "timeout" else error
             details = {"id": call.id, "operation": call.signed.hex(), "cause": cause.kind}
@@ -280,29 +347,35 @@ class Calls:
                 from_node=is_forgotten,
             )
 
-    async def _new_lane(self, address: Address, own_gas: bool, wait: Wait) -> _Lane:
+    async def _new_lane(self, address: Address, own_gas: bool, deadline: Deadline) -> _Lane:
+        """Creates a lane with a random number, and fetches the shard's time for its expiries."""
+
         async def attempt() -> float:
             return (await self._endpoints.ask("smt_getTime", object=address)).number(
                 "time_us"
             ) / 1e6 - time.time()
 
-        # An error here must not pass for the outcome of a call.
-        ahead = await self._endpoints.repeat(attempt, wait, is_unproven)
+        # Retry after every error from the endpoint. If we raised such an error, the application
+        # could mistake it for the outcome of its call.
+        ahead = await self._endpoints.repeat(attempt, deadline, is_retryable_or_unproven)
         if ahead > AHEAD_SECONDS_MAX:
             advice = "if it is right, use another node or tell the operators"
             raise SmtError(
                 "wrong_clock",
-                f"this machine's clock is {ahead // 3600:.0f} hours behind the shard's time; {advice}",
+                f"this machine's clock is {ahead // 3600:.0f} hours behind the shard's time; "
+                f"{advice}",
             )
         return _Lane(secrets.randbits(64), ahead, time.time(), own_gas)
 
     def _forget_stale_lanes(self) -> None:
+        """Drops the two least recently used lanes if they are stale, to bound memory use."""
         for name, lane in list(itertools.islice(self._lanes.items(), 2)):
             if lane.is_stale():
                 self._lanes.pop(name, None)
 
 
 def check_length(arguments: bytes) -> bytes:
+    """Returns a call's encoded arguments unchanged, or raises an error if they are too long."""
     if len(arguments) > ARGUMENT_BYTES_MAX:
         raise invalid(
             f"the arguments have {len(arguments)} bytes; at most {ARGUMENT_BYTES_MAX} are allowed"
@@ -311,18 +384,21 @@ def check_length(arguments: bytes) -> bytes:
 
 
 def _is_turned_away(error: SmtError) -> bool:
-    """Whether the endpoint has not accepted a call because nobody pays for it, or because it has failed a guest's trial."""
+    """Returns whether the endpoint rejected a call for lack of gas, or after a failed trial run.
+
+    An error with an ordinal is no such rejection, because that call has run in the log.
+    """
     is_unpaid = error.kind in ("no_gas", "rate_used_up") and not error.refused
     return (is_unpaid or "tried" in error.details) and "ordinal" not in error.details
 
 
-def _is_worth_waiting(error: SmtError, wait: Wait) -> bool:
-    """Whether a rate is used up that recovers before the time is over."""
+def _is_worth_waiting(error: SmtError, deadline: Deadline) -> bool:
+    """Returns whether the call hit its sponsor's rate limit, and can retry before the deadline."""
     seconds = (decimal(error.details.get("retry_after_ms", "")) or 0) / 1000
     return (
         error.kind == "rate_used_up"
         and not error.refused
-        and asyncio.get_running_loop().time() + seconds < wait.end
+        and asyncio.get_running_loop().time() + seconds < deadline.end
     )
 
 
@@ -335,8 +411,10 @@ async def _sign(
     arguments: bytes,
     fuel: int,
 ) -> bytes:
+    """Returns the signed bytes of a call to the object `target`, at the lane's next seq."""
     caller = public_key_of(signer)
     expiry = int((time.time() + lane.ahead + CALL_SECONDS) * 1e6)
+    # The registry never pays its callers' gas.
     caller_pays = lane.own_gas or target == network.registry(network.shard_of(target))
     record = (
         _HEAD.pack(
@@ -356,21 +434,28 @@ async def _sign(
     return record + await signature(signer, caller, _id(record))
 
 
-async def _close(call: OpenCall, outcome: bytes | SmtError, store: Store) -> None:
-    """Removes a call from the journal, unless its outcome can still be learned."""
+async def _remove_if_finished(call: OpenCall, outcome: bytes | SmtError, store: Store) -> None:
+    """Removes a call from the journal, unless a later attempt could still learn its outcome.
+
+    A call with an unknown outcome is removed only if it has expired and the nodes have reported
+    that they lack its history.
+    """
     if isinstance(outcome, SmtError) and outcome.kind == "outcome_unknown" and not outcome.refused:
         if not outcome.from_node or time.time() < call.expires:
             return
-    # The outcome matters more to the caller. A call that stays is only submitted again, which has no effect.
+    # A journal error must not hide the outcome from the caller. A call that stays in the journal is
+    # merely resubmitted later, which has no effect.
     with contextlib.suppress(SmtError):
         await store.remove_call(call.signed)
 
 
 def _id(record: bytes) -> bytes:
+    """Returns the id of an operation, given its bytes without the signature."""
     return digest("smt 2026-12-22 operation", record)
 
 
 def _open_call(network: Network, signed: bytes) -> OpenCall:
+    """Decodes the bytes of a signed call."""
     _, target, caller, _, _, expiry, _, _, method, _ = _HEAD.unpack_from(signed)
     addresses = (
         address_text(target, network.prefix),

@@ -1,6 +1,13 @@
-"""One WebSocket, which carries any number of calls and subscriptions.
+"""JSON-RPC over one WebSocket, which carries any number of requests and subscriptions.
 
-Whatever is wrong with it ends it, and fails all that waits on it: a lost connection, silence, or a message that answers no request.
+In this library a *channel* is such a WebSocket. Any fault closes the channel and fails all its
+requests and subscriptions: a lost connection, an overdue reply, or an invalid message.
+`endpoints.py` then opens a new channel and retries.
+
+A client can watch several getters of one object together, to get answers from the same state. The
+node treats each getter as a separate subscription, a `Part`. When the object changes, the node
+sends the new answers in a row, and flags all but the last with `more`. After the last one, the
+channel combines the answers into one event.
 """
 
 import asyncio
@@ -21,39 +28,46 @@ from .error import SmtError, bad_reply, invalid
 from .patch import apply_patch, read_frame
 from .reply import Reply
 
+#: The time limit for opening a WebSocket.
 OPEN_SECONDS = 5
-#: How long a reply may take beyond the time that its call asks the node to wait.
+#: The time allowed for a reply, on top of the request's `timeout_ms`.
 ANSWER_SECONDS = 5
-#: The default of `timeout_ms`, and its limit.
+#: The default and the maximum of `timeout_ms`, the parameter that tells a node how long to wait for
+#: a result.
 WAIT_MS, WAIT_MS_MAX = 5000, 60_000
-#: Twice the longest reply of a node.
+#: The size limit for incoming messages: twice the longest reply that a node sends.
 MESSAGE_BYTES_MAX = 16 << 20
-#: A subscription whose reader is further behind ends, and is made again once the reader has caught up.
+#: The limit on a subscription's unread events. Beyond it we unsubscribe, and `endpoints.py`
+#: subscribes again once the application has read the backlog.
 BACKLOG_BYTES_MAX = 1 << 20
-#: The size of an event beside its answer, about.
+#: The approximate size of an event, not counting the getter's answer in it.
 EVENT_BYTES = 256
 
 
 class Subscription:
-    """The events of one topic on one channel."""
+    """A queue of the events that one subscription has received and that are still unread."""
 
     def __init__(self) -> None:
+        #: The id that the node has assigned, or None until the node has confirmed the subscription.
         self.id: str | None = None
-        #: Why no more events come: the channel's error, or the node's word in `closed`.
+        #: Why the subscription has ended: the channel's error, or a reason such as `slow_reader`.
+        #: None while it is active.
         self.ended: SmtError | str | None = None
-        #: The answer to which the next patch applies.
+        #: The watched getter's latest answer, to which the next patch applies.
         self.answer = b""
-        #: If it joins several getters, the node knows only these subscriptions.
+        #: If this subscription combines several getters, one part for each. The node then knows
+        #: only the parts.
         self.parts: list[Part] = []
+        #: Each unread event with its size in bytes. `_bytes` is the sum of the sizes.
         self._events: collections.deque[tuple[Reply, int]] = collections.deque()
         self._bytes = 0
-        self._news = asyncio.Event()
+        self._wakeup = asyncio.Event()
 
     async def next(self) -> Reply | None:
-        """Returns None after the last event."""
+        """Waits for the next event. Returns None once the subscription has ended and is drained."""
         while not self._events and self.ended is None:
-            self._news.clear()
-            await self._news.wait()
+            self._wakeup.clear()
+            await self._wakeup.wait()
         if not self._events:
             return None
         event, size = self._events.popleft()
@@ -61,21 +75,25 @@ class Subscription:
         return event
 
     def offer(self, event: Reply, size: int) -> bool:
-        """Returns whether there was room."""
+        """Queues an event and returns True, or returns False if the backlog is full."""
         if self._bytes > BACKLOG_BYTES_MAX:
             return False
         self._events.append((event, size))
         self._bytes += size
-        self._news.set()
+        self._wakeup.set()
         return True
 
     def end(self, why: SmtError | str) -> None:
+        """Marks the subscription as ended and wakes its reader. The first reason is kept."""
         self.ended = self.ended or why
-        self._news.set()
+        self._wakeup.set()
 
 
 class Part(Subscription):
-    """One of several getters of an object that are watched together. It keeps only its newest event."""
+    """The subscription to one of several getters that are watched together.
+
+    It keeps only its newest event. The application reads from `whole`, the combined subscription.
+    """
 
     def __init__(self, whole: Subscription) -> None:
         super().__init__()
@@ -94,41 +112,49 @@ class Part(Subscription):
 
 @dataclass
 class _Request:
-    """It is kept until its reply comes, even if its caller has gone, so that a late reply is not taken for a stray one."""
+    """A request that awaits its reply.
+
+    It is kept even if its caller is cancelled. Otherwise the late reply would match no request, and
+    would fail the channel.
+    """
 
     reply: asyncio.Future[Reply | SmtError]
+    #: Fails the channel if the reply is overdue.
     timer: asyncio.TimerHandle
     subscription: Subscription | None
 
 
 class Channel:
-    """An open WebSocket. It belongs to the event loop that has opened it."""
+    """An open WebSocket to an endpoint. Only the event loop that opened it can use it."""
 
     def __init__(self, socket: ClientConnection, name: str, host: str) -> None:
-        #: From the URL, not from the endpoint.
+        #: The host that logins name. It comes from the URL, so the endpoint cannot choose it.
         self.host = host
-        #: In hex, by public key.
+        #: The signed logins for this channel in hex, by public key. `login.py` manages them.
         self.logins: dict[bytes, str] = {}
+        #: A lock for each public key, so that concurrent requests log in only once.
         self.logging_in: dict[bytes, asyncio.Lock] = {}
-        #: Why it has ended.
+        #: The error that closed the channel, or None while it is open.
         self.failure: SmtError | None = None
         self._socket, self._name = socket, name
         self._ids = itertools.count(1)
         self._requests: dict[int, _Request] = {}
         self._subscriptions: dict[str, Subscription] = {}
-        #: The subscriptions of which a part has changed, until the change ends.
+        #: The combined subscriptions in which a part has a new event. `_flush_combined` empties it.
         self._changed: set[Subscription] = set()
         self._outbox: asyncio.Queue[str] = asyncio.Queue()
         self.tasks = [asyncio.create_task(self._read()), asyncio.create_task(self._write())]
 
     @staticmethod
     async def open(url: str) -> "Channel":
+        """Connects to `url`, or raises the retryable error `unreachable`."""
         parts = urlsplit(url)
-        # The rest of a URL may hold a password or a token.
+        # Errors show only the host and port, because the rest of a URL can contain a password or a
+        # token.
         name = parts.netloc.rpartition("@")[2]
         tls = _tls() if parts.scheme == "wss" else None
         try:
-            # A proxy of the environment would see calls to loopback.
+            # Ignore proxies set in the environment, which would see even requests to localhost.
             socket = await _Direct(
                 url,
                 ssl=tls,
@@ -152,7 +178,10 @@ class Channel:
         subscription: Subscription | None = None,
         login: str | None = None,
     ) -> Any:
-        """Returns the result of a call. If it is `smt_subscribe`, the events go to `subscription`."""
+        """Sends a request and returns its result, or raises its error.
+
+        For `smt_subscribe`, pass the `subscription` that is to receive the events.
+        """
         reply = await self._send(method, params, subscription, login)
         if isinstance(reply, SmtError):
             raise copy(reply)
@@ -161,7 +190,10 @@ class Channel:
         return reply.fields["result"]
 
     def unsubscribe(self, subscription: Subscription, why: str = "unsubscribed") -> None:
-        """Ends a subscription, also one that the node has not confirmed yet."""
+        """Ends a subscription and its parts, and notifies the node.
+
+        If the node has not confirmed the subscription yet, `_subscribe` notifies the node later.
+        """
         subscription.end(why)
         for part in subscription.parts:
             self.unsubscribe(part, why)
@@ -170,7 +202,7 @@ class Channel:
             self._send("smt_unsubscribe", {"subscription": subscription.id}, None)
 
     def fail(self, error: SmtError) -> None:
-        """Ends the channel."""
+        """Closes the channel, and fails all pending requests and subscriptions with `error`."""
         if self.failure:
             return
         self.failure = error
@@ -193,6 +225,10 @@ class Channel:
         subscription: Subscription | None,
         login: str | None = None,
     ) -> asyncio.Future[Reply | SmtError]:
+        """Queues a request and starts its timer.
+
+        Returns a future that resolves to the node's reply, or to the channel's error.
+        """
         if self.failure:
             raise copy(self.failure)
         id, loop = next(self._ids), self._socket.loop
@@ -215,6 +251,7 @@ class Channel:
         return self._requests[id].reply
 
     async def _write(self) -> None:
+        """Sends the queued requests until the channel closes."""
         try:
             while True:
                 await self._socket.send(await self._outbox.get())
@@ -222,6 +259,7 @@ class Channel:
             self._lost()
 
     async def _read(self) -> None:
+        """Handles incoming messages until the channel closes."""
         try:
             while True:
                 self._receive(await self._socket.recv())
@@ -237,17 +275,25 @@ class Channel:
         self.fail(SmtError("disconnected", f"the connection to {self._name} is lost", True))
 
     def _receive(self, text: str | bytes) -> None:
+        """Dispatches one message: a binary patch, a subscription's notification, or a reply.
+
+        Raises `bad_reply` if the message is invalid.
+        """
         if isinstance(text, bytes):
             name, ordinal, patch, has_more = read_frame(text)
             self._patch(name, ordinal, patch)
-            return None if has_more else self._end_change()
+            return None if has_more else self._flush_combined()
         try:
             message = Reply(json.loads(text))
         except (ValueError, RecursionError):
             raise bad_reply("it is no JSON") from None
         if message.fields.get("method") == "smt_subscription":
             self._notify(message.part("params"), len(text))
-            return None if message.part("params").fields.get("more") is True else self._end_change()
+            return (
+                None
+                if message.part("params").fields.get("more") is True
+                else self._flush_combined()
+            )
         id = message.fields.get("id")
         if (
             type(id) is not int
@@ -256,7 +302,8 @@ class Channel:
         ):
             raise bad_reply("it answers no request")
         request = self._requests[id]
-        # The first event may follow at once, before the subscriber runs again.
+        # Register the subscription now, because its first event can arrive before the subscribing
+        # task resumes.
         if request.subscription and not message.has("error"):
             self._subscribe(request.subscription, message.part("result").text("subscription"))
         del self._requests[id]
@@ -265,6 +312,7 @@ class Channel:
             request.reply.set_result(message)
 
     def _subscribe(self, subscription: Subscription, id: str) -> None:
+        """Registers a subscription that the node has confirmed, or cancels it if it has ended."""
         if id in self._subscriptions:
             raise bad_reply("two subscriptions have one id")
         subscription.id, self._subscriptions[id] = id, subscription
@@ -272,28 +320,34 @@ class Channel:
             self.unsubscribe(subscription)
 
     def _patch(self, id: str, ordinal: str, patch: bytes) -> None:
+        """Applies a patch to a watched getter's last answer, and delivers the new answer."""
         if subscription := self._subscriptions.get(id):
             subscription.answer = apply_patch(subscription.answer, patch)
             event = {"ordinal": ordinal, "answer": subscription.answer.hex()}
-            # What counts is the size in memory, because a short patch can make a long answer.
+            # Count the whole answer against the backlog, because a short patch can produce a long
+            # answer.
             self._notify(
                 Reply({"subscription": id, "event": event}), len(event["answer"]) + EVENT_BYTES
             )
 
-    def _notify(self, news: Reply, size: int) -> None:
-        # Events may still come after `smt_unsubscribe`.
-        if (subscription := self._subscriptions.get(news.text("subscription"))) is None:
+    def _notify(self, notification: Reply, size: int) -> None:
+        """Delivers a notification, which either has an event or closes the subscription."""
+        # Ignore unknown ids, because events can still arrive after `smt_unsubscribe`.
+        if (subscription := self._subscriptions.get(notification.text("subscription"))) is None:
             return
-        if news.has("closed"):
-            subscription.end(news.text("closed") or "stopping")
-            del self._subscriptions[news.text("subscription")]
-        elif not subscription.offer(news.part("event"), size):
+        if notification.has("closed"):
+            subscription.end(notification.text("closed") or "stopping")
+            del self._subscriptions[notification.text("subscription")]
+        elif not subscription.offer(notification.part("event"), size):
             self.unsubscribe(subscription, "slow_reader")
         elif isinstance(subscription, Part):
             self._changed.add(subscription.whole)
 
-    def _end_change(self) -> None:
-        """Gives each subscription that joins getters one event, which lists the newest ones of all its parts."""
+    def _flush_combined(self) -> None:
+        """Queues one event for each combined subscription that has changed.
+
+        The event lists the newest event of every part. Nothing is queued until each part has one.
+        """
         while self._changed:
             whole = self._changed.pop()
             parts = [part.newest for part in whole.parts if part.newest]
@@ -307,12 +361,12 @@ class Channel:
 
 
 def copy(error: SmtError) -> SmtError:
-    """Each of those who wait for one channel gets an exception of its own, because raising one changes it."""
+    """Copies a channel's error for one waiting task, because raising an exception mutates it."""
     return SmtError(error.kind, error.message, error.retryable)
 
 
 class _Direct(connect):
-    """Follows no redirect: the user has named the hosts."""
+    """Connects without following redirects, so that only hosts named by the user are contacted."""
 
     def process_redirect(self, exc: Exception) -> Exception:
         return exc

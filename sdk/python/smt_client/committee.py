@@ -1,6 +1,11 @@
-"""A shard's committees from genesis on, and the snapshot headers that they certify.
+"""Tracks a shard's committees from genesis on, and verifies the snapshot headers that they sign.
 
-Of each replica's two signatures only the one by ed25519 is verified. A quorum of those binds an honest majority.
+The verifiers of receipts and proofs use this module to decide whose signatures count. A failed
+check raises `Unproven`. `docs/reference/formats.md` specifies the bytes.
+
+A replica signs each header twice: with ed25519, and with a BabyJubJub key for the circuits. We
+verify only the ed25519 signatures, because a quorum of them already shows that the committee has
+agreed.
 """
 
 import functools
@@ -14,32 +19,42 @@ from .poseidon import halves, poseidon_list, unpack_point
 
 REPLICAS_MAX = 27
 HAND_OVERS_MAX = 256
+#: A network has 3^level shards, and this is the highest level.
 LEVEL_MAX = 9
-#: A replica's two public keys, with their proofs of possession.
+#: The size of a *member*, the encoding of one replica: its ed25519 key (32 bytes), its BabyJubJub
+#: key (32 bytes), and a proof of possession for each key.
 MEMBER_BYTES = 192
 
 #: A replica's index, its ed25519 signature, and the digest that it has signed.
 Vote: TypeAlias = tuple[int, bytes, bytes]
 
-#: The receipts of one batch share their signatures.
+#: Verifies a signature and caches the result, because the receipts of one batch carry the same
+#: signatures.
 _has_signed = functools.lru_cache(256)(is_signed)
 
 
 @dataclass(frozen=True)
 class Header:
-    """A snapshot header. `home` is the encoding of its network and shard."""
+    """The fields of a snapshot header that this client needs.
+
+    `home` identifies the shard: the network's number (u32), its level (u8) and the shard's index
+    (u32).
+    """
 
     home: bytes
     epoch: int
     #: The time of its cut, in microseconds since 1970.
     time_us: int
     state_root: bytes
+    #: The `Committee.element` of the committee that signs this header.
     committee: int
+    #: The `Committee.element` of the committee that signs the next header.
     next: int
     digest: bytes
 
     @staticmethod
     def read(reader: Reader) -> "Header":
+        """Decodes a header and computes its digest. It checks no signature."""
         start = reader.at
         home, epoch = reader.take(9), reader.number(8)
         _predecessor, state_root = reader.take(32), reader.take(32)
@@ -49,8 +64,8 @@ class Header:
             reader.take(9),
         )
         committee, following = int.from_bytes(reader.take(32)), int.from_bytes(reader.take(32))
-        _rules, more, level = reader.take(2), reader.number(32), reader.count(LEVEL_MAX)
-        need(more == 0 and level == home[4], "a header is malformed")
+        _rules, reserved, level = reader.take(2), reader.number(32), reader.count(LEVEL_MAX)
+        need(reserved == 0 and level == home[4], "a header is malformed")
         _levels_and_links = reader.take(80 * level + 32)
         name = digest("smt 2026-11-20 snapshot header", reader.since(start))
         return Header(home, epoch, time_us, state_root, committee, following, name)
@@ -58,7 +73,7 @@ class Header:
 
 @dataclass(frozen=True)
 class Committee:
-    """The replicas of a shard from the epoch `since` on."""
+    """The replicas that run a shard from the epoch `since` on. `home` is as in `Header`."""
 
     home: bytes
     since: int
@@ -66,7 +81,7 @@ class Committee:
 
     @functools.cached_property
     def digest(self) -> bytes:
-        """Its name in receipts."""
+        """The BLAKE3 hash by which receipts identify this committee."""
         return digest(
             "smt 2026-11-20 committee",
             self.home,
@@ -77,13 +92,14 @@ class Committee:
 
     @functools.cached_property
     def element(self) -> int:
-        """Its name in headers."""
+        """The Poseidon hash, a field element, by which headers identify this committee."""
         return poseidon_list(
             halves(self.digest)
             + [part for member in self.members for part in unpack_point(member[32:64])]
         )
 
     def check_quorum(self, votes: Sequence[Vote]) -> None:
+        """Checks that exactly a quorum of distinct replicas has signed, in ascending order."""
         size, signers = len(self.members), [replica for replica, _, _ in votes]
         need(len(votes) == (2 if size == 3 else 2 * size // 3 + 1), "not a quorum has signed")
         need(signers == sorted(set(signers)) and signers[-1] < size, "its signers are out of order")
@@ -94,6 +110,10 @@ class Committee:
             )
 
     def check_header(self, header: Header, signatures: Sequence[tuple[int, bytes]]) -> None:
+        """Checks that this committee has certified `header`.
+
+        Each of `signatures` is a replica's index with its ed25519 signature.
+        """
         need(
             header.home == self.home and header.epoch >= self.since,
             "a header is of another shard or time",
@@ -106,7 +126,7 @@ class Committee:
 
 @dataclass(frozen=True)
 class HandOver:
-    """The claim that a committee has closed with `header`, and that `members` follow it."""
+    """An unverified hand-over: a committee's last header, and the next committee's `members`."""
 
     header: Header
     signatures: tuple[tuple[int, bytes], ...]
@@ -119,7 +139,7 @@ class HandOver:
         return HandOver(header, read_signatures(reader), read_members(reader), reader.since(start))
 
     def successor(self, old: Committee) -> Committee:
-        """Verifies that this closes `old`."""
+        """Verifies that this hand-over closes the committee `old`, and returns the next one."""
         old.check_header(self.header, self.signatures)
         size = len(old.members)
         replaced = [
@@ -146,7 +166,7 @@ class HandOver:
 
 
 def read_signatures(reader: Reader) -> tuple[tuple[int, bytes], ...]:
-    """The signatures that follow a header."""
+    """Reads the signatures after a header, as pairs of replica index and ed25519 signature."""
     return tuple(
         (reader.number(1), reader.take(128)[:64]) for _ in range(reader.count(REPLICAS_MAX))
     )
@@ -157,11 +177,15 @@ def read_members(reader: Reader) -> tuple[bytes, ...]:
 
 
 class Succession:
-    """The committees of one shard that this client has verified. The keys of a closed one may have leaked."""
+    """The chain of one shard's committees, as far as this client has verified it.
+
+    It also tells which committees have closed, which matters because their keys may have leaked.
+    """
 
     def __init__(self, first: Committee) -> None:
         self._first = first
-        #: Each hand-over with the committee that it appoints. It is replaced as a whole, so threads can share it.
+        #: Each hand-over with the committee that it appoints, oldest first. The tuple is replaced
+        #: and never mutated, so threads can share it.
         self._steps: tuple[tuple[HandOver, Committee], ...] = ()
 
     @property
@@ -169,14 +193,18 @@ class Succession:
         return [hand_over for hand_over, _ in self._steps]
 
     def follow(self, shown: Sequence[HandOver]) -> list[Committee]:
-        """Verifies hand-overs from genesis on and remembers the new ones. Returns the committees that they name, the first included."""
+        """Verifies a chain of hand-overs that starts at genesis, and remembers the new ones.
+
+        Returns the genesis committee, followed by the committee that each hand-over appoints.
+        """
         committees = [self._first]
         for number, hand_over in enumerate(shown):
             steps = self._steps
             if number >= len(steps):
                 self._steps = steps = (*steps, (hand_over, hand_over.successor(committees[-1])))
             elif hand_over != steps[number][0]:
-                # Other replicas may have signed the same hand-over.
+                # The bytes can differ because another quorum has signed the same hand-over. It must
+                # still appoint the same committee.
                 need(
                     hand_over.successor(committees[-1]) == steps[number][1],
                     "a hand-over contradicts one that is known",
@@ -185,7 +213,7 @@ class Succession:
         return committees
 
     def closing(self, committee: Committee) -> Header | None:
-        """The last header of a committee that is known to have closed."""
+        """Returns the committee's last header, or None if it is not known to have closed."""
         return next(
             (
                 hand_over.header
@@ -196,13 +224,18 @@ class Succession:
         )
 
     def at(self, epoch: int) -> Committee:
-        """The committee that signs the header of an epoch, as far as is known."""
+        """Returns the committee that signs an epoch's header, going by the known hand-overs."""
         return next(
             (committee for _, committee in reversed(self._steps) if committee.since <= epoch),
             self._first,
         )
 
     def check_header(self, header: Header, signatures: Sequence[tuple[int, bytes]]) -> None:
+        """Checks that the committee of the header's epoch has certified `header`.
+
+        From a closed committee we accept only its last header, because leaked keys could forge
+        others.
+        """
         committee = self.at(header.epoch)
         need(
             self.closing(committee) in (None, header), "the committee that signed has closed since"

@@ -1,4 +1,9 @@
-"""The connection to a network, for asyncio."""
+"""`AsyncConnection`, the application's entry point to a network under asyncio.
+
+Wallets and clients of shared objects are built on a connection. The class mostly delegates:
+`Endpoints` does transport, retries and failover, `Calls` signs and submits operations, and
+`Registry` manages programs and objects. `Connection` in `blocking.py` is the blocking version.
+"""
 
 from collections.abc import Sequence
 from typing import Any, Self
@@ -6,7 +11,7 @@ from typing import Any, Self
 from . import form as t
 from . import history
 from .calls import OUTCOME_SECONDS, Calls, OpenCall
-from .endpoints import Endpoints, Wait
+from .endpoints import Endpoints, Deadline
 from .error import SmtError
 from .gas import Gas, read_gas
 from .history import HistoryEntry
@@ -19,14 +24,18 @@ from .stream import AsyncStream, Failed
 
 
 class AsyncConnection:
-    """Connects to one of several endpoints of a network, and to the next if that one fails. One WebSocket carries all calls and watches.
+    """A connection to a network. It uses one of `endpoints`, and fails over to the next.
 
-    `genesis` is the network's genesis hash, from a source that you trust. Without it, the connection reads anywhere, but signs and verifies
-    only on a development network. `genesis_file` saves fetching the file, which is long in a large network.
+    One WebSocket carries all requests and subscriptions.
 
-    With a `journal`, each call of a mutator is stored before it is sent, so that `finish_calls` gets its outcome after a crash.
+    `genesis` is the network's genesis hash, from a source that you trust. Without it, the
+    connection can read from any network, but signs and verifies only on a development network. Pass
+    `genesis_file` to avoid downloading that file, which is large in a large network.
 
-    Timeouts are in seconds. The default is 30, and 150 for what signs a call.
+    With a `journal`, each call of a mutator is stored before it is sent, so that `finish_calls` can
+    learn its outcome after a crash.
+
+    Timeouts are in seconds. The default is 30, or 150 for methods that sign an operation.
     """
 
     def __init__(
@@ -49,7 +58,11 @@ class AsyncConnection:
         await self.close()
 
     async def close(self) -> None:
-        """Fails all calls and watches with `closed`, now and later. Those that have signed something fail with `outcome_unknown`."""
+        """Closes the connection. Pending and later calls and watches fail with `closed`.
+
+        A call that has already signed something fails with `outcome_unknown` instead, because it
+        may still take effect.
+        """
         await self._endpoints.close()
 
     async def call(
@@ -60,8 +73,11 @@ class AsyncConnection:
         signer: Signer | None = None,
         timeout: float | None = None,
     ) -> Any:
-        """Makes one attempt at one JSON-RPC call, and returns its result unchecked. `signer` logs in if the endpoint asks for that."""
-        async with self._endpoints.within(Wait(timeout)):
+        """Sends a JSON-RPC request without retrying, and returns its result unchecked.
+
+        If the endpoint requires a login, `signer` signs it.
+        """
+        async with self._endpoints.within(Deadline(timeout)):
             return await self._endpoints.call(method, params or {}, signer)
 
     async def insist(
@@ -72,42 +88,63 @@ class AsyncConnection:
         signer: Signer | None = None,
         timeout: float | None = None,
     ) -> Any:
-        """Repeats a JSON-RPC call until its answer is definite. All calls but the faucet may be repeated."""
-        async with self._endpoints.within(Wait(timeout)) as wait:
+        """Sends a JSON-RPC request like `call`, but repeats it after each retryable error.
+
+        Every RPC method except `smt_faucet` is safe to repeat.
+        """
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
             return await self._endpoints.repeat(
-                lambda: self._endpoints.call(method, params or {}, signer), wait
+                lambda: self._endpoints.call(method, params or {}, signer), deadline
             )
 
     async def info(self, *, timeout: float | None = None) -> dict[str, Any]:
-        """Returns the reply to `smt_nodeInfo`, which is the endpoint's word."""
-        async with self._endpoints.within(Wait(timeout)) as wait:
-            return await self._endpoints.insist(lambda reply: reply.fields, wait, "smt_nodeInfo")
+        """Returns the endpoint's reply to `smt_nodeInfo`, unverified."""
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
+            return await self._endpoints.insist(
+                lambda reply: reply.fields, deadline, "smt_nodeInfo"
+            )
 
     async def network(self, *, timeout: float | None = None) -> Network:
-        """Returns the network of the verified genesis. Raises `wrong_network` if no endpoint has it, or `no_genesis`."""
-        async with self._endpoints.within(Wait(timeout)) as wait:
-            return await self._endpoints.network(wait)
+        """Returns the network's parameters, read from its verified genesis file.
+
+        Raises `wrong_network` if all endpoints have another genesis. Raises `no_genesis` if the
+        connection needs `genesis` or `genesis_file` and was not given it.
+        """
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
+            return await self._endpoints.network(deadline)
 
     async def verify_receipt(
         self, receipt: bytes | str, *, timeout: float | None = None
     ) -> Payment:
-        """Returns the payment that a receipt proves to be final, or raises `bad_receipt`. Check its payee, amount and memo yourself."""
+        """Returns the payment that a receipt proves to be final, or raises `bad_receipt`.
+
+        You still have to check that its payee, amount and memo are what you expect.
+        """
         return (await self.network(timeout=timeout)).verify_receipt(receipt)
 
     def history(
         self, address: Address, *, timeout: float | None = None
     ) -> AsyncStream[HistoryEntry]:
-        """An account's payments, newest first, according to the endpoint. Pages are fetched as you read, each within `timeout`."""
+        """Streams an account's payments, newest first, as the endpoint lists them, unverified.
+
+        Pages are fetched as you read, and `timeout` applies to each page.
+        """
         split_address(address)
         return AsyncStream(self._endpoints, history.history(self._endpoints, address, timeout))
 
     def incoming(
         self, address: Address, after: str | None = None, failed: Failed | None = None
     ) -> AsyncStream[Payment]:
-        """The payments to an account, oldest first and for ever, each with a verified receipt. Replies and collected fees are left out.
+        """Streams the payments to an account, oldest first, and then waits for new ones.
 
-        To continue after a restart, pass the `cursor` of the last one as `after`. A payment may come twice, so count each id once. An
-        endpoint can withhold a payment, but it cannot invent one. The stream waits while no endpoint answers.
+        Each payment's receipt is verified, so an endpoint can withhold a payment but cannot invent
+        one. The stream omits money that objects return in replies, and fees that the account has
+        collected. While no endpoint answers, the stream waits.
+
+        To continue after a restart, pass the `cursor` of the last payment as `after`. A payment can
+        appear twice, so count each id once.
+
+        The callback `failed` receives the errors that do not end the stream.
         """
         split_address(address)
         return AsyncStream(
@@ -117,8 +154,12 @@ class AsyncConnection:
         )
 
     async def publish(self, module: bytes, signer: Signer, *, timeout: float | None = None) -> str:
-        """Publishes a program in the endpoint's shard, unless it is there already, and returns its hash. It is safe to repeat."""
-        return await self._registry.publish(module, signer, Wait(timeout, OUTCOME_SECONDS))
+        """Publishes a WebAssembly module as a program in the endpoint's shard.
+
+        Returns the program's hash. A program that is already there is not uploaded again, so the
+        call is safe to repeat.
+        """
+        return await self._registry.publish(module, signer, Deadline(timeout, OUTCOME_SECONDS))
 
     async def create(
         self,
@@ -128,9 +169,13 @@ class AsyncConnection:
         near: Address | None = None,
         timeout: float | None = None,
     ) -> Address:
-        """Creates an object that runs a published program and belongs to the signer. Returns its address, according to the endpoint.
+        """Creates an object that runs a published program and belongs to the signer.
 
-        With `near`, it joins the family of that address, so it can `call` the objects there. The program must be published in that shard.
+        Returns the object's address as the endpoint reports it.
+
+        Objects can call each other directly only within a *family*, a group of addresses with the
+        same first nine trits. With `near`, the new object joins the family of that address. The
+        program must then be published in the shard of `near`.
         """
         return await self.create_with(program, signer, t.tuple(), [], near=near, timeout=timeout)
 
@@ -144,35 +189,45 @@ class AsyncConnection:
         near: Address | None = None,
         timeout: float | None = None,
     ) -> Address:
-        """Like `create`, with the arguments of the program's `init`. If that refuses, no object is made."""
+        """Creates an object like `create`, and passes `values` to the program's `init`.
+
+        `form` encodes the values. If `init` refuses them, no object is created.
+        """
         return await self._registry.create(
-            program, signer, form, values, near, Wait(timeout, OUTCOME_SECONDS)
+            program, signer, form, values, near, Deadline(timeout, OUTCOME_SECONDS)
         )
 
     async def hand_over(
         self, object: Address, owner: Address, signer: Signer, *, timeout: float | None = None
     ) -> None:
-        """Makes another key, or an object of the same family, the owner of an object. The signer must be its owner now."""
-        await self._registry.hand_over(object, owner, signer, Wait(timeout, OUTCOME_SECONDS))
+        """Transfers the ownership of an object from the signer to `owner`.
+
+        The new owner is a key, or an object of the same family (see `create`).
+        """
+        await self._registry.hand_over(object, owner, signer, Deadline(timeout, OUTCOME_SECONDS))
 
     async def gas(self, address: Address, *, timeout: float | None = None) -> Gas:
-        """Returns the gas of an object, or that of a key in the endpoint's shard."""
+        """Returns the gas balance of an object, or a key's gas balance in the endpoint's shard."""
         split_address(address)
-        async with self._endpoints.within(Wait(timeout)) as wait:
-            return await self._endpoints.insist(read_gas, wait, "smt_getGas", address=address)
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
+            return await self._endpoints.insist(read_gas, deadline, "smt_getGas", address=address)
 
     async def give_gas(
         self, object: Address, gas: int, signer: Signer, *, timeout: float | None = None
     ) -> None:
-        """Moves gas from the signer's balance in the shard of an object to that object."""
-        await self._registry.give_gas(object, gas, signer, Wait(timeout, OUTCOME_SECONDS))
+        """Gives gas to an object, out of the signer's gas balance in that object's shard."""
+        await self._registry.give_gas(object, gas, signer, Deadline(timeout, OUTCOME_SECONDS))
 
     async def open_calls(self, *, timeout: float | None = None) -> list[OpenCall]:
-        """Lists the calls in the connection's journal whose outcome no caller has received, oldest first."""
-        return await self._calls.open_calls(Wait(timeout))
+        """Lists the journal's calls whose outcome no caller has received yet, oldest first."""
+        return await self._calls.open_calls(Deadline(timeout))
 
     async def finish_calls(
         self, *, timeout: float | None = None
     ) -> list[tuple[OpenCall, bytes | SmtError]]:
-        """Sends the open calls again, except those that a live caller waits for. Returns each with its answer in CBOR, or its error."""
-        return await self._calls.finish_calls(Wait(timeout, OUTCOME_SECONDS))
+        """Resubmits the calls that `open_calls` lists, to learn their outcomes after a crash.
+
+        Returns each call with its answer in CBOR, or with its error. It skips calls for which
+        another task or process is still waiting.
+        """
+        return await self._calls.finish_calls(Deadline(timeout, OUTCOME_SECONDS))

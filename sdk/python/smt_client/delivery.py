@@ -1,27 +1,44 @@
-"""Submits stored payments, and verifies what the endpoint says about each."""
+"""Submits signed payments from a wallet's journal, and obtains proof of each outcome.
+
+An endpoint can lie, so only two outcomes count. A payment is *final* if its receipt verifies. It is
+*void* if a proof shows that its seq was skipped or went to another payment. `Evidence` fetches and
+verifies both kinds of proof.
+
+The wallet calls `Delivery.attempt` repeatedly until it succeeds or time runs out. An `Entry` is a
+signed payment as the journal stores it.
+"""
 
 import contextlib
 from collections.abc import Sequence
 
-from .endpoints import Endpoints, is_unproven
+from .endpoints import Endpoints, is_retryable_or_unproven
 from .error import SmtError, bad_reply
 from .evidence import Evidence
 from .journal import VOID, Entry
 from .payment import MEMO_BYTES_MAX, Payment
 from .reply import Reply, unhex
 
-#: Most payments that are signed and submitted together. A node holds 1,024 of one payer.
+#: The maximum number of payments that are signed and submitted together. A node holds up to 1,024
+#: pending payments of one payer.
 RUN_MAX = 1000
-#: Most payments in a submission if one of them calls a method, because a request has at most 1 MiB.
+#: The maximum number of payments per request if any of them has a long memo, which encodes a call
+#: of an object's method. It keeps the request below the limit of 1 MiB.
 _CALLS_MAX = 400
-#: A submission that fails as a whole may be too long for the endpoint, so the next one has half as many payments, down to this number.
+#: If a whole request fails, it may have been too large for the endpoint. So the next request has
+#: half as many payments, down to this minimum.
 _PART_MIN = 16
-#: These errors claim that a payment's seq is taken, perhaps by the payment itself.
+#: The errors by which an endpoint claims that a payment's seq is taken, perhaps by that very
+#: payment.
 _TAKEN = {"pruned", "seq_conflict", "seq_used", "void"}
 
 
 class Delivery:
-    """Gets the outcomes of `entries`. Those of `ahead` are sent along, because the others may be waiting for their seqs."""
+    """The progress of getting proven outcomes for the payments `entries`.
+
+    `ahead` has earlier payments of the same account that may be unfinished. They are submitted too,
+    because a payment cannot be applied until all lower seqs are used. Their outcomes are not
+    required.
+    """
 
     def __init__(
         self,
@@ -35,16 +52,17 @@ class Delivery:
         by_seq = {entry.record.seq: entry for entry in (*ahead, *entries) if entry.outcome is None}
         last = max(self._wanted, default=-1)
         self._entries = [by_seq[seq] for seq in sorted(by_seq) if seq <= last]
+        #: The current maximum number of payments per request.
         self._size = (
             _CALLS_MAX
             if any(len(entry.record.terms.memo) > MEMO_BYTES_MAX for entry in self._entries)
             else RUN_MAX
         )
-        #: By seq: the final payment, or None if it is proven void.
+        #: The outcomes so far, by seq: the final payment, or None if it is proven void.
         self.proven: dict[int, Payment | None] = {}
 
     def outcomes(self) -> list[tuple[Entry, bytes]]:
-        """What is proven, as the journal stores it."""
+        """Returns each proven payment with its outcome for the journal: its receipt, or `VOID`."""
         known = (
             (entry, self.proven[entry.record.seq])
             for entry in self._entries
@@ -53,7 +71,11 @@ class Delivery:
         return [(entry, payment.receipt if payment else VOID) for entry, payment in known]
 
     async def attempt(self) -> None:
-        """Submits the payments without an outcome once. Unless all wanted ones have one then, it raises why one has not."""
+        """Submits the payments that have no outcome yet, once, and verifies the replies.
+
+        If any of `entries` still has no outcome, it raises the error of the first such payment, or
+        failing that, the error of the lowest seq that has one.
+        """
         pending, size = (
             [entry for entry in self._entries if entry.record.seq not in self.proven],
             self._size,
@@ -66,7 +88,7 @@ class Delivery:
             raise errors[min(missing & errors.keys() or errors)]
 
     async def _submit(self, part: Sequence[Entry]) -> list[Reply | SmtError]:
-        """Makes one call, and returns what the endpoint says about each payment."""
+        """Submits payments in one request, and returns the unverified reply or error for each."""
         try:
             if len(part) == 1:
                 return [
@@ -86,7 +108,7 @@ class Delivery:
                 for outcome in outcomes
             ]
         except SmtError as error:
-            if not is_unproven(error):
+            if not is_retryable_or_unproven(error):
                 raise
             if len(part) > 1 and error.kind != "rate_limited":
                 self._size = max(len(part) // 2, _PART_MIN)
@@ -98,29 +120,38 @@ class Delivery:
         replies: Sequence[Reply | SmtError],
         errors: dict[int, SmtError],
     ) -> bool:
-        """Notes the outcome or the error of each payment. Returns whether it is worth submitting later ones."""
-        is_doubted = is_stuck = False
-        # A reply without a receipt costs more requests, which end at the first failure. Newer payments are likelier to have a proof.
+        """Records each payment's outcome in `proven`, or its error in `errors`, by seq.
+
+        Returns whether later payments are worth submitting. They are not if a payment has failed
+        while its seq may still be unused, because that payment blocks them.
+        """
+        proof_failed = is_stuck = False
+        # If a reply has no receipt, proving the outcome takes further requests, which we stop
+        # making after the first failure. Start with the newest payment, because nodes prune old
+        # proofs first.
         for entry, reply in zip(reversed(part), reversed(replies)):
             needs_proof = (
                 reply.kind in _TAKEN if isinstance(reply, SmtError) else not reply.has("receipt")
             )
-            if needs_proof and is_doubted:
+            if needs_proof and proof_failed:
                 continue
             try:
                 self.proven[entry.record.seq] = await self._outcome(entry, reply)
             except SmtError as error:
-                if not is_unproven(error):
+                if not is_retryable_or_unproven(error):
                     raise
                 errors[entry.record.seq] = error
-                is_doubted, is_stuck = is_doubted or needs_proof, is_stuck or not needs_proof
+                proof_failed, is_stuck = proof_failed or needs_proof, is_stuck or not needs_proof
         return not is_stuck
 
     async def _outcome(self, entry: Entry, reply: Reply | SmtError) -> Payment | None:
+        """Returns the final payment, or None if it is proven void. Raises if neither is proven."""
         if isinstance(reply, Reply):
             if reply.text("stage") != "void":
                 return await self._evidence.receipt(entry, reply)
             reply = SmtError("void", "the endpoint says that the payment is void", from_node=True)
+        # The seq is said to be taken. First look for our own receipt. Then request proof of what
+        # has used the seq, which nodes look up by the id of our payment or of its rival.
         if reply.kind in _TAKEN:
             with contextlib.suppress(SmtError):
                 return await self._evidence.receipt(entry)
@@ -129,6 +160,6 @@ class Delivery:
                 with contextlib.suppress(SmtError):
                     if await self._evidence.consumer(record.seq, known.hex()) != record.id:
                         return None
-                    # It is paid, and its receipt will follow.
+                    # Our own payment has used the seq, so a later attempt will get its receipt.
                     break
         raise reply.with_traceback(None)

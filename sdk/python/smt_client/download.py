@@ -1,4 +1,7 @@
-"""Fetches a long genesis file in parts, and continues after a lost connection or a timeout."""
+"""Downloads a large genesis file in parts, for `endpoints.py`, which then verifies it.
+
+A download resumes where it stopped after a lost connection or a timeout.
+"""
 
 from .channel import Channel
 from .reply import Reply
@@ -7,14 +10,23 @@ _GENESIS_PART_BYTES, _GENESIS_BYTES_MAX = 1 << 20, 512 << 20
 
 
 class Downloads:
-    """Only a whole file can be verified, so each endpoint's parts are kept apart. Otherwise an honest one would be blamed for a liar's."""
+    """The unfinished downloads of the genesis file, one for each endpoint.
+
+    Only a whole file can be verified. If we mixed parts from several endpoints, an honest endpoint
+    could be blamed for a part that a lying one has sent.
+    """
 
     def __init__(self) -> None:
-        #: By endpoint: the hash and length that it has named, and its parts by offset.
+        #: For each endpoint's index: the hash and length that it has announced, and the parts
+        #: received so far, by offset.
         self._begun: dict[int, tuple[object, dict[int, bytes]]] = {}
 
     async def finish(self, endpoint: int, channel: Channel, reply: Reply) -> bytes | None:
-        """The unverified file that belongs to a reply of `smt_getGenesis`."""
+        """Returns the unverified genesis file that a reply to `smt_getGenesis` announces.
+
+        A small file is in the reply itself. For a large one, this fetches the missing parts.
+        Returns None if the endpoint offers no file, or one that is too large.
+        """
         if reply.has("file"):
             return reply.hex("file")
         if (

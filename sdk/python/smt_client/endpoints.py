@@ -1,6 +1,14 @@
-"""Keeps one channel open to one of a network's endpoints, goes on to the next if that one fails, and verifies the genesis.
+"""The transport under a connection: retries, timeouts, and failover between endpoints.
 
-Each event loop has a channel of its own. So a forked process, which has a new loop, never touches its parent's.
+`Endpoints` keeps one *channel*, a WebSocket, open to one of the URLs that the user has given. If
+that endpoint fails, it moves to the next URL, round-robin. It also fetches the network's genesis
+file and verifies it against the user's genesis hash.
+
+The rest of the library typically enters `within(deadline)`, which enforces the timeout, and there
+calls `repeat` with a function that makes one attempt.
+
+Each event loop has its own channel, in a `Session`. A forked process has a new loop, so it never
+touches its parent's channel.
 """
 
 import asyncio
@@ -28,54 +36,64 @@ from .codec import Unproven
 from .download import Downloads
 from .error import SmtError, bad_reply, invalid
 from .key import Signer
-from .login import Reader
+from .login import Authenticator
 from .network import Network, genesis_hash
 from .reply import Reply, decimal
 
 _T = TypeVar("_T")
 
-#: The default timeout.
-PATIENCE_SECONDS = 30
+#: The timeout that applies if the user gives none.
+DEFAULT_TIMEOUT_SECONDS = 30
+#: The first and the longest pause of the exponential backoff between attempts.
 PAUSE_SECONDS_MIN, PAUSE_SECONDS_MAX = 0.05, 2
-#: After so many failures of any kind, the next endpoint gets its turn.
+#: After this many failed attempts, we move to the next endpoint, whatever the errors were.
 FAILURES_MAX = 6
-#: These errors say that an endpoint has no recent state of the shard.
+#: The errors that mean that an endpoint has no recent state of the shard.
 OUT_OF_DATE = {"behind", "shard_unavailable"}
-#: After these errors another endpoint may do better at once.
-ELSEWHERE = OUT_OF_DATE | {"bad_reply", "internal", "timeout"}
+#: The errors after which we move to the next endpoint immediately.
+FAILOVER_ERRORS = OUT_OF_DATE | {"bad_reply", "internal", "timeout"}
 
 
-def is_passing(error: SmtError) -> bool:
+def is_retryable(error: SmtError) -> bool:
     return error.retryable
 
 
-def is_unproven(error: SmtError) -> bool:
-    """For attempts that no word of an endpoint may end."""
+def is_retryable_or_unproven(error: SmtError) -> bool:
+    """Returns whether an error is retryable, or is only an endpoint's unproven claim.
+
+    Pass this to `repeat` where a lying endpoint must not be able to make us give up.
+    """
     return error.retryable or error.from_node
 
 
 def is_closed(error: SmtError) -> bool:
+    """Returns whether the error means that the application has closed the connection."""
     return error.kind == "closed" and not error.from_node
 
 
-class Wait:
-    """The time that one call of the library may take."""
+class Deadline:
+    """The time limit of one call of the library, and the error to raise when it passes."""
 
-    def __init__(self, timeout: float | None, default: float = PATIENCE_SECONDS) -> None:
+    def __init__(self, timeout: float | None, default: float = DEFAULT_TIMEOUT_SECONDS) -> None:
         if timeout is not None and not (isinstance(timeout, int | float) and timeout >= 0):
             raise invalid("a timeout is a number of seconds, and not negative")
         self.seconds = default if timeout is None else timeout
         self.end = asyncio.get_running_loop().time() + self.seconds
-        #: The last failure that was worth another attempt.
+        #: The latest error that led to a retry.
         self.cause: SmtError | None = None
-        #: Adds to the error what the call is waiting for.
+        #: An optional function that rewrites the timeout error, to tell what the call was waiting
+        #: for.
         self.explain: Callable[[SmtError], SmtError] | None = None
 
     def error(self) -> SmtError:
-        """What to raise once the time is over."""
+        """Returns the error to raise once the deadline has passed."""
         return self.explain(self._error()) if self.explain else self._error()
 
     def _error(self) -> SmtError:
+        """Returns `timeout`, unless the latest error is more informative.
+
+        That is so if the endpoint was out of date, unreachable, or in another network.
+        """
         cause = self.cause
         if cause and cause.kind in (
             OUT_OF_DATE if cause.from_node else ("unreachable", "wrong_network")
@@ -91,15 +109,18 @@ class Wait:
 
 
 class Session:
-    """What belongs to one event loop of one process."""
+    """The channel, tasks and locks that a connection has in one event loop of one process."""
 
     def __init__(self) -> None:
         self.loop, self.process = asyncio.get_running_loop(), os.getpid()
         self._turn = 0
         self.channel: Channel | None = None
+        #: The latest task for opening a channel. Concurrent callers share it.
         self.opening: asyncio.Task[Channel | SmtError] | None = None
-        #: The endpoints that have not shown the genesis since one has.
+        #: The indices of the endpoints that have failed to provide the expected genesis, since we
+        #: last reached an endpoint of the right network.
         self.unfit: set[int] = set()
+        #: The timeouts of the active `within` blocks, through which `end` interrupts them.
         self.timeouts: set[asyncio.Timeout] = set()
         self._spawned: set[asyncio.Task[None]] = set()
         self._locks: weakref.WeakValueDictionary[Hashable, asyncio.Lock] = (
@@ -108,25 +129,29 @@ class Session:
 
     @property
     def turn(self) -> int:
-        """Counts the endpoints that have failed or were left, and so names that of the next attempt."""
+        """The number of failovers so far, including the one that a failed channel will cause.
+
+        The next attempt goes to the endpoint `urls[turn % len(urls)]`.
+        """
         return self._turn + bool(self.channel and self.channel.failure)
 
     def move_to(self, turn: int) -> None:
         self._turn, self.channel = turn, None
 
     def lock(self, name: Hashable) -> asyncio.Lock:
-        """Tasks get it in the order in which they ask."""
+        """Returns the lock with this name. Tasks acquire it in first-come, first-served order."""
         return self._locks.setdefault(name, asyncio.Lock())
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
-        """Runs some work that nobody waits for, until the connection is closed."""
+        """Starts a background task, which is cancelled when the connection closes."""
         self._spawned.add(task := self.loop.create_task(work))
         task.add_done_callback(self._spawned.discard)
+        # Retrieve the exception, or asyncio would log it as never retrieved.
         task.add_done_callback(lambda task: task.cancelled() or task.exception())
         return task
 
     def end(self) -> list[asyncio.Task[Any]]:
-        """Interrupts all that waits. Returns the tasks that are about to end."""
+        """Interrupts all pending calls, closes the channel, and returns the cancelled tasks."""
         for timeout in self.timeouts:
             if not timeout.expired():
                 timeout.reschedule(self.loop.time())
@@ -142,7 +167,7 @@ class Session:
 
 
 class Endpoints:
-    """The transport under a connection."""
+    """Sends requests to one of a network's endpoints, and fails over to the others."""
 
     def __init__(
         self, urls: str | Sequence[str], genesis: str | None, genesis_file: bytes | None
@@ -158,7 +183,8 @@ class Endpoints:
         if genesis_file is not None and not isinstance(genesis_file, bytes):
             raise invalid("`genesis_file` is the content of the genesis file, as bytes")
         self._genesis, self._file = genesis and genesis[-64:].lower(), genesis_file
-        #: What an endpoint must say of itself. Until the genesis is verified, this is the user's word or that of the first endpoint.
+        #: The values that an endpoint must report in `smt_nodeInfo`. Until the genesis is verified,
+        #: they come from the user's `genesis`, or else from the first endpoint that answers.
         self._identity: dict[str, object] = {"genesis_hash": self._genesis} if genesis else {}
         self._downloads = Downloads()
         self._network: Network | None = None
@@ -167,6 +193,7 @@ class Endpoints:
         weakref.finalize(self, _end_sessions, self._sessions).atexit = False
 
     def session(self) -> Session:
+        """Returns the running event loop's session, and creates it on first use."""
         if self._is_closed:
             raise _closed()
         loop = asyncio.get_running_loop()
@@ -177,6 +204,7 @@ class Endpoints:
         return self._sessions[loop]
 
     async def close(self) -> None:
+        """Ends the sessions of all event loops, and waits for the tasks of the running loop."""
         self._is_closed = True
         own = self._sessions.pop(asyncio.get_running_loop(), None)
         _end_sessions(self._sessions)
@@ -184,94 +212,113 @@ class Endpoints:
             await asyncio.wait(tasks)
 
     @contextlib.asynccontextmanager
-    async def within(self, wait: Wait) -> AsyncIterator[Wait]:
-        """Interrupts its block when the time is over or the connection is closed. Such blocks must not be nested."""
-        timeouts, timeout = self.session().timeouts, asyncio.timeout_at(wait.end)
+    async def within(self, deadline: Deadline) -> AsyncIterator[Deadline]:
+        """Interrupts its block with an error when the deadline passes or the connection closes.
+
+        These blocks must not be nested.
+        """
+        timeouts, timeout = self.session().timeouts, asyncio.timeout_at(deadline.end)
         try:
             async with timeout:
                 timeouts.add(timeout)
-                yield wait
+                yield deadline
         except TimeoutError:
             if not timeout.expired():
                 raise
-            raise (_closed() if self._is_closed else wait.error()) from None
+            raise (_closed() if self._is_closed else deadline.error()) from None
         finally:
             timeouts.discard(timeout)
 
     async def channel(self) -> Channel:
-        """Makes one attempt to have an open channel."""
+        """Returns the open channel. If there is none, it makes one attempt to open one."""
         session = self.session()
         if session.channel and not session.channel.failure:
             return session.channel
         session.move_to(session.turn)
         if session.opening is None or session.opening.done():
             session.opening = asyncio.create_task(self._open(session))
-        # This leaves the task running for the others if our caller is cancelled.
+        # Unlike a plain `await`, this does not cancel the task if our caller is cancelled. Other
+        # callers may be waiting for the same task.
         await asyncio.wait([opening := session.opening])
         opened = _closed() if opening.cancelled() else opening.result()
         if isinstance(opened, SmtError):
             raise copy(opened)
         return opened
 
-    def reader(self, signer: Signer | None, *, needs_login: bool = False) -> Reader:
-        return Reader(signer, lambda: self.network(Wait(None)), needs_login)
+    def authenticator(self, signer: Signer | None, *, needs_login: bool = False) -> Authenticator:
+        """Returns a helper that sends requests, and logs `signer` in when that is required.
+
+        With `needs_login`, it logs in without waiting for the endpoint to ask.
+        """
+        return Authenticator(signer, lambda: self.network(Deadline(None)), needs_login)
 
     async def call(self, method: str, params: dict[str, Any], signer: Signer | None = None) -> Any:
-        """Makes one attempt at one call. `signer` logs in if the endpoint asks for that."""
-        return await self.reader(signer).call(await self.channel(), method, params)
+        """Sends a request without retrying. If the endpoint requires a login, `signer` signs it."""
+        return await self.authenticator(signer).call(await self.channel(), method, params)
 
     async def ask(self, method: str, signer: Signer | None = None, /, **params: Any) -> Reply:
-        """The same, for a result that is a JSON object."""
+        """Sends a request like `call`, and wraps the resulting JSON object in a `Reply`."""
         return Reply(await self.call(method, params, signer))
 
     async def repeat(
         self,
         attempt: Callable[[], Awaitable[_T]],
-        wait: Wait,
-        again: Callable[[SmtError], bool] = is_passing,
+        deadline: Deadline,
+        should_retry: Callable[[SmtError], bool] = is_retryable,
     ) -> _T:
-        """Repeats an attempt while it fails with errors that `again` accepts. The caller is `within` the same `wait`."""
+        """Runs `attempt` until it succeeds, or fails with an error that `should_retry` rejects.
+
+        Between attempts it backs off, and fails over if needed. It has no time limit of its own, so
+        the caller must be inside `within(deadline)`.
+        """
         retry = Retry(self)
         while True:
             try:
                 result = await attempt()
             except SmtError as error:
-                if is_closed(error) or not again(error):
+                if is_closed(error) or not should_retry(error):
                     raise
-                # That one endpoint is down says less than that another one has a foreign genesis.
+                # Remember the error for the timeout message. But do not replace `wrong_network`
+                # with another endpoint's `unreachable`, which would help the user less.
                 if not (
                     error.kind == "unreachable"
-                    and wait.cause
-                    and wait.cause.kind == "wrong_network"
+                    and deadline.cause
+                    and deadline.cause.kind == "wrong_network"
                 ):
-                    wait.cause = error
-                await retry.rest(error)
+                    deadline.cause = error
+                await retry.back_off(error)
             else:
-                wait.cause = None
+                deadline.cause = None
                 return result
 
     async def insist(
         self,
         read: Callable[[Reply], _T],
-        wait: Wait,
+        deadline: Deadline,
         method: str,
         signer: Signer | None = None,
         /,
         **params: Any,
     ) -> _T:
-        """Repeats a call until `read` accepts its result, or its error is definite."""
+        """Sends a request, and returns its result as parsed by `read`.
+
+        It retries as `repeat` does if the request or `read` fails with a retryable error.
+        """
 
         async def attempt() -> _T:
             return read(await self.ask(method, signer, **params))
 
-        return await self.repeat(attempt, wait)
+        return await self.repeat(attempt, deadline)
 
-    async def network(self, wait: Wait) -> Network:
-        """The verified network. Nothing is signed or verified without it."""
+    async def network(self, deadline: Deadline) -> Network:
+        """Returns the network's parameters, fetching and verifying the genesis on first use.
+
+        The library needs them before it can sign or verify anything.
+        """
         if self._network is None:
             async with self.session().lock("genesis"):
                 self._network = self._network or await self.repeat(
-                    self._fetch_network, wait, is_unproven
+                    self._fetch_network, deadline, is_retryable_or_unproven
                 )
                 self._identity = {
                     "genesis_hash": self._network.hash,
@@ -283,12 +330,16 @@ class Endpoints:
         self,
         request: Callable[[], Awaitable[list[dict[str, Any]]]],
         read: Callable[[Reply], _T],
-        reader: Reader | None = None,
+        authenticator: Authenticator | None = None,
     ) -> AsyncGenerator[_T | SmtError, None]:
-        """Yields the events of a topic across lost connections, and an error for each half minute in which no endpoint has a recent state.
+        """Yields a subscription's events as parsed by `read`, and resubscribes after failures.
 
-        `request()` gives the parameters of `smt_subscribe` for each start: one topic, or several getters of one object, whose events come
-        together as `parts`. If `read` raises a retryable error, it starts anew.
+        `request` is called before each attempt to subscribe, and returns a list of parameter sets
+        for `smt_subscribe`. Usually the list has one element. Several elements name getters of one
+        object, and each event then has all their answers in its field `parts`.
+
+        A retryable error, also from `read`, leads to a new subscription. Any other error is raised.
+        While no endpoint has a recent state of the shard, an error is yielded every 30 seconds.
         """
         retry, report_at, clock = Retry(self), None, asyncio.get_running_loop().time
         while True:
@@ -301,7 +352,7 @@ class Endpoints:
                 parts = [Part(subscription) for _ in topics] if len(topics) > 1 else [subscription]
                 try:
                     for params, part in zip(topics, parts, strict=True):
-                        await (reader or self.reader(None)).call(
+                        await (authenticator or self.authenticator(None)).call(
                             channel, "smt_subscribe", params, part
                         )
                     while event := await subscription.next():
@@ -312,19 +363,23 @@ class Endpoints:
                         yield value
                 finally:
                     channel.unsubscribe(subscription)
-                raise _ending(subscription.ended)
+                raise _subscription_error(subscription.ended)
             except SmtError as error:
                 if not error.retryable:
                     raise
                 if error.kind in OUT_OF_DATE:
-                    report_at = report_at or clock() + PATIENCE_SECONDS
+                    report_at = report_at or clock() + DEFAULT_TIMEOUT_SECONDS
                     if clock() > report_at:
                         report_at = None
                         yield error
-                await retry.rest(error)
+                await retry.back_off(error)
 
-    def leave(self, turn: int) -> None:
-        """Goes on to the next endpoint, unless that has happened since `turn` or there is no other."""
+    def fail_over(self, turn: int) -> None:
+        """Closes the channel, so that the next attempt goes to the next endpoint.
+
+        `turn` is the `Session.turn` at which the caller's attempt began. Nothing happens if the
+        session has failed over since then, or if there is only one endpoint.
+        """
         session = self.session()
         if session.turn == turn and session.channel and len(self.urls) > 1:
             session.channel.fail(
@@ -332,6 +387,10 @@ class Endpoints:
             )
 
     async def _open(self, session: Session) -> Channel | SmtError:
+        """Opens a channel to the current endpoint, and checks that it serves our network.
+
+        On failure, it advances to the next endpoint and returns the error.
+        """
         channel = None
         try:
             channel = await Channel.open(self.urls[session.turn % len(self.urls)])
@@ -350,35 +409,47 @@ class Endpoints:
                 channel.fail(_closed())
 
     def _check_identity(self, session: Session, info: Reply) -> None:
-        """Catches an honest endpoint of another network, where seqs and ordinals mean something else."""
-        said: dict[str, object] = {"network": info.count("network")}
+        """Raises `wrong_network` if a reply to `smt_nodeInfo` names another network.
+
+        This catches an honest endpoint of another network, whose seqs and ordinals would mislead
+        us. It does not catch a liar.
+        """
+        reported: dict[str, object] = {"network": info.count("network")}
         if info.has("genesis_hash"):
-            said["genesis_hash"] = info.hex("genesis_hash", 32).hex()
-        if any(said.get(name, value) != value for name, value in self._identity.items()):
-            raise self._foreign(session, session.turn)
-        self._identity = self._identity or said
+            reported["genesis_hash"] = info.hex("genesis_hash", 32).hex()
+        if any(reported.get(name, value) != value for name, value in self._identity.items()):
+            raise self._reject_other_network(session, session.turn)
+        self._identity = self._identity or reported
         if self._network:
             session.unfit.clear()
 
-    def _foreign(self, session: Session, turn: int) -> SmtError:
+    def _reject_other_network(self, session: Session, turn: int) -> SmtError:
+        """Rejects an endpoint that belongs to another network, and returns `wrong_network`."""
         wanted = (
             "the one that `genesis` names"
             if self._genesis
             else "the one that this connection has met first: make a new connection"
         )
-        return self._unfit(
+        return self._reject_endpoint(
             session, turn, "wrong_network", f"the endpoint belongs to another network than {wanted}"
         )
 
-    def _unfit(self, session: Session, turn: int, kind: str, message: str) -> SmtError:
-        """Leaves an endpoint. The error is retryable while some other one has not had its turn."""
-        self.leave(turn)
+    def _reject_endpoint(self, session: Session, turn: int, kind: str, message: str) -> SmtError:
+        """Marks the endpoint of `turn` as unfit, fails over, and returns the error to raise.
+
+        The error is retryable unless all endpoints have now been found unfit.
+        """
+        self.fail_over(turn)
         session.unfit.add(turn % len(self.urls))
         if not (are_more := len(session.unfit) < len(self.urls)):
             session.unfit.clear()
         return SmtError(kind, message, are_more)
 
     async def _fetch_network(self) -> Network:
+        """Makes one attempt to fetch the genesis file, verify its hash, and parse it.
+
+        If the user has given no genesis hash, only a development network is accepted.
+        """
         session, channel = self.session(), await self.channel()
         turn, reply = session.turn, Reply(await channel.call("smt_getGenesis", {}))
         if (
@@ -386,11 +457,11 @@ class Endpoints:
             or await self._downloads.finish(turn % len(self.urls), channel, reply)
         ) is None:
             advice = "the endpoint does not send the genesis file: pass its bytes as `genesis_file`"
-            raise self._unfit(session, turn, "no_genesis", advice)
+            raise self._reject_endpoint(session, turn, "no_genesis", advice)
         try:
             found = genesis_hash(file, reply)
             if self._genesis and found != self._genesis:
-                raise self._foreign(session, turn)
+                raise self._reject_other_network(session, turn)
             if not self._genesis and found != reply.hex("hash", 32).hex():
                 raise bad_reply("the genesis file has another hash than it names")
             network = Network(found, file)
@@ -399,23 +470,34 @@ class Endpoints:
         if not self._genesis and not network.is_development:
             raise SmtError(
                 "no_genesis",
-                "this is no development network, so the client signs and verifies nothing until you name it: pass its genesis hash as "
-                "`Connection(endpoints, genesis=HASH)`. Get the hash from a source that you trust, not from an endpoint",
+                "this is no development network, so the client signs and verifies nothing until "
+                "you name it: pass its genesis hash as "
+                "`Connection(endpoints, genesis=HASH)`. Get the hash from a source that you "
+                "trust, not from an endpoint",
             )
         return network
 
 
 class Retry:
-    """The pauses between the attempts at one thing, and the choice of their endpoint."""
+    """The backoff and failover state of one retry loop."""
 
     def __init__(self, endpoints: Endpoints) -> None:
         self._endpoints, self._failures, self._pause = endpoints, 0, PAUSE_SECONDS_MIN
         self._turn = endpoints.session().turn
 
-    async def rest(self, error: SmtError) -> None:
+    async def back_off(self, error: SmtError) -> None:
+        """Handles a failed attempt: fails over if appropriate, and sleeps until the next attempt.
+
+        The pause grows exponentially, with jitter. A node can request a longer pause, up to
+        `PAUSE_SECONDS_MAX`.
+        """
         self._failures += 1
-        if error.kind in ELSEWHERE or not error.retryable or self._failures % FAILURES_MAX == 0:
-            self._endpoints.leave(self._turn)
+        if (
+            error.kind in FAILOVER_ERRORS
+            or not error.retryable
+            or self._failures % FAILURES_MAX == 0
+        ):
+            self._endpoints.fail_over(self._turn)
         asked = (decimal(error.details.get("retry_after_ms", "")) or 0) / 1000
         await asyncio.sleep(
             min(max(asked, self._pause * random.uniform(0.5, 1.5)), PAUSE_SECONDS_MAX)
@@ -428,8 +510,12 @@ def _closed() -> SmtError:
     return SmtError("closed", "the connection is closed")
 
 
-def _ending(why: SmtError | str | None) -> SmtError:
-    """The error for the end of a subscription."""
+def _subscription_error(why: SmtError | str | None) -> SmtError:
+    """Converts the reason why a subscription has ended into an error.
+
+    `why` is the channel's error, or a reason such as `finished`, which a node sends if it has
+    deleted the operations that would come next.
+    """
     if isinstance(why, SmtError):
         return copy(why)
     if why == "finished":
@@ -440,14 +526,16 @@ def _ending(why: SmtError | str | None) -> SmtError:
 
 
 def _end_sessions(sessions: dict[asyncio.AbstractEventLoop, Session]) -> None:
+    """Schedules `Session.end` on the loop of each session, except those inherited by a fork."""
     for session in list(sessions.values()):
-        # A closed loop refuses this, and has ended its tasks already.
+        # A closed loop raises `RuntimeError`, but its tasks have already ended.
         with contextlib.suppress(RuntimeError):
             if session.process == os.getpid():
                 session.loop.call_soon_threadsafe(session.end)
 
 
 def _websocket_url(url: object) -> str:
+    """Validates an endpoint's URL, and converts http to ws and https to wss."""
     with contextlib.suppress(InvalidURI, ValueError):
         if isinstance(url, str) and parse_uri(url := re.sub("^http", "ws", url)):
             return url

@@ -1,4 +1,4 @@
-"""The one exception that this library raises."""
+"""`SmtError`, the exception by which this library reports all its failures."""
 
 import re
 
@@ -7,7 +7,10 @@ _UNPRINTABLE = re.compile("[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\
 
 
 class SmtError(Exception):
-    """A call has failed. Act on `kind`: the program's own word, or one of the node or of this client. The message is for people."""
+    """A failure of this library, of a node, or of an object's program.
+
+    In code, branch on `kind`, a short identifier such as `timeout`. `message` is for people.
+    """
 
     def __init__(
         self,
@@ -22,28 +25,39 @@ class SmtError(Exception):
     ) -> None:
         super().__init__(kind, message)
         self.kind, self.message = kind, message
-        #: The same call can succeed later.
+        #: Whether the same call can succeed later.
         self.retryable = retryable
         self.details = details or {}
-        #: The stage that a payment has reached.
+        #: For an error about a payment, how far the payment has got, such as `final` or `void`.
         self.stage = stage
-        #: A program has refused the call, so `kind` is the program's word, even if the node has that word too.
+        #: Whether an object's program has refused the call. If so, the program has chosen `kind`,
+        #: even if a node's error has the same name.
         self.refused = refused
-        #: The error is an endpoint's word, not a finding of this client.
+        #: Whether an endpoint has reported the error, without proof. False if this client has
+        #: detected it.
         self.from_node = from_node
 
     def __str__(self) -> str:
-        """Escapes what could forge lines on a terminal: endpoints and programs choose these texts."""
+        """Returns the message and the kind, with control characters escaped.
+
+        Endpoints and programs choose these texts, and could otherwise forge lines on a terminal.
+        """
         return _UNPRINTABLE.sub(
             lambda found: ascii(found[0])[1:-1], f"{self.message} ({self.kind})"
         )
 
 
 def bad_reply(why: str) -> SmtError:
-    """An endpoint has sent something that no honest node sends. Another one may do better."""
+    """Returns the error for a reply that no honest node sends.
+
+    It is retryable, because another endpoint may answer correctly.
+    """
     return SmtError("bad_reply", f"the endpoint's reply is invalid: {why}", True)
 
 
 def invalid(why: str) -> SmtError:
-    """The caller has passed a wrong value. `why` must not repeat it, because it may be a secret in the wrong place."""
+    """Returns the error for an invalid argument.
+
+    `why` must not quote the value, which could be a secret that was passed by mistake.
+    """
     return SmtError("invalid_value", why)

@@ -1,6 +1,11 @@
-"""Fetches what a shard's committee has signed about an account, and verifies it. What does not verify is a `bad_reply`.
+"""Fetches receipts and proofs from an endpoint, and verifies them against the shard's committee.
 
-Each function makes one attempt.
+Wallets and the stream of incoming payments use this module, so that they need not trust the
+endpoint. A proof that does not verify raises the retryable error `bad_reply`. Each function makes
+only one attempt, and leaves retries to its caller.
+
+An object responds to each payment that it receives with exactly one *reply*: a credit back to the
+payer that carries the object's answer or refusal. A reply is represented as a `Payment` too.
 """
 
 import asyncio
@@ -19,19 +24,20 @@ from .network import Network
 from .payment import Payment
 from .reply import Reply, unhex
 
-#: The node waits so long in one request for an outcome. After that, the next endpoint gets its turn.
+#: How long a node waits for an object's reply in one request. After that, we try the next endpoint.
 _OUTCOME_WAIT_MS = 8000
-#: An account proof allows a run until it is this old, plus two epochs.
+#: `is_recently_unused` accepts a proof up to this age, plus the length of two epochs.
 _PROOF_AGE_SECONDS_MAX = 60
-#: Longest wait for that proof. A node waits as long for a cut that is executing.
+#: How long `is_recently_unused` waits for its proof. It equals the time for which a node delays the
+#: proof while it is executing a cut.
 _PROOF_WAIT_SECONDS_MAX = 2
 
 
 async def receipt(endpoints: Endpoints, network: Network, id: str) -> Payment:
-    """The payment with exactly this id."""
-    shown = (await endpoints.ask("smt_getReceipt", id=id)).hex("receipt")
+    """Fetches and verifies the receipt of the signed payment `id`, and returns the payment."""
+    encoded = (await endpoints.ask("smt_getReceipt", id=id)).hex("receipt")
     try:
-        payment = network.verify_receipt(shown)
+        payment = network.verify_receipt(encoded)
     except SmtError as error:
         raise bad_reply(error.message) from None
     if payment.id != id or not payment.signed:
@@ -42,10 +48,14 @@ async def receipt(endpoints: Endpoints, network: Network, id: str) -> Payment:
 async def object_payment(
     endpoints: Endpoints, network: Network, id: str, payee: Address
 ) -> Payment:
-    """The payment of an object with exactly this id, once it has arrived in the payee's shard."""
-    shown = (await endpoints.ask("smt_getHistoryReceipt", id=id, address=payee)).hex("receipt")
+    """Fetches and verifies the history receipt of a payment that an object has made to `payee`.
+
+    The receipt exists once the payment has arrived in the payee's shard. Replies and collected fees
+    are credits too, but are rejected here.
+    """
+    encoded = (await endpoints.ask("smt_getHistoryReceipt", id=id, address=payee)).hex("receipt")
     with _from_endpoint():
-        payment = history_receipt.verify(network, shown, address_bytes(payee, network.prefix))
+        payment = history_receipt.verify(network, encoded, address_bytes(payee, network.prefix))
         need(payment.id == id, "it is for another payment")
         need(
             payment.answer is None and payment.refusal is None and payment.payer != payee,
@@ -55,18 +65,22 @@ async def object_payment(
 
 
 async def reply_to(endpoints: Endpoints, network: Network, payment: Payment) -> Payment:
-    """An object's only reply to a payment. The endpoint's other fields repeat what the receipt has, without proof."""
-    shown = (
+    """Fetches and verifies an object's reply to `payment`.
+
+    It uses only the receipt in the response, because the other fields repeat the same facts without
+    proof.
+    """
+    encoded = (
         await endpoints.ask(
             "smt_getOutcome", id=payment.id, object=payment.payee, timeout_ms=_OUTCOME_WAIT_MS
         )
     ).hex("receipt")
     with _from_endpoint():
-        return verify_reply(network, payment, shown)
+        return verify_reply(network, payment, encoded)
 
 
 def verify_reply(network: Network, payment: Payment, receipt: bytes) -> Payment:
-    """Raises `Unproven` unless the receipt is that of the object's reply to this payment."""
+    """Returns the object's reply to `payment` that `receipt` proves, or raises `Unproven`."""
     reply = history_receipt.verify(network, receipt, address_bytes(payment.payee, network.prefix))
     id = digest("smt 2026-12-22 object payment", bytes.fromhex(payment.id)).hex()
     is_reply = reply.answer is not None or reply.refusal is not None
@@ -78,7 +92,11 @@ def verify_reply(network: Network, payment: Payment, receipt: bytes) -> Payment:
 
 
 class Evidence:
-    """The proofs about one account. The hand-overs that they rest on are kept in the journal, so a closed committee stays closed."""
+    """Fetches and verifies proofs about one account.
+
+    Hand-overs that it learns are saved in `store`, the wallet's journal. So even after a restart,
+    the wallet knows which committees have closed, and distrusts their possibly leaked keys.
+    """
 
     def __init__(
         self, endpoints: Endpoints, network: Network, store: Store, account: bytes
@@ -95,7 +113,7 @@ class Evidence:
         self._stored = 0
 
     async def recall(self) -> None:
-        """Reads the hand-overs of the journal."""
+        """Loads and verifies the hand-overs that the journal has for the account's shard."""
         stored = await self._store.hand_overs(self._shard)
         try:
             self._succession.follow([_hand_over(encoding) for encoding in stored])
@@ -106,20 +124,30 @@ class Evidence:
         self._stored = len(stored)
 
     async def receipt(self, entry: Entry, reply: Reply | None = None) -> Payment:
-        """An entry's final payment. Its receipt is fetched unless `reply` has it."""
+        """Verifies the receipt of `entry`, a payment from the journal, and returns the payment.
+
+        The receipt is fetched unless the endpoint's response `reply` already contains it.
+        """
         if reply is None or not reply.has("receipt"):
             reply = await self._endpoints.ask("smt_getReceipt", id=entry.record.id.hex())
         with _from_endpoint():
             payment = self._network.verify_own(reply.hex("receipt"), entry.signed)
-        await self._remember()
+        await self._save_hand_overs()
         return payment
 
     async def next_seq(self) -> int:
-        """The account's next seq in a certified state. The current one may be higher, never lower."""
+        """Returns the account's next seq in a certified state.
+
+        That state may be old, so the current next seq can be higher, but never lower.
+        """
         return (await self._account_proof())[0]
 
     async def is_recently_unused(self, seq: int) -> bool:
-        """Whether the endpoint proves that `seq` was unused a short time ago, by this device's clock."""
+        """Returns whether the endpoint proves that `seq` was unused a short time ago.
+
+        The proof's age is measured by this device's clock. A wallet checks this before it signs
+        several payments at once.
+        """
         try:
             async with asyncio.timeout(_PROOF_WAIT_SECONDS_MAX):
                 next_seq, header = await self._account_proof()
@@ -132,7 +160,7 @@ class Evidence:
         )
 
     async def epoch(self) -> int:
-        """An epoch of the account's shard that has passed."""
+        """Returns the epoch of a certified header: a lower bound on the shard's current epoch."""
         reply = await self._endpoints.ask(
             "smt_getProof", address=address_text(self._account, self._network.prefix)
         )
@@ -140,7 +168,10 @@ class Evidence:
             return (await self._certified(reply)).epoch
 
     async def receipts(self, before: int, limit: int) -> list[Payment]:
-        """The payments at consecutive seqs, from `before - 1` downwards. An empty list proves that this first seq is void."""
+        """Returns up to `limit` verified payments of the account, from seq `before - 1` downwards.
+
+        Their seqs are consecutive. An empty list means that seq `before - 1` is proven void.
+        """
         address = address_text(self._account, self._network.prefix)
         reply = await self._endpoints.ask(
             "smt_getPayerReceipts", address=address, before=str(before), limit=limit
@@ -167,11 +198,15 @@ class Evidence:
                     is None,
                     "it withholds a receipt",
                 )
-        await self._remember()
+        await self._save_hand_overs()
         return found
 
     async def consumer(self, seq: int, known: str) -> bytes | None:
-        """The id of the payment that has taken a seq, or None if it was skipped. Nodes find the seq by the id of a payment, `known`."""
+        """Returns the id of the payment that has provably used `seq`, or None if a cut skipped it.
+
+        Nodes look up this proof by payment id, so `known` is the id of any payment signed for
+        `seq`.
+        """
         reply = await self._endpoints.ask("smt_getSeqProof", id=known)
         with _from_endpoint():
             header = await self._certified(reply)
@@ -180,7 +215,7 @@ class Evidence:
             )
 
     async def _account_proof(self) -> tuple[int, Header]:
-        """The account's next seq, and the certified header of that state."""
+        """Returns the account's proven next seq, and the certified header that the proof is for."""
         reply = await self._endpoints.ask(
             "smt_getProof", address=address_text(self._account, self._network.prefix)
         )
@@ -191,6 +226,10 @@ class Evidence:
             ), header
 
     async def _certified(self, reply: Reply) -> Header:
+        """Returns the snapshot header in a response, after verifying its signatures.
+
+        If the header names an unexpected committee, this first fetches the shard's hand-overs.
+        """
         header = Header.read(reader := Reader(reply.hex("header")))
         reader.end()
         signatures = [
@@ -198,19 +237,20 @@ class Evidence:
             for signature in reply.parts("signatures")
         ]
         if header.committee != self._succession.at(header.epoch).element:
-            shown = (
+            encoded = (
                 await self._endpoints.ask(
                     "smt_getHandOvers", shard=self._network.shard_word(self._shard)
                 )
             ).texts("hand_overs")
             self._succession.follow(
-                [_hand_over(unhex(text) or b"") for text in shown[:HAND_OVERS_MAX]]
+                [_hand_over(unhex(text) or b"") for text in encoded[:HAND_OVERS_MAX]]
             )
-            await self._remember()
+            await self._save_hand_overs()
         self._succession.check_header(header, signatures)
         return header
 
-    async def _remember(self) -> None:
+    async def _save_hand_overs(self) -> None:
+        """Saves the verified hand-overs that the journal does not have yet."""
         for number, hand_over in enumerate(
             self._succession.hand_overs[self._stored :], self._stored
         ):
@@ -219,6 +259,7 @@ class Evidence:
 
 
 def _hand_over(encoding: bytes) -> HandOver:
+    """Decodes a hand-over without verifying it."""
     hand_over = HandOver.read(Reader(encoding))
     need(hand_over.encoding == encoding, "a hand-over has more bytes than it should")
     return hand_over
@@ -226,6 +267,7 @@ def _hand_over(encoding: bytes) -> HandOver:
 
 @contextlib.contextmanager
 def _from_endpoint() -> Iterator[None]:
+    """Blames the endpoint for a failed verification, by converting `Unproven` to `bad_reply`."""
     try:
         yield
     except Unproven as error:

@@ -1,4 +1,11 @@
-"""The forms of all types that programs take and answer. The package exports this module as `t`."""
+"""Converts between Python values and the CBOR that programs use for arguments and answers.
+
+A *form* is the encoder and decoder of one type, such as `u64` or `list(string)`. Generated clients
+combine forms to describe each method. The package exports this module as `t`.
+
+Several forms have the names of Python's built-in types, so this file refers to those types as
+`builtins.list`, `builtins.bytes` and so on.
+"""
 
 import builtins
 import dataclasses
@@ -20,13 +27,18 @@ _Word = TypeVar("_Word", bound=str)
 
 @dataclasses.dataclass(frozen=True)
 class Form(Generic[_T]):
-    """`write` checks a value and returns its CBOR. `read` checks what cbor2 has decoded. Both get the prefix of the network's addresses."""
+    """The encoder and decoder of one type.
+
+    `write` validates a Python value and returns its CBOR. `read` validates a value that cbor2 has
+    decoded, and converts it to the Python type. The second argument of both is the network's
+    address prefix, such as `smt`, which only addresses need.
+    """
 
     write: Callable[[Any, str], builtins.bytes]
     read: Callable[[Any, str], _T]
 
     def decode(self, data: builtins.bytes, prefix: str) -> _T:
-        """Reads what a program has written. Raises `unexpected_answer` if that has another type."""
+        """Decodes CBOR from a program. Raises `unexpected_answer` if it is not of this type."""
         try:
             return self.read(cbor2.loads(data, semantic_decoders=_NoTags()), prefix)
         except (SmtError, cbor2.CBORError, ValueError, RecursionError) as error:
@@ -37,20 +49,27 @@ class Form(Generic[_T]):
 
 
 class _NoTags(dict[int, Any]):
-    """Programs write no tags. With them, a short answer could unfold to any size."""
+    """A table of tag decoders for cbor2 that rejects every CBOR tag.
+
+    Programs write no tags. If we accepted them, a short malicious answer could expand to any size.
+    """
 
     def __missing__(self, tag: int) -> NoReturn:
         raise ValueError(f"it has the tag {tag}")
 
 
 def _described(value: Any) -> str:
+    """Describes a value's type for an error message, without revealing the value."""
     if isinstance(value, type):
         return f"the class {value.__name__} itself: write {value.__name__}(...) for an instance"
     return f"this {type(value).__name__}"
 
 
 def _no_variant(value: Any, names: Sequence[str]) -> SmtError:
-    """Shows no more than a word, because the value may be a secret in the wrong place."""
+    """Returns the error for a value that is not one of an enum's variants.
+
+    Only a short value is quoted, because a longer one could be a secret that was passed by mistake.
+    """
     shown = (
         repr(value) if isinstance(value, (str, int)) and len(str(value)) < 32 else _described(value)
     )
@@ -58,12 +77,17 @@ def _no_variant(value: Any, names: Sequence[str]) -> SmtError:
 
 
 def _need(value: Any, fits: builtins.bool, what: str) -> Any:
+    """Returns `value` if `fits` is true. Otherwise raises an error that `what` was expected."""
     if not fits:
         raise invalid(f"{what} is needed, not {_described(value)}")
     return value
 
 
 def _plain(fits: Callable[[Any], builtins.bool], what: str) -> Form[Any]:
+    """Returns a form for values that need no conversion, but only the check `fits`.
+
+    `what` describes the expected values in errors.
+    """
     return Form(
         lambda value, _: cbor2.dumps(_need(value, fits(value), what)),
         lambda value, _: _need(value, fits(value), what),
@@ -71,6 +95,7 @@ def _plain(fits: Callable[[Any], builtins.bool], what: str) -> Form[Any]:
 
 
 def _integer(low: int, end: int) -> Form[int]:
+    """Returns the form of the integers from `low` to `end - 1`."""
     return _plain(
         lambda value: type(value) is int and low <= value < end,
         f"a whole number from {low} to {end - 1}",
@@ -78,7 +103,10 @@ def _integer(low: int, end: int) -> Form[int]:
 
 
 def _wide(low: int) -> Form[int]:
-    """An integer of 128 bits. Beyond CBOR's integers it is a string of 16 bytes, big-endian."""
+    """Returns the form of a 128-bit integer type whose minimum is `low`.
+
+    A value outside the range of CBOR's integers is encoded as a string of 16 bytes, big-endian.
+    """
     check = _integer(low, low + 2**128).read
 
     def write(value: Any, prefix: str) -> builtins.bytes:
@@ -99,7 +127,7 @@ def _wide(low: int) -> Form[int]:
 
 
 def byte_array(length: int | None) -> Form[builtins.bytes]:
-    """Bytes of a fixed length, or of any."""
+    """Returns the form of a byte string of exactly `length` bytes, or of any length for None."""
 
     def check(value: Any, _: str) -> builtins.bytes:
         data = builtins.bytes(
@@ -114,16 +142,20 @@ def byte_array(length: int | None) -> Form[builtins.bytes]:
 
 
 def _is_text(value: Any) -> builtins.bool:
+    """Returns whether `value` is a string without surrogates, which UTF-8 cannot encode."""
     return isinstance(value, str) and not re.search("[\ud800-\udfff]", value)
 
 
 def _float(value: Any, _: str) -> builtins.bytes:
-    # cbor2 shortens infinity and "not a number". Programs take eight bytes, and one pattern of the latter.
+    """Encodes a number as a 64-bit CBOR float."""
+    # cbor2 would use a shorter encoding for infinity and NaN. Programs accept only eight bytes, and
+    # only one bit pattern for NaN.
     _need(value, isinstance(value, float) or type(value) is int and abs(value) <= 2**53, "a float")
     return b"\xfb" + struct.pack(">d", math.nan if math.isnan(value) else value)
 
 
 def _single(value: Any, prefix: str) -> builtins.bytes:
+    """Rounds a number to single precision, and encodes it as a 64-bit CBOR float."""
     _float(value, prefix)
     try:
         return _float(struct.unpack(">f", struct.pack(">f", value))[0], prefix)
@@ -132,11 +164,14 @@ def _single(value: Any, prefix: str) -> builtins.bytes:
 
 
 def _items(value: Any, count: int | None = None) -> builtins.list[Any]:
+    """Returns the items of a list or tuple, and checks their number if `count` is given."""
     _need(value, isinstance(value, (builtins.list, builtins.tuple)), "a list")
     return [*_need(value, count in (None, len(value)), f"a list of {count}")]
 
 
 def _array(items: Sequence[builtins.bytes]) -> builtins.bytes:
+    """Joins encoded items into a CBOR array."""
+    # An array's header is encoded like its length as an integer, but with major type 4.
     head = cbor2.dumps(len(items))
     return builtins.bytes([head[0] | 0x80]) + head[1:] + b"".join(items)
 
@@ -164,6 +199,7 @@ address: Form[Address] = Form(
 
 
 def option(of: Form[_T]) -> Form[_T | None]:
+    """Returns the form of a value that is either None or of the form `of`."""
     return Form(
         lambda value, prefix: (
             unit.write(value, prefix) if value is None else of.write(value, prefix)
@@ -173,6 +209,7 @@ def option(of: Form[_T]) -> Form[_T | None]:
 
 
 def list(of: Form[_T], length: int | None = None) -> Form[builtins.list[_T]]:
+    """Returns the form of a list of items of the form `of`, optionally of a fixed length."""
     return Form(
         lambda values, prefix: _array(
             [of.write(value, prefix) for value in _items(values, length)]
@@ -182,6 +219,7 @@ def list(of: Form[_T], length: int | None = None) -> Form[builtins.list[_T]]:
 
 
 def tuple(*of: Form[Any]) -> Form[builtins.tuple[Any, ...]]:
+    """Returns the form of a tuple with one item for each of the given forms."""
     return Form(
         lambda values, prefix: _array(
             [form.write(value, prefix) for form, value in zip(of, _items(values, len(of)))]
@@ -193,7 +231,10 @@ def tuple(*of: Form[Any]) -> Form[builtins.tuple[Any, ...]]:
 
 
 def set(of: Form[_T]) -> Form[builtins.set[_T]]:
-    """The items are written in the order of their bytes, because the order of a set differs from run to run."""
+    """Returns the form of a set, which is encoded as an array.
+
+    The encoded items are sorted, because a set's iteration order differs from run to run.
+    """
 
     def write(values: Any, prefix: str) -> builtins.bytes:
         _need(values, isinstance(values, (builtins.set, frozenset)), "a set")
@@ -203,6 +244,7 @@ def set(of: Form[_T]) -> Form[builtins.set[_T]]:
 
 
 def map(key: Form[_Key], of: Form[_T]) -> Form[dict[_Key, _T]]:
+    """Returns the form of a dict, which is encoded as an array of key-value pairs."""
     pairs = list(tuple(key, of))
     return Form(
         lambda value, prefix: pairs.write(
@@ -213,12 +255,17 @@ def map(key: Form[_Key], of: Form[_T]) -> Form[dict[_Key, _T]]:
 
 
 def _fields(kind: Any, value: Any) -> builtins.list[Any]:
+    """Returns the field values of an instance of the dataclass `kind`, in declaration order."""
     _need(value, isinstance(value, kind), f"a {kind.__name__}")
     return [getattr(value, field.name) for field in dataclasses.fields(kind)]
 
 
 def record(kind: type[_T], *of: Form[Any]) -> Form[_T]:
-    """A dataclass as the array of its fields. It reads fields that an older writer lacks as None, and skips those of a newer one."""
+    """Returns the form of the dataclass `kind`, which is encoded as an array of its fields.
+
+    Decoding tolerates other versions of the program: missing fields at the end are read as None,
+    and extra fields are ignored.
+    """
     fields = tuple(*of)
     return Form(
         lambda value, prefix: fields.write(_fields(kind, value), prefix),
@@ -229,17 +276,23 @@ def record(kind: type[_T], *of: Form[Any]) -> Form[_T]:
 
 
 def _variant(value: Any) -> builtins.tuple[int, builtins.list[Any]]:
-    """The place of a variant, and its fields."""
-    place, *fields = value if isinstance(value, builtins.list) and value else [value]
-    return u32.read(place, ""), fields
+    """Splits a decoded enum into its variant's index and its fields.
+
+    A variant is encoded as `[index, *fields]`, or as the bare index if it has no fields.
+    """
+    index, *fields = value if isinstance(value, builtins.list) and value else [value]
+    return u32.read(index, ""), fields
 
 
 def choice(*cases: _Word) -> Form[_Word | Literal["unknown"]]:
-    """An enum without fields: one of several words, by its place. A variant of a newer writer is read as "unknown"."""
+    """Returns the form of an enum without fields: a string from `cases`, encoded as its index.
+
+    A variant that a newer version of the program has added is read as "unknown".
+    """
 
     def read(value: Any, _: str) -> _Word | Literal["unknown"]:
-        place = _variant(value)[0]
-        return cases[place] if place < len(cases) else "unknown"
+        index = _variant(value)[0]
+        return cases[index] if index < len(cases) else "unknown"
 
     def write(value: Any, _: str) -> builtins.bytes:
         if value not in cases:
@@ -252,21 +305,25 @@ def choice(*cases: _Word) -> Form[_Word | Literal["unknown"]]:
 def variants(
     *cases: builtins.tuple[type[Any], Sequence[Form[Any]]], unknown: type[Any]
 ) -> Form[Any]:
-    """An enum with fields: each variant's dataclass, and the forms of its fields. A variant of a newer writer is read as `unknown()`."""
+    """Returns the form of an enum with fields.
+
+    Each case is a variant's dataclass with the forms of its fields. A variant that a newer version
+    of the program has added is read as `unknown()`.
+    """
     records = [record(kind, *of) for kind, of in cases]
 
     def write(value: Any, prefix: str) -> builtins.bytes:
-        for place, (kind, of) in enumerate(cases):
+        for index, (kind, of) in enumerate(cases):
             if isinstance(value, kind):
                 return (
-                    tuple(u32, *of).write([place, *_fields(kind, value)], prefix)
+                    tuple(u32, *of).write([index, *_fields(kind, value)], prefix)
                     if of
-                    else u32.write(place, prefix)
+                    else u32.write(index, prefix)
                 )
         raise _no_variant(value, [kind.__name__ for kind, _ in cases])
 
     def read(value: Any, prefix: str) -> Any:
-        place, fields = _variant(value)
-        return records[place].read(fields, prefix) if place < len(records) else unknown()
+        index, fields = _variant(value)
+        return records[index].read(fields, prefix) if index < len(records) else unknown()
 
     return Form(write, read)

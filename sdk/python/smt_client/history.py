@@ -1,4 +1,11 @@
-"""The payments of an account: all of them as the endpoint lists them, and the incoming ones with verified receipts."""
+"""The generators behind the methods `history` and `incoming` of connections and wallets.
+
+Both page through an account's payments with `smt_getAccountHistory`. `history` yields all entries
+of that list, unverified. `incoming` yields only payments to the account, and verifies the receipt
+of each.
+
+A *cursor* is a hex string that marks a position in the list. Later entries have greater cursors.
+"""
 
 import asyncio
 import dataclasses
@@ -7,7 +14,7 @@ from collections.abc import AsyncGenerator
 from dataclasses import dataclass
 
 from . import evidence
-from .endpoints import Endpoints, Retry, Wait, is_closed
+from .endpoints import Endpoints, Retry, Deadline, is_closed
 from .error import SmtError, bad_reply, invalid
 from .key import Address, address_bytes, address_text, is_object, split_address
 from .network import Network
@@ -16,68 +23,77 @@ from .reply import Reply
 
 POLL_SECONDS = 0.5
 PAGE_ENTRIES_MAX = 100
-#: `incoming` believes a definite error once it has come so often in a row, and from every endpoint.
-REFUSALS_MIN = 3
-#: The receipt of an object's payment comes an epoch or two after its entry. After so many polls, the endpoint counts as failed.
+#: `incoming` reports a non-retryable error only after this many such errors without progress, and
+#: after at least as many as there are endpoints, so that the other endpoints are tried first.
+FAILURES_MIN = 3
+#: A payment made by an object gets its receipt an epoch or two after it is listed. If the receipt
+#: is still missing after this many polls, we treat the endpoint as faulty.
 UNCERTIFIED_POLLS_MAX = 20
 _CURSOR = re.compile("[0-9a-f]{0,256}")
 
 
 @dataclass(frozen=True)
 class HistoryEntry:
-    """A payment to or from an account, according to the endpoint. Nothing of it is verified."""
+    """A payment to or from an account, as the endpoint reports it. No field is verified."""
 
     id: str
     #: `in` or `out`.
     direction: str
     counterparty: Address
     amount: int
-    #: What the account has paid beside the amount.
+    #: The fee that the account has paid on top of the amount.
     fee: int
     memo: bytes
     seq: int
+    #: How far the payment has got, such as `final` or `credited`.
     stage: str
     epoch: int | None
-    #: It is no payment, but the fees that this account has collected in an epoch.
+    #: Whether the entry is not a payment, but the fees that this account has collected in an epoch.
     collected: bool
-    #: It is an object's reply, which returns money.
+    #: Whether the entry is an object's reply that returns money to the payer.
     returned: bool
     cursor: str
-    #: Why the object has returned it.
+    #: The object's reason, if it has returned the money because it refused the payment.
     refusal: Refusal | None = None
 
 
 async def history(
     endpoints: Endpoints, address: Address, timeout: float | None
 ) -> AsyncGenerator[HistoryEntry, None]:
-    """Yields the entries, newest first. `timeout` is for each page."""
-    place: dict[str, str] = {}
+    """Yields an account's entries, newest first. `timeout` applies to each page."""
+    page_params: dict[str, str] = {}
     oldest: str | None = None
 
     def read(reply: Reply) -> tuple[list[HistoryEntry], str | None]:
+        """Checks a page's order, and returns its entries and the next page's cursor, if any."""
         entries = _entries(reply)
         _check_ascending(
             [entry.cursor for entry in reversed(entries)] + ([oldest] if oldest else [])
         )
         following = _cursor(reply, "next") if reply.has("next") else None
-        if following is not None and not entries and following >= place.get("before", "g"):
+        # An empty page must still move the cursor back. "g" sorts after every hex string.
+        if following is not None and not entries and following >= page_params.get("before", "g"):
             raise bad_reply("the history does not advance")
         return entries, following
 
     while True:
-        async with endpoints.within(Wait(timeout)) as wait:
+        async with endpoints.within(Deadline(timeout)) as deadline:
             entries, following = await endpoints.insist(
-                read, wait, "smt_getAccountHistory", address=address, **place
+                read, deadline, "smt_getAccountHistory", address=address, **page_params
             )
         for entry in entries:
             oldest = entry.cursor
             yield entry
         if following is None:
             return
-        place = {"before": following}
+        page_params = {"before": following}
 
 
 def check_cursor(after: str | None) -> str:
+    """Validates a cursor from the user.
+
+    None becomes the empty cursor, which precedes all others.
+    """
     if after is not None and not (isinstance(after, str) and _CURSOR.fullmatch(after)):
         raise invalid("`after` is the `cursor` of a payment, or None to begin with the oldest")
     return after or ""
@@ -86,10 +102,14 @@ def check_cursor(after: str | None) -> str:
 async def incoming(
     endpoints: Endpoints, address: Address, after: str
 ) -> AsyncGenerator[Payment | SmtError, None]:
-    """Yields the payments to an account, oldest first and for ever. After an error it asks again from the last entry that it has passed."""
+    """Yields the verified payments to an account after the cursor `after`, and polls for more.
+
+    After an error it resumes from the last entry that it has handled. A persistent error is yielded
+    instead of raised, so the generator continues afterwards.
+    """
     network = await _network(endpoints)
     address = address_text(address_bytes(address, network.prefix), network.prefix)
-    retry, refusals = Retry(endpoints), 0
+    retry, failures = Retry(endpoints), 0
     while True:
         try:
             reply = await endpoints.ask("smt_getAccountHistory", address=address, after=after)
@@ -103,29 +123,35 @@ async def incoming(
                 if payment.payee != address:
                     raise bad_reply("the payment is for another account")
                 yield dataclasses.replace(payment, cursor=entry.cursor)
-                after, retry, refusals = entry.cursor, Retry(endpoints), 0
-            after, retry, refusals = following, Retry(endpoints), 0
+                after, retry, failures = entry.cursor, Retry(endpoints), 0
+            after, retry, failures = following, Retry(endpoints), 0
             await asyncio.sleep(0 if entries else POLL_SECONDS)
         except SmtError as error:
             if is_closed(error):
                 raise
-            # The payer's shard may not know a payment yet, or the endpoint has made it up.
-            refusals += not error.retryable and error.kind != "unknown_transaction"
-            if refusals >= max(REFUSALS_MIN, len(endpoints.urls)):
-                refusals = 0
+            # `unknown_transaction` does not count, because a retry can resolve it: either the
+            # payer's shard does not know the payment yet, or this endpoint has made it up.
+            failures += not error.retryable and error.kind != "unknown_transaction"
+            if failures >= max(FAILURES_MIN, len(endpoints.urls)):
+                failures = 0
                 yield _explained(error)
-            await retry.rest(error)
+            await retry.back_off(error)
 
 
 async def _network(endpoints: Endpoints) -> Network:
-    async with endpoints.within(Wait(float("inf"))) as wait:
-        return await endpoints.network(wait)
+    """Waits for the verified genesis, without a time limit."""
+    async with endpoints.within(Deadline(float("inf"))) as deadline:
+        return await endpoints.network(deadline)
 
 
 def _explained(error: SmtError) -> SmtError:
+    """Adds advice for the user to a `pruned` error, and returns other errors unchanged."""
     if error.kind != "pruned":
         return error
-    advice = "Use a node with a longer history, or start again without `after` and skip the ids that you know"
+    advice = (
+        "Use a node with a longer history, or start again without `after` and skip the ids that "
+        "you know"
+    )
     return SmtError(
         "pruned",
         f"the endpoints have deleted payments that come next. {advice}",
@@ -141,6 +167,11 @@ def _is_payment_in(entry: HistoryEntry) -> bool:
 async def _proven(
     endpoints: Endpoints, network: Network, entry: HistoryEntry, payee: Address
 ) -> Payment:
+    """Fetches and verifies the receipt of a listed payment, and returns the proven payment.
+
+    A payment from a key has an ordinary receipt. A payment from an object has a history receipt,
+    for which we may have to poll.
+    """
     if not is_object(split_address(entry.counterparty)[1]):
         return await evidence.receipt(endpoints, network, entry.id)
     for _ in range(UNCERTIFIED_POLLS_MAX):
@@ -154,12 +185,14 @@ async def _proven(
 
 
 def _entries(reply: Reply) -> list[HistoryEntry]:
+    """Parses the entries of one page."""
     if len(entries := reply.parts("entries")) > PAGE_ENTRIES_MAX:
         raise bad_reply("the page is too long")
     return [_entry(entry) for entry in entries]
 
 
 def _entry(entry: Reply) -> HistoryEntry:
+    """Parses one entry, or raises `bad_reply` if it is malformed."""
     if entry.text("direction") not in ("in", "out"):
         raise bad_reply("an entry has no direction")
     return HistoryEntry(

@@ -1,4 +1,12 @@
-"""Verifies history receipts, by the steps of `docs/reference/formats.md`. They prove the payments and replies of objects, and archived payments."""
+"""Verifies history receipts, following the steps in `docs/reference/formats.md`.
+
+Objects sign nothing, so their payments and their replies to payments have no ordinary receipt. A
+history receipt proves such a credit instead. It can also prove a signed payment from an archive.
+
+The receipt has a certified header, the hand-overs that lead to its committee, a `SlotProof`, and
+the *record*: the credit or the payment itself. The `SlotProof` leads from the header to a leaf of
+one cut's *transaction trie*, which lists what that cut contains.
+"""
 
 import dataclasses
 from typing import TYPE_CHECKING
@@ -12,16 +20,22 @@ from .proofs import SlotProof, slot_key
 if TYPE_CHECKING:
     from .network import Network
 
+#: The first bytes of a history receipt, which distinguish it from an ordinary receipt.
 MARK = b"hist"
+#: The size limits for the kind and the text of an object's refusal.
 _KIND_BYTES_MAX, _TEXT_BYTES_MAX = 128, 512
-#: The value of a record's leaf in the transaction trie.
+#: The value of a credit's leaf in the transaction trie. The leaf's key is the record's hash.
 _RECORDED = b"\x02"
-#: The tags of records.
+#: The first byte of a record, for a credit and for a signed payment.
 _CREDIT, _SIGNED = 0, 2
 
 
 def verify(network: "Network", receipt: bytes, account: bytes | None = None) -> Payment:
-    """Returns the credit or the payment that a certified cut has. That cut must be of the shard of `account`, or else of the payer or the payee."""
+    """Returns the credit or the payment that a history receipt proves, or raises `Unproven`.
+
+    The receipt must come from the payer's shard or, for a credit, from the payer's or the payee's.
+    If `account` is given, that shard must also be the shard of `account`.
+    """
     reader = Reader(receipt)
     need(reader.take(len(MARK)) == MARK, "it is no history receipt")
     header, signatures = Header.read(reader), read_signatures(reader)
@@ -53,7 +67,11 @@ def verify(network: "Network", receipt: bytes, account: bytes | None = None) -> 
 def _read_credit(
     network: "Network", reader: Reader, slot: SlotProof, receipt: bytes
 ) -> tuple[Payment, list[bytes]]:
-    """Reads a credit and checks its leaf. Also returns the accounts whose shards record it."""
+    """Reads a credit and checks that the transaction trie contains it.
+
+    Returns the credit, and the accounts whose shards record it: its payer and its payee.
+    """
+    # The record's hash includes the tag, which the caller has already read.
     start = reader.at - 1
     payer, seq, id, payee, amount = (
         reader.take(32),
@@ -76,7 +94,10 @@ def _read_credit(
 def _read_signed(
     network: "Network", reader: Reader, slot: SlotProof, receipt: bytes
 ) -> tuple[Payment, list[bytes]]:
-    """The same for the payment of a key."""
+    """Reads a signed payment, and checks its signature and its leaf in the transaction trie.
+
+    Returns the payment, and the accounts whose shards record it: only its payer.
+    """
     start, record = reader.at, Record.read(reader)
     payer, terms = account_of(record.payer), record.terms
     need(is_signed(record.payer, record.id, reader.take(64)), "the payer has not signed")
@@ -98,6 +119,10 @@ def _read_signed(
 
 
 def _with_content(reader: Reader, credit: Payment) -> Payment:
+    """Reads a credit's last field, and returns `credit` with that field set.
+
+    The field is a payment's memo, or the answer or the refusal in an object's reply.
+    """
     match reader.number(1):
         case 0:
             return dataclasses.replace(credit, memo=reader.take(reader.count(CALL_BYTES_MAX)))
@@ -106,7 +131,7 @@ def _with_content(reader: Reader, credit: Payment) -> Payment:
         case tag:
             need(tag == 2, "its credit is malformed")
             kind, text = (
-                reader.take(reader.count(most)).decode(errors="replace")
-                for most in (_KIND_BYTES_MAX, _TEXT_BYTES_MAX)
+                reader.take(reader.count(maximum)).decode(errors="replace")
+                for maximum in (_KIND_BYTES_MAX, _TEXT_BYTES_MAX)
             )
             return dataclasses.replace(credit, refusal=Refusal(kind, text))

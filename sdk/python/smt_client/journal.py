@@ -1,10 +1,24 @@
-"""Stores signed payments and calls before they are sent, in one SQLite database for each network: `python/GENESIS/journal.sqlite3`.
+"""The journal: stores signed payments and calls before they are sent, so that they survive a crash.
 
-**A seq is used once**, and so is an idempotency key unless its payment is void: unique indexes see to that, not the locks. A lock on an
-account makes its payers take turns. A lock on a payment or call, its *claim*, says that a live caller will get its outcome.
+Each network has one SQLite database, `python/GENESIS/journal.sqlite3` in the journal's folder.
+Wallets store payments there, and connections store calls of objects.
 
-A transaction runs in the event loop without a pause, so a cancellation never comes between its commit and its caller. One that writes
-takes as long as the disk needs to sync.
+A stored payment goes through three steps:
+
+1. It is *recorded* before it is sent.
+2. It is *settled* once its outcome is proven. The outcome is its receipt, or `VOID` if its seq was
+   skipped or went to another payment.
+3. It is *reported* once the application has received the outcome. Until then it is *open*.
+
+No two payments of a payer have the same seq or the same idempotency key, although a void payment
+can give up its key. Unique indexes enforce this, so it does not depend on locks.
+
+Threads and processes coordinate through two kinds of lock. A lock on an account lets only one of
+them sign at a time. A lock on a payment or call, its *claim*, shows that a running caller is
+waiting for the outcome, so that no other caller takes it over.
+
+Transactions run on the event loop without yielding. So a task cannot be cancelled between a commit
+and learning of that commit. The price is that a write blocks the loop until the disk has synced.
 """
 
 import asyncio
@@ -24,37 +38,44 @@ from .error import SmtError, invalid
 from .locks import NO_FORK, try_lock
 from .payment import Record
 
-#: How long another process may keep the database.
+#: How long we wait for another process to unlock the database.
 _BUSY_SECONDS = 10
 _POLL_SECONDS = 0.01
-#: Old versions of SQLite allow a statement 999 values.
+#: The number of idempotency keys per query. Old versions of SQLite allow only 999 parameters.
 _KEYS_PER_QUERY = 900
 _VERSION = 1
 _SCHEMA = (
-    # `seq` is big endian, because SQLite's integers are signed. `outcome` is a verified receipt, or empty for a payment proven void.
-    """CREATE TABLE payments (
-        payer BLOB NOT NULL, seq BLOB NOT NULL, signed BLOB NOT NULL, idempotency_key TEXT, outcome BLOB,
-        reported INTEGER NOT NULL DEFAULT 0, PRIMARY KEY (payer, seq), UNIQUE (payer, idempotency_key))""",
+    # `payer` is a public key. `seq` is a big-endian blob, because SQLite's signed integers cannot
+    # hold every u64. `outcome` is NULL until the payment is settled.
+    "CREATE TABLE payments (\n"
+    "        payer BLOB NOT NULL, seq BLOB NOT NULL, signed BLOB NOT NULL, "
+    "idempotency_key TEXT, outcome BLOB,\n"
+    "        reported INTEGER NOT NULL DEFAULT 0, "
+    "PRIMARY KEY (payer, seq), UNIQUE (payer, idempotency_key))",
     "CREATE INDEX open_payments ON payments (payer, seq) WHERE reported = 0",
-    "CREATE TABLE hand_overs (shard INTEGER NOT NULL, number INTEGER NOT NULL, encoding BLOB NOT NULL, PRIMARY KEY (shard, number))",
+    "CREATE TABLE hand_overs (shard INTEGER NOT NULL, number INTEGER NOT NULL, encoding BLOB NOT "
+    "NULL, PRIMARY KEY (shard, number))",
     "CREATE TABLE calls (signed BLOB NOT NULL UNIQUE)",
     f"PRAGMA user_version = {_VERSION}",
 )
-#: The verified history receipts of objects' replies. A journal of this version may lack the table.
+#: The verified history receipts of objects' replies to payments, by payment id. Not every journal
+#: of version `_VERSION` has this table, so it is created on demand.
 _REPLIES = "CREATE TABLE IF NOT EXISTS replies (payment BLOB PRIMARY KEY, receipt BLOB NOT NULL)"
-#: What searches for idempotency keys have proven about each account's seqs. A journal may lack this table too.
+#: The cache of `search.py`, which searches an account's past payments for idempotency keys that
+#: other devices have used. This table is created on demand too.
 _SEARCHED = "CREATE TABLE IF NOT EXISTS searched (payer BLOB PRIMARY KEY, spans TEXT NOT NULL)"
 _INTO_PAYMENTS = (
     "INTO payments (payer, seq, signed, idempotency_key, outcome) VALUES (?, ?, ?, ?, ?)"
 )
-#: The outcome of a payment whose seq something else has taken.
+#: The outcome of a payment that can never be applied, because its seq was used without it.
 VOID = b""
 
 
 class Journal:
-    """Where a client keeps what it has signed. Threads and processes can share a folder, unless it is on a network file system.
+    """The folder in which a client stores what it has signed.
 
-    The default is `SMT_WALLET_DIR` if that is set, and otherwise `smt-client` in the user's data directory.
+    The default is `SMT_WALLET_DIR` if that is set, and otherwise `smt-client` in the user's data
+    directory. Threads and processes can share a folder, unless it is on a network file system.
     """
 
     def __init__(self, folder: str | os.PathLike[str] | None = None) -> None:
@@ -66,13 +87,16 @@ class Journal:
 
     @staticmethod
     def in_memory() -> "Journal":
-        """A journal that ends with its process, for tests. After a crash, nobody knows what it has paid."""
+        """Returns a journal that is lost when the process exits, for tests.
+
+        After a crash, there is no record of what was paid.
+        """
         journal = Journal(".")
         journal.folder = None
         return journal
 
     def store(self, genesis: str) -> "Store":
-        """The part of one network. It is for the library's own use."""
+        """Returns the database for the network with this genesis hash. For internal use."""
         return self._stores.setdefault(
             genesis, Store(self.folder and self.folder / "python" / genesis)
         )
@@ -84,7 +108,11 @@ JournalLike: TypeAlias = Journal | str | os.PathLike[str]
 
 @dataclass(frozen=True)
 class Entry:
-    """A stored payment. `outcome` is None until there is a proof."""
+    """A stored payment.
+
+    `signed` is its bytes with the signature, and `record` its decoded fields. `outcome` is None
+    until the payment is settled.
+    """
 
     record: Record
     signed: bytes
@@ -93,7 +121,7 @@ class Entry:
 
 
 class Store:
-    """The journal of one network. Every failure is the error `store`."""
+    """The journal's database and locks for one network. All failures raise the error `store`."""
 
     def __init__(self, folder: Path | None) -> None:
         self._folder = folder
@@ -102,20 +130,26 @@ class Store:
         self._memory_locks: set[str] = set()
 
     async def last(self, payer: bytes) -> Entry | None:
-        """The payment with the highest seq."""
+        """Returns the payer's payment with the highest seq, if there is any."""
         return next(
             iter(await self._entries("WHERE payer = ? ORDER BY seq DESC LIMIT 1", payer)), None
         )
 
     async def unsettled(self, payer: bytes) -> list[Entry]:
-        """The payments after the last one with an outcome, by seq. Only they can be waiting for their seqs."""
-        settled = "SELECT seq FROM payments WHERE payer = ? AND outcome IS NOT NULL ORDER BY seq DESC LIMIT 1"
+        """Returns the payments after the last settled one, in seq order.
+
+        Only these can still be pending, because the ledger uses an account's seqs in order.
+        """
+        settled = (
+            "SELECT seq FROM payments WHERE payer = ? AND outcome IS NOT NULL ORDER BY seq DESC "
+            "LIMIT 1"
+        )
         return await self._entries(
             f"WHERE payer = ? AND seq > coalesce(({settled}), x'') ORDER BY seq", payer, payer
         )
 
     async def by_keys(self, payer: bytes, keys: Sequence[str]) -> list[Entry]:
-        """The payments that have one of these idempotency keys."""
+        """Returns the payments that have one of these idempotency keys."""
         found = []
         for at in range(0, len(keys), _KEYS_PER_QUERY):
             part = keys[at : at + _KEYS_PER_QUERY]
@@ -127,13 +161,16 @@ class Store:
         return found
 
     async def open_payments(self, payer: bytes) -> list[Entry]:
-        """Those whose outcome no caller has received, by seq."""
+        """Returns the payments that have not been reported, in seq order."""
         return await self._entries(
             "INDEXED BY open_payments WHERE payer = ? AND reported = 0 ORDER BY seq", payer
         )
 
     async def record(self, entries: Sequence[Entry]) -> bool:
-        """Stores payments durably. If the seq or the idempotency key of one is taken, it stores none and returns False."""
+        """Stores new payments durably and atomically, and returns True.
+
+        If any of their seqs or idempotency keys is taken, it stores nothing and returns False.
+        """
         try:
             await self._change_each(f"INSERT {_INTO_PAYMENTS}", [_row(entry) for entry in entries])
         except SmtError as error:
@@ -143,19 +180,28 @@ class Store:
         return True
 
     async def adopt(self, entries: Sequence[Entry]) -> None:
-        """Stores payments of other devices, except those whose seq this journal has lost to them."""
+        """Stores payments that other devices have made from the same account.
+
+        A payment is skipped if this journal already has a rival payment at its seq.
+        """
         await self._change_each(
             f"INSERT OR IGNORE {_INTO_PAYMENTS}", [_row(entry) for entry in entries]
         )
 
     async def free_keys(self, entries: Sequence[Entry]) -> None:
-        """Closes void payments, and lets others have their idempotency keys."""
+        """Marks void payments as reported, and frees their idempotency keys for new payments."""
         sql = "UPDATE payments SET idempotency_key = NULL, reported = 1 WHERE payer = ? AND seq = ?"
-        await self._change_each(sql, [_place(entry) for entry in entries])
+        await self._change_each(sql, [_primary_key(entry) for entry in entries])
 
     async def paid_before(self, payer: bytes, end: int, limit: int) -> list[bytes]:
-        """The receipts of consecutive seqs, from `end - 1` downwards."""
-        sql = "SELECT seq, outcome FROM payments WHERE payer = ? AND seq < ? ORDER BY seq DESC LIMIT ?"
+        """Returns up to `limit` stored receipts, from seq `end - 1` downwards.
+
+        It stops at the first seq that has no receipt.
+        """
+        sql = (
+            "SELECT seq, outcome FROM payments WHERE payer = ? AND seq < ? ORDER BY seq DESC "
+            "LIMIT ?"
+        )
         receipts: list[bytes] = []
         for seq, outcome in await self._select(sql, payer, end.to_bytes(8), limit):
             if not outcome or int.from_bytes(seq) != end - 1 - len(receipts):
@@ -164,6 +210,7 @@ class Store:
         return receipts
 
     async def searched(self, payer: bytes) -> str | None:
+        """Returns the JSON that `search.py` has cached for this payer, if any."""
         return next(
             (
                 spans
@@ -178,26 +225,41 @@ class Store:
         await self._change("INSERT OR REPLACE INTO searched VALUES (?, ?)", payer, spans)
 
     async def settle(self, outcomes: Sequence[tuple[Entry, bytes]]) -> None:
-        sql = "UPDATE payments SET outcome = ? WHERE payer = ? AND seq = ? AND signed = ? AND outcome IS NULL"
+        """Stores the outcomes of payments, without marking the payments as reported."""
+        sql = (
+            "UPDATE payments SET outcome = ? WHERE payer = ? AND seq = ? AND signed = ? AND "
+            "outcome IS NULL"
+        )
         await self._change_each(
-            sql, [(outcome, *_place(entry), entry.signed) for entry, outcome in outcomes]
+            sql, [(outcome, *_primary_key(entry), entry.signed) for entry, outcome in outcomes]
         )
 
     async def report(self, outcomes: Sequence[tuple[Entry, bytes]]) -> list[bool]:
-        """Notes that a caller gets these outcomes now. Returns for each whether it is the first."""
-        sql = "UPDATE payments SET outcome = coalesce(outcome, ?), reported = 1 WHERE payer = ? AND seq = ? AND signed = ? AND reported = 0"
+        """Stores the outcomes of payments, and marks the payments as reported.
+
+        Returns for each payment whether it was still open, so that this caller is the first to
+        report it.
+        """
+        sql = (
+            "UPDATE payments SET outcome = coalesce(outcome, ?), reported = 1 WHERE payer = ? "
+            "AND seq = ? AND signed = ? AND reported = 0"
+        )
         return await self._change_each(
-            sql, [(outcome, *_place(entry), entry.signed) for entry, outcome in outcomes]
+            sql, [(outcome, *_primary_key(entry), entry.signed) for entry, outcome in outcomes]
         )
 
     async def close(self, entry: Entry) -> None:
-        """Notes that a caller has learnt all that can be known about a payment from before a restart."""
+        """Marks a payment as reported, even if it has no outcome.
+
+        This is for a payment from before the network restarted with a new genesis, whose outcome
+        the wallet can no longer learn.
+        """
         await self._change_each(
-            "UPDATE payments SET reported = 1 WHERE payer = ? AND seq = ?", [_place(entry)]
+            "UPDATE payments SET reported = 1 WHERE payer = ? AND seq = ?", [_primary_key(entry)]
         )
 
     async def has(self, payer: bytes, seq: int) -> bool:
-        """Whether a payment was signed with this seq."""
+        """Returns whether the journal has a payment with this seq."""
         return bool(
             await self._select(
                 "SELECT 1 FROM payments WHERE payer = ? AND seq = ?", payer, seq.to_bytes(8)
@@ -205,6 +267,7 @@ class Store:
         )
 
     async def reply(self, entry: Entry) -> bytes | None:
+        """Returns the stored receipt of an object's reply to this payment, if any."""
         return next(
             (
                 receipt
@@ -216,10 +279,11 @@ class Store:
         )
 
     async def keep_reply(self, entry: Entry, receipt: bytes) -> None:
-        """Stores a reply that the caller has verified, because nodes delete it after a while."""
+        """Stores the verified receipt of an object's reply, because nodes eventually prune it."""
         await self._change("INSERT OR IGNORE INTO replies VALUES (?, ?)", entry.record.id, receipt)
 
     async def hand_overs(self, shard: int) -> list[bytes]:
+        """Returns a shard's stored hand-overs, encoded, oldest first."""
         return [
             encoding
             for (encoding,) in await self._select(
@@ -233,7 +297,7 @@ class Store:
         )
 
     async def calls(self) -> list[bytes]:
-        """The signed operations, oldest first."""
+        """Returns the signed bytes of the stored calls, oldest first."""
         return [
             signed for (signed,) in await self._select("SELECT signed FROM calls ORDER BY rowid")
         ]
@@ -242,23 +306,28 @@ class Store:
         await self._change("INSERT OR IGNORE INTO calls VALUES (?)", signed)
 
     async def remove_call(self, signed: bytes) -> bool:
+        """Deletes a call, and returns whether it was stored."""
         return await self._change("DELETE FROM calls WHERE signed = ?", signed)
 
     def claim(self, id: bytes, claims: contextlib.ExitStack) -> bool:
-        """Takes a lock until `claims` is closed, unless somebody has it."""
+        """Tries to lock the payment, call or account `id`, and returns whether that succeeded.
+
+        The lock is released when `claims` is closed.
+        """
         if release := self._try_lock(id.hex()):
             claims.callback(release)
         return release is not None
 
     @contextlib.asynccontextmanager
-    async def turn(self, payer: bytes) -> AsyncIterator[None]:
-        """Waits until nobody else signs for an account."""
+    async def lock_account(self, payer: bytes) -> AsyncIterator[None]:
+        """Waits for the account's lock, and holds it so that no other caller signs meanwhile."""
         with contextlib.ExitStack() as claims:
             while not self.claim(payer, claims):
                 await _pause()
             yield
 
     def _try_lock(self, name: str) -> Callable[[], None] | None:
+        """Takes the named lock and returns a function that releases it, or None if it is held."""
         with self._errors(), NO_FORK:
             if self._folder:
                 _make_folder(self._folder)
@@ -269,6 +338,7 @@ class Store:
             return lambda: self._memory_locks.discard(name)
 
     async def _entries(self, condition: str, *values: object) -> list[Entry]:
+        """Returns the payments that the SQL clause `condition` selects, with `values` bound."""
         rows = await self._select(
             f"SELECT signed, idempotency_key, outcome FROM payments {condition}", *values
         )
@@ -282,11 +352,14 @@ class Store:
         return await self._transact(lambda database: database.execute(sql, values).fetchall())
 
     async def _change(self, sql: str, *values: object) -> bool:
-        """Returns whether a row has changed."""
+        """Executes one statement, and returns whether it changed a row."""
         return (await self._change_each(sql, [values]))[0]
 
     async def _change_each(self, sql: str, rows: Sequence[Sequence[object]]) -> list[bool]:
-        """The same for any number of rows, in one transaction."""
+        """Executes a statement once for each set of parameters in `rows`, in one transaction.
+
+        Returns for each execution whether it changed a row.
+        """
         return (
             await self._transact(
                 lambda database: [database.execute(sql, values).rowcount > 0 for values in rows]
@@ -296,6 +369,10 @@ class Store:
         )
 
     async def _transact(self, work: Callable[[sqlite3.Connection], list[Any]]) -> list[Any]:
+        """Runs `work` in an exclusive transaction, and retries while the database is busy.
+
+        Holding `NO_FORK` keeps other threads from forking the process during the transaction.
+        """
         end = time.monotonic() + _BUSY_SECONDS
         with self._errors():
             while True:
@@ -314,11 +391,13 @@ class Store:
 
     @contextlib.contextmanager
     def _database(self) -> Iterator[sqlite3.Connection]:
+        """Provides the SQLite connection for one transaction."""
         if self._folder is None:
             if self._process != os.getpid():
                 raise SmtError(
                     "store",
-                    "a journal in memory cannot be shared with a forked process: give the wallet a folder",
+                    "a journal in memory cannot be shared with a forked process: give the wallet "
+                    "a folder",
                 )
             self._memory = self._memory or sqlite3.connect(
                 ":memory:", isolation_level=None, check_same_thread=False
@@ -326,7 +405,8 @@ class Store:
             yield self._memory
             return
         _make_folder(self._folder)
-        # It is opened for each transaction, because an open database must not be carried across a fork.
+        # Reopen the database for each transaction, because an open SQLite connection must not be
+        # carried across a fork.
         with contextlib.closing(
             sqlite3.connect(self._folder / "journal.sqlite3", timeout=0, isolation_level=None)
         ) as database:
@@ -335,6 +415,7 @@ class Store:
             yield database
 
     def _prepare(self, database: sqlite3.Connection) -> None:
+        """Creates any missing tables, and rejects a database of an unknown version."""
         (version,) = database.execute("PRAGMA user_version").fetchone()
         if version == 0:
             for statement in _SCHEMA:
@@ -342,13 +423,15 @@ class Store:
         elif version != _VERSION:
             raise SmtError(
                 "store",
-                f"the journal in {self._folder} has version {version}, but this library reads {_VERSION}: upgrade it",
+                f"the journal in {self._folder} has version {version}, but this library reads "
+                f"{_VERSION}: upgrade it",
             )
         database.execute(_REPLIES)
         database.execute(_SEARCHED)
 
     @contextlib.contextmanager
     def _errors(self) -> Iterator[None]:
+        """Converts errors of the file system, of SQLite and of decoding to the error `store`."""
         try:
             yield
         except (OSError, sqlite3.Error, Unproven) as error:
@@ -361,12 +444,13 @@ def journal_of(journal: JournalLike | None) -> Journal:
     return journal if isinstance(journal, Journal) else Journal(journal)
 
 
-def _place(entry: Entry) -> tuple[bytes, bytes]:
+def _primary_key(entry: Entry) -> tuple[bytes, bytes]:
     return entry.record.payer, entry.record.seq.to_bytes(8)
 
 
 def _row(entry: Entry) -> tuple[object, ...]:
-    return *_place(entry), entry.signed, entry.idempotency_key, entry.outcome
+    """Returns a payment's parameters for `_INTO_PAYMENTS`."""
+    return *_primary_key(entry), entry.signed, entry.idempotency_key, entry.outcome
 
 
 async def _pause() -> None:
@@ -374,6 +458,7 @@ async def _pause() -> None:
 
 
 def _default_folder() -> Path:
+    """Returns `SMT_WALLET_DIR`, or else `smt-client` in the platform's directory for user data."""
     if named := os.environ.get("SMT_WALLET_DIR"):
         return Path(named)
     variable = "LOCALAPPDATA" if sys.platform == "win32" else "XDG_DATA_HOME"
@@ -393,7 +478,7 @@ def _default_folder() -> Path:
 
 
 def _make_folder(folder: Path) -> None:
-    """Makes a folder and those above it, for this user alone and durably."""
+    """Creates a folder and its missing parents, accessible only to this user, and syncs them."""
     if folder.is_dir():
         return
     _make_folder(folder.parent)

@@ -1,4 +1,7 @@
-"""Keys, signatures and addresses."""
+"""Ed25519 keys and signatures, hashing, and the conversion of addresses to and from text.
+
+Applications use `Key`, or implement `Signer`. The functions serve the rest of the library.
+"""
 
 import asyncio
 import functools
@@ -17,9 +20,10 @@ from nacl.signing import SigningKey
 
 from .error import SmtError, invalid
 
-#: An account or object: 32 bytes in bech32m.
+#: The address of an account or object as text: 32 bytes encoded in bech32m.
 Address: TypeAlias = str
 
+#: The address prefixes of networks with real money, test networks and development networks.
 PREFIXES = ("smt", "smttest", "smtdev")
 #: The order of ed25519's base point, and the encoding of its neutral element.
 _ORDER = 2**252 + 27742317777372353535851937790883648493
@@ -27,18 +31,27 @@ _NEUTRAL = (1).to_bytes(32, "little")
 
 
 class Signer(Protocol):
-    """Signs with an ed25519 key that may be elsewhere, such as in a hardware module. The library verifies each signature."""
+    """Signs with an ed25519 key that can be kept elsewhere, such as in a hardware module.
+
+    The library verifies each signature that a custom signer returns.
+    """
 
     @property
     def public_key(self) -> bytes:
-        """32 bytes."""
+        """The 32 bytes of the ed25519 public key."""
 
     def sign(self, id: bytes, /) -> bytes | Awaitable[bytes]:
-        """Returns the 64 bytes of the signature of a 32-byte id. Unless it is `async`, it runs in a thread and may block."""
+        """Returns the 64-byte signature of a 32-byte id, such as a payment's hash.
+
+        Unless this method is `async`, it runs on a separate thread and is allowed to block.
+        """
 
 
 class Key:
-    """An ed25519 key. Whoever has its secret, 64 hex digits with or without `0x`, can pay and call in its name."""
+    """An ed25519 key in memory. `secret` is 64 hex digits, with or without `0x`.
+
+    Anyone who knows the secret can pay and call objects with this key.
+    """
 
     def __init__(self, secret: str) -> None:
         if not isinstance(secret, str) or not re.fullmatch("(0[xX])?[0-9a-fA-F]{64}", secret):
@@ -59,7 +72,7 @@ class Key:
         return bytes(self._secret).hex()
 
     def address(self, prefix: str) -> Address:
-        """`prefix` is that of the network: `smt`, `smttest` or `smtdev`."""
+        """Returns the key's address. `prefix` is the network's: `smt`, `smttest` or `smtdev`."""
         if prefix not in PREFIXES:
             raise invalid("a prefix is smt, smttest or smtdev")
         return address_text(account_of(self.public_key), prefix)
@@ -70,11 +83,15 @@ class Key:
 
 
 def digest(context: str, *parts: bytes) -> bytes:
-    """`H(domain, bytes)` of the byte formats."""
+    """Hashes the concatenated parts with BLAKE3, using `context` for domain separation.
+
+    This is `H(domain, bytes)` in `docs/reference/formats.md`.
+    """
     return blake3(b"".join(parts), derive_key_context=context).digest()
 
 
 def public_key_of(signer: Signer) -> bytes:
+    """Returns a signer's public key, or raises `invalid_value` if it has no valid one."""
     public_key = getattr(signer, "public_key", None)
     if not isinstance(public_key, bytes) or len(public_key) != 32:
         raise invalid("a signer is a `Key`, or has a `public_key` of 32 bytes and a method `sign`")
@@ -82,7 +99,10 @@ def public_key_of(signer: Signer) -> bytes:
 
 
 async def signature(signer: Signer, public_key: bytes, id: bytes) -> bytes:
-    """Returns the signer's signature, verified unless it is that of a `Key`. The signer's own exceptions pass through."""
+    """Has the signer sign `id`, and returns the signature.
+
+    A custom signer's signature is verified, and its exceptions propagate unchanged.
+    """
     if type(signer) is Key:
         return signer.sign(id)
     made = (
@@ -100,9 +120,14 @@ async def signature(signer: Signer, public_key: bytes, id: bytes) -> bytes:
 
 
 def is_signed(public_key: bytes, message: bytes, signed: bytes) -> bool:
-    """Verifies by the rules of ZIP-215 and refuses keys of small order, as nodes do.
+    """Returns whether `signed` is a valid ed25519 signature of `message`.
 
-    libsodium's own verification is stricter. With it, a payer could make a final payment that stops its payee's `incoming` for ever.
+    Like the nodes, it follows ZIP-215, which checks 8·s·B = 8·R + k·8·A, and rejects keys of small
+    order.
+
+    We cannot use libsodium's own verification, because it is stricter. A payer could craft a
+    signature that the nodes accept and we reject. The payee's stream of incoming payments would
+    then be stuck at that payment forever.
     """
     s = int.from_bytes(signed[32:], "little")
     if len(signed) != 64 or s >= _ORDER:
@@ -126,18 +151,19 @@ def is_signed(public_key: bytes, message: bytes, signed: bytes) -> bool:
 
 
 def _times_eight(point: bytes) -> bytes:
+    """Multiplies a curve point by the cofactor 8."""
     for _ in range(3):
         point = bindings.crypto_core_ed25519_add(point, point)
     return point
 
 
 def account_of(public_key: bytes) -> bytes:
-    """The 32 bytes of a key's address."""
+    """Returns the 32-byte address of a public key."""
     return digest("smt 2026-11-20 account address", public_key)
 
 
 def object_of(first: bytes) -> bytes:
-    """The address of an object: 16 bytes and their complement."""
+    """Returns an object's address: the first 16 bytes of `first`, and then their complement."""
     return first[:16] + bytes(byte ^ 0xFF for byte in first[:16])
 
 
@@ -147,24 +173,27 @@ def is_object(address: bytes) -> bool:
 
 @functools.lru_cache(64)
 def address_text(address: bytes, prefix: str) -> Address:
+    """Encodes a 32-byte address as bech32m text."""
     return str(
         codecs.bech32_encode(prefix, codecs.convertbits(address, 8, 5), codecs.Encoding.BECH32M)
     )
 
 
 def split_address(text: Address) -> tuple[str, bytes]:
-    """Returns an address's prefix and its 32 bytes."""
+    """Decodes an address into its prefix and its 32 bytes, or raises `bad_address`."""
     try:
         prefix, groups, encoding = codecs.bech32_decode(text if isinstance(text, str) else "")
         address = bytes(codecs.convertbits(groups, 5, 8, False))
-        # A viewing key has 32 bytes too, and must never reach an endpoint.
+        # Check the prefix, because a secret viewing key for private payments is also 32 bytes in
+        # bech32m, and must never be sent to an endpoint by mistake.
         if prefix in PREFIXES and encoding == codecs.Encoding.BECH32M and len(address) == 32:
             return prefix, address
     except ValueError:
         pass
     raise SmtError(
         "bad_address",
-        "this is no address: is it mistyped? An address is a text that begins with smt1, smttest1 or smtdev1",
+        "this is no address: is it mistyped? An address is a text that begins with smt1, "
+        "smttest1 or smtdev1",
     )
 
 
@@ -176,7 +205,7 @@ def address_bytes(text: Address, prefix: str) -> bytes:
 
 
 def check_prefix(found: str, prefix: str) -> None:
-    """Refuses the prefix of an address unless it is that of the network."""
+    """Raises `wrong_prefix` unless an address's prefix, `found`, is the network's `prefix`."""
     if found != prefix:
         raise SmtError(
             "wrong_prefix",

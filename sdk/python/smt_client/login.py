@@ -1,7 +1,11 @@
-"""Tells an endpoint who is reading.
+"""Logs a key in at an endpoint, for requests whose answer depends on who is asking.
 
-A key logs in when the endpoint first asks for it, and the login then goes with that key's calls on the same channel. It has its own signature
-domain and names the host that was dialled, so an endpoint can use it neither as anything else nor anywhere else.
+By default, a key logs in only after the endpoint has rejected a request for lack of a login. The
+login is then cached on the `Channel`, the WebSocket to that endpoint, and is attached to the key's
+later requests.
+
+An endpoint cannot misuse a login. Its signature has its own domain, so it cannot pass for a payment
+or an operation. It also names the host that we dialled, so other hosts reject it.
 """
 
 import asyncio
@@ -15,11 +19,14 @@ from .network import Network
 from .reply import Reply
 
 CHALLENGE_BYTES = 72
-_REFUSALS = {"login_required", "login_expired", "bad_login"}
+_LOGIN_ERRORS = {"login_required", "login_expired", "bad_login"}
 
 
-class Reader:
-    """Makes calls in the name of a key, if it has one."""
+class Authenticator:
+    """Sends requests on behalf of a signer, and logs in when needed.
+
+    Without a signer, the requests are anonymous.
+    """
 
     def __init__(
         self,
@@ -28,11 +35,14 @@ class Reader:
         needs_login: bool = False,
     ) -> None:
         self._signer, self._network = signer, network
-        #: It does not wait to be asked.
+        #: Whether to log in up front, without waiting for the endpoint to ask.
         self._needs_login = needs_login
 
-    def can_help(self, error: SmtError) -> bool:
-        """Whether a login would mend this error of a watched getter. If so, the next calls have one."""
+    def enable_login_for(self, error: SmtError) -> bool:
+        """Makes later requests log in, if that could fix `error`. Returns whether to try again.
+
+        This is for watched getters. Their errors arrive as events, so `call` does not see them.
+        """
         if self._signer is None or self._needs_login or not _is_about_login(error):
             return False
         self._needs_login = True
@@ -45,11 +55,13 @@ class Reader:
         params: dict[str, Any],
         subscription: Subscription | None = None,
     ) -> Any:
+        """Sends a request. If it fails for lack of a valid login, logs in and resends it once."""
         if self._signer is None:
             return await channel.call(method, params, subscription)
         key = public_key_of(self._signer)
 
         async def send() -> Any:
+            """Sends the request with the cached login, if any, and drops a rejected login."""
             login = channel.logins.get(key)
             try:
                 return await channel.call(method, params, subscription, login)
@@ -73,10 +85,12 @@ class Reader:
 
 
 def _is_about_login(error: SmtError) -> bool:
-    return error.kind in _REFUSALS and not error.refused
+    """Returns whether the node, as opposed to an object's program, demands a new login."""
+    return error.kind in _LOGIN_ERRORS and not error.refused
 
 
 async def _log_in(channel: Channel, signer: Signer, key: bytes, network: Network) -> str:
+    """Fetches a challenge from the endpoint, signs it, and returns the login in hex."""
     challenge, host = (
         Reply(await channel.call("smt_getChallenge", {})).hex("challenge", CHALLENGE_BYTES),
         channel.host.encode(),

@@ -1,4 +1,9 @@
-"""A network as its genesis file defines it, and the receipts that its committees sign."""
+"""Parses a network's genesis file, and verifies payment receipts against its committees.
+
+A connection checks the file with `genesis_hash` and then builds a `Network`, on which all signing
+and verifying in this library relies. Nothing here contacts a node. `docs/reference/formats.md`
+specifies the bytes, and a failed `need` raises `Unproven`.
+"""
 
 import itertools
 import struct
@@ -21,24 +26,30 @@ from .payment import Payment, Record
 from .poseidon import P, halves, poseidon
 from .reply import Reply, unhex
 
-#: Only development networks have numbers from here on.
+#: Network numbers from this one upwards are reserved for development networks.
 _DEVELOPMENT_NUMBERS = 2**31
 _VERIFYING_KEY_BYTES = 296
 _BATCH_PAYMENTS_MAX = 1024
-#: The kind of a network and the prefix of its addresses, by the purpose in its genesis file.
+#: A network's kind and address prefix, indexed by the *purpose* byte of its genesis file. `value`
+#: means real money: without recursive proofs for purpose 0, and with them for purpose 2.
 _PURPOSES = [("value", "smt"), ("development", "smtdev"), ("value", "smt"), ("test", "smttest")]
 
+#: The size of the shielded pool's section: program hash, verifying key, and proving key hash.
 _POOL_BYTES = 32 + 576 + 32
 
 
 class Currency(NamedTuple):
-    """How to show money: one `name` is `10 ** decimals` base units."""
+    """How to display money: one `name` is `10 ** decimals` base units, the smallest amounts."""
 
     name: str
     decimals: int
 
 
 def _read_ancestors(reader: Reader) -> list[str]:
+    """Reads the section that a genesis file has if it restarts an earlier network.
+
+    Returns the genesis hashes of the earlier networks, and skips the rest of the section.
+    """
     reader.take(1)
     ancestors = [reader.take(4 + 32)[4:].hex() for _ in range(reader.number(4))]
     _starts, _last_headers, _report = (
@@ -51,6 +62,7 @@ def _read_ancestors(reader: Reader) -> list[str]:
 
 
 def _read_currency(reader: Reader) -> Currency:
+    """Reads the currency section of a genesis file, including its tag byte."""
     reader.take(1)
     name, decimals = reader.take(reader.count(12)), reader.number(1)
     need(name.isalpha() and decimals <= 18, "its currency is invalid")
@@ -58,7 +70,11 @@ def _read_currency(reader: Reader) -> Currency:
 
 
 def genesis_hash(file: bytes, reply: Reply) -> str:
-    """Computes the hash of a genesis file. The other inputs come from a reply of `smt_getGenesis`: the hash binds them too."""
+    """Computes a network's genesis hash, in hex, from its genesis file.
+
+    The hash has a few more inputs, which come from `reply`, a reply to `smt_getGenesis`. They need
+    not be trusted, because a false input gives a different hash.
+    """
     root = int.from_bytes(reply.hex("root", 32))
     key = (
         int.from_bytes(reply.hex("verifying_key_hash", 32))
@@ -77,17 +93,18 @@ def genesis_hash(file: bytes, reply: Reply) -> str:
 
 
 class Network:
-    """What a verified genesis file says. `Connection.network` returns it."""
+    """The parameters and committees in a verified genesis file. See `Connection.network`."""
 
     def __init__(self, hash: str, file: bytes) -> None:
         reader = Reader(file)
         #: The genesis hash, in hex.
         self.hash = hash
-        #: Signatures name the network by this number.
+        #: The number that identifies the network in signed payments and operations.
         self.number = reader.number(4)
         need((purpose := reader.number(1)) < len(_PURPOSES), "the network has an unknown purpose")
-        #: `value`, `test` or `development`, and the prefix of addresses.
+        #: `kind` is `value` (real money), `test` or `development`. Addresses begin with `prefix`.
         self.kind, self.prefix = _PURPOSES[purpose]
+        # Skip the verifying keys for recursive proofs. In a test network they are optional.
         if purpose == 2 or purpose == 3 and reader.number(1):
             reader.take(_VERIFYING_KEY_BYTES)
             # A large network has a second key, for the circuit Join.
@@ -110,17 +127,19 @@ class Network:
         prices: tuple[int, int, int] = (
             struct.unpack("<QQI", reader.take(20)) if reader.number(1) else (0, 0, 0)
         )
-        #: What each payment costs beside its amount, and the lowest price of a unit of storage. Both are 0 without prices.
+        #: The fee for each payment, and the lowest price of a unit of storage. Both are 0 on a
+        #: network without prices.
         self.fee, self.unit_price = prices[:2]
         _fee_accounts = reader.take(32 * reader.number(4))
         #: Whether only an object's owner sees its state, log and events.
         self.is_closed = file.startswith(b"\1", reader.at)
         reader.take(int(self.is_closed))
-        #: How to show money, or None if the genesis gives it no name. Amounts in this library are always base units.
+        #: How to display money, or None if the genesis names no currency. Amounts in this library
+        #: are always base units.
         self.currency = _read_currency(reader) if file.startswith(b"\2", reader.at) else None
-        # Only the wallet needs what the genesis says about the shielded pool.
+        # Skip the shielded pool's section, because this library makes no private payments.
         reader.take(1 + _POOL_BYTES if file.startswith(b"\3", reader.at) else 0)
-        #: The genesis hashes of the networks that this one continues, in hex, the most recent first.
+        #: If this network is a restart of earlier ones, their genesis hashes in hex, newest first.
         self.ancestors = _read_ancestors(reader) if file.startswith(b"\4", reader.at) else []
         reader.end()
 
@@ -129,14 +148,21 @@ class Network:
 
     @property
     def is_development(self) -> bool:
-        """Whether a signature for this network is worthless everywhere. The purpose alone does not say so: only the number is signed."""
+        """Whether this is a development network, whose signatures are worthless elsewhere.
+
+        `kind` alone is not enough, because a signature covers only the network's number. A forged
+        development genesis could have the number of a network with real money.
+        """
         return self.kind == "development" and self.number >= _DEVELOPMENT_NUMBERS
 
     def verify_receipt(self, receipt: bytes | str) -> Payment:
-        """Returns the payment that a receipt (bytes or hex) proves to be final, or raises `bad_receipt`. It asks no node.
+        """Returns the payment that a receipt proves to be final, or raises `bad_receipt`.
 
-        Anybody can show you anybody's receipt: check the payee, the amount and the memo, and count each id once. It also takes
-        the history receipt of an object's payment, or of its reply, which has `answer` or `refusal`.
+        The receipt is bytes or hex, and is verified offline. Anyone can present anyone's receipt,
+        so check the payee, the amount and the memo, and count each id once.
+
+        It also accepts the history receipt of a payment by an object, or of an object's reply to a
+        payment. For a reply, the result has `answer` or `refusal` set.
         """
         if not isinstance(receipt, bytes | bytearray | str):
             raise invalid("a receipt is bytes, or their hex")
@@ -151,7 +177,10 @@ class Network:
             raise SmtError("bad_receipt", f"the receipt proves nothing: {error}") from None
 
     def verify_own(self, receipt: bytes, signed: bytes) -> Payment:
-        """Verifies the receipt of a payment whose signature is known to be valid. It is for the library, and raises `Unproven`."""
+        """Verifies that `receipt` proves the payment `signed`, and returns that payment.
+
+        For internal use. The payment's signature must be known to be valid. Raises `Unproven`.
+        """
         payment = (
             history_receipt.verify(self, receipt)
             if receipt.startswith(history_receipt.MARK)
@@ -161,21 +190,25 @@ class Network:
         return payment
 
     def shard_of(self, address: bytes) -> int:
-        """The index of the shard that has the 32 bytes of an address."""
+        """Returns the index of the shard in which a 32-byte address lives."""
         return int(int.from_bytes(address) * 3**self.level >> 256)
 
     def shard_word(self, shard: int) -> str:
-        """The name of a shard in calls."""
+        """Returns a shard's name in RPC requests: its trits, as in `0.2`, or `root` if alone."""
         return (
             ".".join(str(shard // 3**place % 3) for place in reversed(range(self.level))) or "root"
         )
 
     def succession(self, shard: int) -> Succession:
-        """The committees of a shard, as far as they are known."""
+        """Returns the chain of a shard's committees, as far as this client has verified it."""
         return self._successions[shard]
 
     def registry(self, shard: int) -> bytes:
-        """The address of a shard's registry: the second of its built-in objects."""
+        """Returns the address of a shard's registry.
+
+        The addresses of built-in objects are derived by hashing the shard with a counter, and
+        keeping the results that fall into that shard. The registry has the second such address.
+        """
         if shard not in self._registries:
             context, word = "smt 2026-12-22 built-in object", self._home(shard)[4:]
             objects = (
@@ -189,11 +222,18 @@ class Network:
         return self._registries[shard]
 
     def _home(self, shard: int) -> bytes:
+        """Returns the nine bytes by which headers identify this network and a shard."""
         return struct.pack("<IBI", self.number, self.level, shard)
 
     def _verify(self, receipt: bytes, own: bytes = b"") -> Payment:
+        """Verifies an ordinary receipt and returns its payment, or raises `Unproven`.
+
+        The receipt consists of a batch header, the signed payment, its Merkle path in the batch, a
+        quorum of applied records, and the shard's hand-overs. If the signed payment equals `own`,
+        the payer's signature is not verified again.
+        """
         reader = Reader(receipt)
-        home, name, gateway = reader.take(9), reader.take(32), reader.number(1)
+        home, committee_digest, gateway = reader.take(9), reader.take(32), reader.number(1)
         _number, root, count, _clocks = (
             reader.take(8),
             reader.take(32),
@@ -229,20 +269,24 @@ class Network:
                 f"replica {replica} has not applied the payment",
             )
             epoch = max(epoch, reader.number(8))
-            applied = digest("smt 2026-11-20 applied", name, header, reader.since(start))
+            applied = digest(
+                "smt 2026-11-20 applied", committee_digest, header, reader.since(start)
+            )
             votes.append((replica, reader.take(64), applied))
         hand_overs = [HandOver.read(reader) for _ in range(reader.count(HAND_OVERS_MAX))]
         reader.end()
 
         succession = self.succession(shard)
+        # The last hand-over either appoints the committee that signed, or closes it.
         named = [
             committee
             for committee in succession.follow(hand_overs)[-2:]
-            if committee.digest == name
+            if committee.digest == committee_digest
         ]
         need(bool(named) and gateway < len(named[0].members), "it is of another committee")
         named[0].check_quorum(votes)
-        # What the closing cut holds may be signed as applied after it, with the next epoch open.
+        # A closed committee must not sign for later epochs. We allow one more epoch, because a
+        # replica can sign for a payment of the closing cut after the next epoch has begun.
         closing = succession.closing(named[0])
         need(closing is None or epoch <= closing.epoch + 1, "its committee had closed before")
         terms = record.terms
@@ -252,14 +296,17 @@ class Network:
         )
 
 
-def _batch_root(reader: Reader, signed: bytes, place: int, width: int) -> bytes:
-    """Follows the path of a payment in a batch of `width`."""
-    need(place < width <= _BATCH_PAYMENTS_MAX, "the payment has no place in the batch")
-    node, left = digest("smt 2026-11-20 batch leaf", signed), reader.number(4)
+def _batch_root(reader: Reader, signed: bytes, index: int, width: int) -> bytes:
+    """Reads a payment's Merkle path, and returns the root of the batch that it leads to.
+
+    The payment has position `index` in a batch of `width` payments.
+    """
+    need(index < width <= _BATCH_PAYMENTS_MAX, "the payment has no place in the batch")
+    node, remaining = digest("smt 2026-11-20 batch leaf", signed), reader.number(4)
     while width > 1:
-        if place % 2 or place < width - 1:
-            pair = reader.take(32) + node if place % 2 else node + reader.take(32)
-            node, left = digest("smt 2026-11-20 batch node", pair), left - 1
-        place, width = place // 2, (width + 1) // 2
-    need(left == 0, "the path has another length")
+        if index % 2 or index < width - 1:
+            pair = reader.take(32) + node if index % 2 else node + reader.take(32)
+            node, remaining = digest("smt 2026-11-20 batch node", pair), remaining - 1
+        index, width = index // 2, (width + 1) // 2
+    need(remaining == 0, "the path has another length")
     return node

@@ -1,4 +1,13 @@
-"""Calls, reads and watches of a shared object, for asyncio."""
+"""The asyncio client of a shared object: calls its mutators, and reads and watches its getters.
+
+Applications normally use a *generated client*, a subclass of `AsyncSharedObject` with one typed
+method for each method of the program. Those methods call `ask`, `change` or `change_paying`.
+
+Reads never go back in time. The connection remembers the highest ordinal that it has seen for each
+object, and a replica with an older state counts as *behind*. Ordinals are not verified, though, so
+a lying endpoint could make every honest replica seem to be behind. The remedy is a *confirmed*
+read, which reflects all operations answered before it. Its ordinal replaces the remembered one.
+"""
 
 import contextlib
 import functools
@@ -8,7 +17,7 @@ from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar
 from . import form as t
 from .calls import OUTCOME_SECONDS, check_length
 from .connection import AsyncConnection
-from .endpoints import OUT_OF_DATE, Wait
+from .endpoints import OUT_OF_DATE, Deadline
 from .error import SmtError, bad_reply, invalid
 from .form import Form
 from .gas import Simulation, read_simulation
@@ -19,7 +28,8 @@ from .reply import Reply
 from .stream import AsyncStream, Failed
 from .wallet import AsyncWallet
 
-#: After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that they lack may be false.
+#: After this many attempts at a read have found a replica behind, the next attempt is a confirmed
+#: read, in case the remembered ordinal is false.
 BEHIND_MAX = 2
 _T = TypeVar("_T")
 _U = TypeVar("_U")
@@ -27,17 +37,23 @@ _P = ParamSpec("_P")
 
 
 class StandIn:
-    """Takes the place of a generated client in one of its methods, and can do nothing but simulate."""
+    """A substitute for `self` in a generated client's method, which turns a call into a simulation.
+
+    A generated mutator only calls `self.change` or `self.change_paying`. This class redirects both
+    to `simulate_change`, and raises an error for any other attribute.
+    """
 
     def __init__(self, simulate_change: Callable[..., Any]) -> None:
         self.change = simulate_change
 
     def run(self, method: object, *values: Any, **options: Any) -> Any:
+        """Calls the bound method `method` with this substitute as its `self`."""
         return getattr(method, "__func__", StandIn._refuse)(self, *values, **options)
 
     def change_paying(
         self, *call: Any, pay: int = 0, timeout: float | None = None, **_: Any
     ) -> Any:
+        """Simulates a mutator that accepts money, provided that the call sends none."""
         if pay:
             raise invalid("a call with money cannot be simulated")
         return self.change(*call, timeout=timeout)
@@ -47,14 +63,22 @@ class StandIn:
 
     def _refuse(self, *_: Any, **__: Any) -> None:
         raise invalid(
-            "`simulate` takes a mutator of the generated client and its arguments, as in chat.simulate(chat.post, text)"
+            "`simulate` takes a mutator of the generated client and its arguments, as in "
+            "chat.simulate(chat.post, text)"
         )
 
 
 class AsyncSharedObject:
-    """Generated clients extend this. Without a key, or another signer, it can only read. Answers are the endpoint's word.
+    """A client of one shared object, and the base class of the clients generated for programs.
 
-    With `own_gas`, the key's own gas pays for its calls. By default the object pays. Calls with different payers may overtake each other.
+    Without `key`, which is a `Key` or a custom `Signer`, it can only read. Answers come from the
+    endpoint without proof, except for calls with money.
+
+    By default the object pays the gas for calls. With `own_gas`, the key pays. Calls with different
+    gas payers can overtake each other.
+
+    In the methods that call the object, `method` is the id of the program's method, `values` are
+    its arguments, `form` encodes the arguments, and `returns` decodes the answer.
     """
 
     def __init__(
@@ -84,7 +108,7 @@ class AsyncSharedObject:
     def ask(
         self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T]
     ) -> "AsyncAnswer[_T]":
-        """Prepares a call of a method that only reads."""
+        """Prepares a call of a getter. Nothing is sent until you get or watch the answer."""
         return AsyncAnswer(
             self, {"method": method, "arguments": self._encode(method, form, values).hex()}, returns
         )
@@ -98,15 +122,19 @@ class AsyncSharedObject:
         *,
         timeout: float | None = None,
     ) -> _T:
-        """Calls a method that may change the object. It is signed once, so it takes effect at most once.
+        """Calls a mutator and returns its answer. It is signed once, so it runs at most once.
 
-        If it cannot run within two minutes, it fails as `operation_expired`, without effect. If it is signed and no node tells its outcome
-        within `timeout`, it fails as `outcome_unknown`. If nobody pays for it, it fails as `no_gas`, or as `rate_used_up` unless waiting helps.
+        Apart from the program's own errors, it can fail with:
+
+        - `operation_expired` if it could not run within two minutes. It has had no effect.
+        - `outcome_unknown` if it is signed, but no node has reported its outcome within `timeout`.
+        - `no_gas` if no gas is available to pay for it.
+        - `rate_used_up` if the sponsor's rate limit will not allow it within `timeout`.
         """
         arguments = self._encode(method, form, values)
-        wait = Wait(timeout, OUTCOME_SECONDS)
+        deadline = Deadline(timeout, OUTCOME_SECONDS)
         answer = await self._calls.operate(
-            self._key(), self._address, method, arguments, wait, own_gas=self._own_gas
+            self._key(), self._address, method, arguments, deadline, own_gas=self._own_gas
         )
         return returns.decode(answer, self._prefix)
 
@@ -122,16 +150,21 @@ class AsyncSharedObject:
         idempotency_period: float | None = None,
         timeout: float | None = None,
     ) -> _T:
-        """Calls a payable method. Without money this is `change`, and an idempotency key is the error `amount_zero`.
+        """Calls a mutator that accepts money, and sends the amount `pay` with the call.
 
-        With money the call is a payment of the key, so it follows the rules of `AsyncWallet.pay`, and its answer or refusal is verified. It
-        is stored in the connection's journal, or else in the default one.
+        A call with money is a payment from the client's key. So it follows the rules of
+        `AsyncWallet.pay`, and the object's answer or refusal is verified. The payment is stored in
+        the connection's journal, or in the default journal if the connection has none.
+
+        If `pay` is 0, this is the same as `change`. Only payments have idempotency keys, so passing
+        one then raises `amount_zero`.
         """
         if t.u64.read(pay, "") == 0 and idempotency_key is None:
             return await self.change(method, form, values, returns, timeout=timeout)
         if len(arguments := self._encode(method, form, values)) > SENT_BYTES_MAX:
             raise invalid(
-                f"the arguments have {len(arguments)} bytes; a call with money has at most {SENT_BYTES_MAX}"
+                f"the arguments have {len(arguments)} bytes; a call with money has at most "
+                f"{SENT_BYTES_MAX}"
             )
         wallet = AsyncWallet(self._connection, self._key(), self._connection._journal)
         memo = call_memo(method, arguments)
@@ -151,7 +184,10 @@ class AsyncSharedObject:
     async def simulate(
         self, method: Callable[_P, Awaitable[_T]], /, *values: _P.args, **options: _P.kwargs
     ) -> Simulation[_T]:
-        """Tries a mutator of a generated client, as in `await chat.simulate(chat.post, "hello")`. See `simulate_change`."""
+        """Simulates a mutator of a generated client. See `simulate_change`.
+
+        Example: `await chat.simulate(chat.post, "hello")`.
+        """
         simulation: Simulation[_T] = await StandIn(self.simulate_change).run(
             method, *values, **options
         )
@@ -166,39 +202,53 @@ class AsyncSharedObject:
         *,
         timeout: float | None = None,
     ) -> Simulation[_T]:
-        """Tries a call of `change` as the client's key, which logs in for it. This changes nothing and costs nothing."""
+        """Asks the endpoint what `change` would do, without any effect or cost.
+
+        The client's key logs in, so that the simulation runs with that key as the caller.
+        """
         params = {
             "object": self._address,
             "method": method,
             "arguments": self._encode(method, form, values).hex(),
         }
-        reader = self._endpoints.reader(self._signer, needs_login=True)
+        authenticator = self._endpoints.authenticator(self._signer, needs_login=True)
 
         async def attempt() -> Simulation[bytes]:
             return read_simulation(
-                Reply(await reader.call(await self._endpoints.channel(), "smt_simulate", params))
+                Reply(
+                    await authenticator.call(
+                        await self._endpoints.channel(), "smt_simulate", params
+                    )
+                )
             )
 
-        async with self._endpoints.within(Wait(timeout)) as wait:
-            tried = await self._endpoints.repeat(attempt, wait)
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
+            tried = await self._endpoints.repeat(attempt, deadline)
         answer = None if tried.answer is None else returns.decode(tried.answer, self._prefix)
         return Simulation(answer, tried.error, tried.fuel, tried.gas, tried.price)
 
     def operations(self, start: int | None = None) -> AsyncStream[Operation]:
-        """The operations on this object in order and without omissions, from the ordinal `start` or from now on."""
+        """Streams this object's operations, in order and without omissions.
+
+        The stream begins at the ordinal `start`, or by default now.
+        """
         return self._follow(start, lambda operation: [operation], None)
 
     def events(
         self, name: str, form: Form[_T], start: int | None = None, failed: Failed | None = None
     ) -> AsyncStream[Event[_T]]:
-        """The events of one name in this object's operations, from the ordinal `start` or from now on.
+        """Streams the events called `name` that this object's program emits.
 
-        An event of another type is the error `unexpected_answer`, with its ordinal in the details. The stream goes on after it.
+        The stream begins at the ordinal `start`, or by default now. An event that `form` cannot
+        decode gives the error `unexpected_answer`, with the ordinal in its details. That error goes
+        to the callback `failed`, or else is raised, and the stream continues after it.
         """
 
         def pick(operation: Operation) -> Iterable[Event[_T] | SmtError]:
+            """Yields an operation's matching events, or an error for each that does not decode."""
             for event in operation.events:
-                # An object that this one calls can emit events of the same name.
+                # Check the emitter too, because an object that this one calls can emit events of
+                # the same name.
                 if (event.object, event.name) == (self._address, name):
                     try:
                         yield Event(
@@ -214,17 +264,21 @@ class AsyncSharedObject:
         return self._follow(start, pick, failed)
 
     async def proof_of(self, key: bytes | str, *, timeout: float | None = None) -> dict[str, Any]:
-        """Returns the reply of `smt_getObjectProof` for a key of the object's state. The proof is not verified here."""
+        """Fetches a Merkle proof for one key of the object's key-value state.
+
+        Returns the reply to `smt_getObjectProof`. The proof is not verified here.
+        """
         stored = t.string.read(key, "").encode() if isinstance(key, str) else t.bytes.read(key, "")
 
         def read(reply: Reply) -> dict[str, Any]:
+            # These calls raise `bad_reply` if a field is missing or is not hex.
             reply.hex("header"), reply.hex("proof")
             return reply.fields
 
-        async with self._endpoints.within(Wait(timeout)) as wait:
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
             return await self._endpoints.insist(
                 read,
-                wait,
+                deadline,
                 "smt_getObjectProof",
                 self._signer,
                 object=self._address,
@@ -237,37 +291,46 @@ class AsyncSharedObject:
         pick: Callable[[Operation], Iterable[_T | SmtError]],
         failed: Failed | None,
     ) -> AsyncStream[_T]:
+        """Subscribes to this object's operations, and streams what `pick` extracts from each.
+
+        `start` advances past each operation, so after a reconnect the subscription resumes where it
+        stopped.
+        """
         endpoints, address = self._endpoints, self._address
         t.option(t.u64).read(start, "")
 
         async def begin() -> None:
+            """Sets `start` to the log's next ordinal, unless the caller has chosen a start."""
             nonlocal start
             if start is None:
-                async with endpoints.within(Wait(None)) as wait:
+                async with endpoints.within(Deadline(None)) as deadline:
+                    # A query beyond the log's end returns no operations, but only `next`.
                     beyond = {"object": address, "from": str(2**64 - 1)}
                     start = await endpoints.insist(
                         lambda reply: reply.number("next"),
-                        wait,
+                        deadline,
                         "smt_getOperations",
                         self._signer,
                         **beyond,
                     )
 
         def read(record: Reply) -> Operation:
+            """Parses an operation, checks that it is in order, and advances `start`."""
             nonlocal start
             operation = read_operation(record)
             if operation.ordinal < (start or 0):
                 raise bad_reply("the operations are out of order")
             start = operation.ordinal + 1
-            self._calls.saw(address, operation.ordinal)
+            self._calls.note_ordinal(address, operation.ordinal)
             return operation
 
         async def request() -> list[dict[str, Any]]:
             return [{"topic": "object", "address": address, "from": str(start)}]
 
         async def items() -> AsyncGenerator[_T | SmtError, None]:
+            """Yields the items picked from each operation, and passes errors through."""
             await begin()
-            operations = endpoints.subscribe(request, read, endpoints.reader(self._signer))
+            operations = endpoints.subscribe(request, read, endpoints.authenticator(self._signer))
             async with contextlib.aclosing(operations):
                 async for operation in operations:
                     for item in [operation] if isinstance(operation, SmtError) else pick(operation):
@@ -281,12 +344,13 @@ class AsyncSharedObject:
         return self._signer
 
     def _encode(self, method: int, form: Form[Any], values: Sequence[Any]) -> bytes:
+        """Validates a method's id and arguments, and returns the arguments as CBOR."""
         t.u32.read(method, "")
         return check_length(form.write(values, self._prefix))
 
 
 class AsyncAnswer(Generic[_T]):
-    """The answer of a method that only reads: get it once, or watch it."""
+    """A prepared call of a getter. Fetch its answer once with `get`, or follow it with `watch`."""
 
     def __init__(self, of: AsyncSharedObject, request: dict[str, Any], form: Form[_T]) -> None:
         self._endpoints, self._calls, self._address, self._prefix = (
@@ -300,42 +364,52 @@ class AsyncAnswer(Generic[_T]):
     if not TYPE_CHECKING:  # Type checkers would accept any attribute.
 
         def __getattr__(self, name):
+            """Explains the mistake of using this object as if it were the getter's result."""
             raise AttributeError(
-                f"an answer has no attribute {name!r}: fetch its value first, as in (await answer.get()).{name}"
+                f"an answer has no attribute {name!r}: fetch its value first, as in (await "
+                f"answer.get()).{name}"
             )
 
     async def get(self, *, timeout: float | None = None) -> _T:
-        """Returns the answer. It is never older than one that this connection has seen."""
+        """Fetches the answer, from a state at least as recent as any this connection has seen."""
         return await self._read(False, timeout)
 
     async def confirmed(self, *, timeout: float | None = None) -> _T:
-        """Returns the answer after everything that was answered to anybody before. Costs as much as an operation."""
+        """Fetches an answer that reflects every operation already answered to any client.
+
+        This costs as much as an operation.
+        """
         return await self._read(True, timeout)
 
     def watch(self, failed: Failed | None = None) -> AsyncStream[_T]:
-        """The answer now and whenever it changes.
+        """Streams the current answer, and then a new one whenever it changes.
 
-        `failed` gets the program's errors, and one for each half minute in which no endpoint has a recent state. Otherwise they raise.
+        The callback `failed` receives the getter's errors, and an error every 30 seconds while no
+        endpoint has a recent state. Without `failed`, reading the stream raises these errors.
         """
         return AsyncStream(self._endpoints, self._answers([self], lambda values: values[0]), failed)
 
     def watch_with(
         self, *others: "AsyncAnswer[Any]", failed: Failed | None = None
     ) -> AsyncStream[tuple[Any, ...]]:
-        """This answer and others as a tuple, now and whenever one changes. Each tuple belongs to one state of the object.
+        """Watches this getter together with others, and streams their answers as tuples.
 
-        All must have the same object and the same key. If a getter fails, its error takes the place of the tuple, as in `watch`.
+        All answers in a tuple come from the same state of the object. A new tuple follows whenever
+        one of them changes. The getters must belong to the same object and use the same key. If a
+        getter fails, its error is reported as in `watch`, instead of the tuple.
         """
         if not all(
-            isinstance(other, AsyncAnswer) and other._reader() == self._reader() for other in others
+            isinstance(other, AsyncAnswer) and other._object_and_key() == self._object_and_key()
+            for other in others
         ):
             raise invalid("answers are watched together only if they have the same object and key")
         return AsyncStream(self._endpoints, self._answers([self, *others], tuple), failed)
 
-    def _reader(self) -> tuple[Address, bytes | None]:
+    def _object_and_key(self) -> tuple[Address, bytes | None]:
         return self._address, None if self._signer is None else public_key_of(self._signer)
 
     async def _read(self, is_confirmed: bool, timeout: float | None) -> _T:
+        """Fetches and decodes the answer, with retries. See also `BEHIND_MAX`."""
         behind = 0
 
         async def attempt() -> bytes:
@@ -348,15 +422,16 @@ class AsyncAnswer(Generic[_T]):
                 behind += error.kind in OUT_OF_DATE
                 raise
 
-        async with self._endpoints.within(Wait(timeout)) as wait:
-            answer = await self._endpoints.repeat(attempt, wait)
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
+            answer = await self._endpoints.repeat(attempt, deadline)
         return self._form.decode(answer, self._prefix)
 
     async def _read_once(self, is_confirmed: bool) -> bytes:
-        saw = (
-            self._calls.doubt(self._address)
+        """Sends one read request, records its ordinal, and returns the answer as CBOR."""
+        note_ordinal = (
+            self._calls.begin_confirmed_read(self._address)
             if is_confirmed
-            else functools.partial(self._calls.saw, self._address)
+            else functools.partial(self._calls.note_ordinal, self._address)
         )
         age = (
             {"read": "confirmed"}
@@ -368,46 +443,59 @@ class AsyncAnswer(Generic[_T]):
                 "smt_readObject", self._signer, **self._request, object=self._address, **age
             )
         except SmtError as error:
-            saw(error)
+            note_ordinal(error)
             raise
         answer = reply.hex("answer")
-        saw(reply.number("ordinal"))
+        note_ordinal(reply.number("ordinal"))
         return answer
 
     async def _answers(
         self, getters: "list[AsyncAnswer[Any]]", join: Callable[[list[Any]], _U]
     ) -> AsyncGenerator[_U | SmtError, None]:
-        oldest, is_stale, reader = 0, False, self._endpoints.reader(self._signer)
+        """Subscribes to `getters`, and yields `join` of their answers whenever one changes.
+
+        If a getter fails or its answer does not decode, the error is yielded instead.
+        """
+        ordinal_min, is_stale, authenticator = 0, False, self._endpoints.authenticator(self._signer)
         last: list[bytes] | str | None = None
 
         async def request() -> list[dict[str, Any]]:
-            nonlocal oldest, is_stale
+            """Returns the parameters for a new subscription, and sets its minimum ordinal."""
+            nonlocal ordinal_min, is_stale
             if is_stale:
-                # If this fails, the watch stays behind and comes here again.
+                # The last replica seemed to be behind, so correct our ordinal with a confirmed
+                # read. A failure is harmless: if the next replica is behind too, we get here again.
                 with contextlib.suppress(SmtError):
                     await self._read_once(True)
-            oldest, is_stale = self._calls.newest(self._address), False
+            ordinal_min, is_stale = self._calls.newest(self._address), False
             return [
                 {**getter._request, "topic": "answer", "address": self._address, "patches": True}
                 for getter in getters
             ]
 
         def read(event: Reply) -> list[bytes] | SmtError:
+            """Returns the encoded answers in an event, or the error of the first failed getter.
+
+            If the replica is behind or a getter needs a login, it raises a retryable error, which
+            causes a new subscription.
+            """
             nonlocal is_stale
             parts = event.parts("parts") if len(getters) > 1 else [event]
             ordinal = max(part.number("ordinal") for part in parts)
-            if is_stale := ordinal < oldest:
+            if is_stale := ordinal < ordinal_min:
                 raise SmtError("behind", "this replica is behind an earlier answer", True)
             error = next((part.error() for part in parts if part.has("error")), None)
-            if error and reader.can_help(error):
+            if error and authenticator.enable_login_for(error):
                 raise SmtError(error.kind, error.message, True)
             answer = error or [part.hex("answer") for part in parts]
-            self._calls.saw(self._address, ordinal)
+            self._calls.note_ordinal(self._address, ordinal)
             return answer
 
-        async with contextlib.aclosing(self._endpoints.subscribe(request, read, reader)) as answers:
+        async with contextlib.aclosing(
+            self._endpoints.subscribe(request, read, authenticator)
+        ) as answers:
             async for answer in answers:
-                # A new subscription begins with the answer that the last one has ended with.
+                # Skip duplicates: after a reconnect, the first answer usually repeats the last one.
                 before, last = last, str(answer) if isinstance(answer, SmtError) else answer
                 if isinstance(answer, SmtError):
                     if before != last or answer.retryable:
@@ -420,6 +508,7 @@ class AsyncAnswer(Generic[_T]):
                     yield errors[0] if errors else join(values)
 
     def _decode(self, answer: bytes) -> _T | SmtError:
+        """Decodes an answer. If that fails, it returns the error instead of raising it."""
         try:
             return self._form.decode(answer, self._prefix)
         except SmtError as error:

@@ -1,4 +1,7 @@
-"""What has happened on an object, as the endpoint reports it."""
+"""The items that the streams `operations` and `events` of a shared object yield, and their parsers.
+
+They describe operations that have run. The data comes from the endpoint and is not verified.
+"""
 
 from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
@@ -13,18 +16,26 @@ _T = TypeVar("_T")
 
 @dataclass(frozen=True)
 class Emitted:
-    """An event of an operation. `object` has emitted it: the operation's object, or one that it has called."""
+    """An event that a program has emitted during an operation.
+
+    `object` is the emitter: the operation's own object, or an object that it has called.
+    """
 
     object: Address
     name: str
-    #: Decoded without a type, so records are lists and addresses are bytes. None if `cbor` is malformed.
+    #: `cbor` decoded without knowing its type, so structs appear as lists and addresses as bytes.
+    #: None if `cbor` is malformed.
     value: Any
     cbor: bytes
 
 
 @dataclass(frozen=True)
 class Sent:
-    """A payment that an object has made, a message, which has a `method`, or a `reply`."""
+    """A credit that an object has sent during an operation.
+
+    It is a message to another object if `method` is set, a reply if `reply` is true, and otherwise
+    a payment.
+    """
 
     id: str
     sender: Address
@@ -36,7 +47,10 @@ class Sent:
 
 @dataclass(frozen=True)
 class Operation:
-    """An operation that has run. `arguments` and `answer` are CBOR, and `time` is in milliseconds since 1970."""
+    """An operation that has run.
+
+    `arguments` and `answer` are CBOR, and `time` is in milliseconds since 1970.
+    """
 
     id: str
     ordinal: int
@@ -47,21 +61,25 @@ class Operation:
     time: float
     answer: bytes | None
     error: SmtError | None
-    #: `signed`, `payment`, `message`, `reply`, `call` or `schedule`. A `call` is an operation of another object that has called this
-    #: one: it has only this object's events, and neither arguments nor an answer.
+    #: What caused the operation: `signed`, `payment`, `message`, `reply`, `call` or `schedule`.
+    #: `call` means that an operation on another object has called this object. Such a record has
+    #: only this object's events, and neither arguments nor an answer.
     origin: str
-    #: The money that came with it, or 0.
+    #: The money that was sent with the operation, or 0.
     amount: int
     events: list[Emitted]
     log: list[str]
     sent: list[Sent]
-    #: The gas that it has cost; 0 without prices.
+    #: The gas that the operation has cost, or 0 on a network without prices.
     gas: int
 
 
 @dataclass(frozen=True)
 class Event(Generic[_T]):
-    """A typed event, with the ordinal and the caller of its operation. One operation can emit several."""
+    """An event decoded to its type, with the ordinal and the caller of its operation.
+
+    One operation can emit several events, which then share an ordinal.
+    """
 
     value: _T
     ordinal: int
@@ -69,6 +87,7 @@ class Event(Generic[_T]):
 
 
 def read_operation(record: Reply) -> Operation:
+    """Parses an operation from an endpoint's JSON, or raises `bad_reply`."""
     has_failed = record.has("error")
     return Operation(
         id=record.hex("id", 32).hex(),
@@ -90,6 +109,7 @@ def read_operation(record: Reply) -> Operation:
 
 
 def _emitted(event: Reply) -> Emitted:
+    """Parses one of an operation's `events`, tolerating malformed CBOR in its value."""
     cbor = event.hex("value")
     try:
         value = t.untyped.decode(cbor, "")
@@ -99,6 +119,7 @@ def _emitted(event: Reply) -> Emitted:
 
 
 def _sent(sent: Reply) -> Sent:
+    """Parses one element of an operation's list `sent`."""
     method = sent.count("method") if sent.has("method") else None
     return Sent(
         sent.hex("id", 32).hex(),

@@ -1,4 +1,8 @@
-"""Getters that return their rows a page at a time."""
+"""Lets applications iterate over a getter that returns a long list one page at a time.
+
+Such a getter accepts a `PageRange`. It returns a page with some of the list's items, the *rows*,
+and an opaque cursor from which the next page continues.
+"""
 
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass
@@ -11,7 +15,10 @@ _T = TypeVar("_T", covariant=True)
 
 @dataclass
 class PageRange:
-    """Asks for up to `limit` rows behind the cursor `after`, up to and including `until`. None stands for an end of the query."""
+    """A request for up to `limit` rows after the cursor `after`, up to and including `until`.
+
+    None means the start of the list for `after`, and its end for `until`.
+    """
 
     after: bytes | None = None
     until: bytes | None = None
@@ -19,6 +26,8 @@ class PageRange:
 
 
 class _Page(Protocol[_T]):
+    """A page as a generated client returns it. `next` is the cursor, or None on the last page."""
+
     @property
     def items(self) -> Sequence[_T]: ...
 
@@ -27,6 +36,8 @@ class _Page(Protocol[_T]):
 
 
 class _Answer(Protocol[_T]):
+    """A prepared call of a getter, whose `get` fetches the result: `Answer` or `AsyncAnswer`."""
+
     def get(self, *, timeout: float | None = None) -> _T: ...
 
 
@@ -36,7 +47,12 @@ def rows(
     *,
     timeout: float | None = None,
 ) -> Iterator[_T]:
-    """All rows of a getter, `size` at a time. Each page is read when it is needed, within `timeout`, so together they are no snapshot."""
+    """Yields all rows of a getter, fetching `size` rows at a time.
+
+    `query` calls the getter, as in `rows(lambda page: chat.messages("general", page))`. Pages are
+    fetched on demand, so they can come from different states of the object. `timeout` applies to
+    each page.
+    """
     asked: PageRange | None = _first(size)
     while asked:
         page = query(asked).get(timeout=timeout)
@@ -50,7 +66,7 @@ async def async_rows(
     *,
     timeout: float | None = None,
 ) -> AsyncIterator[_T]:
-    """`rows` for asyncio."""
+    """Yields all rows of a getter like `rows`, but for an asynchronous client."""
     asked: PageRange | None = _first(size)
     while asked:
         page = await query(asked).get(timeout=timeout)
@@ -60,12 +76,17 @@ async def async_rows(
 
 
 def _first(size: int) -> PageRange:
+    """Validates the page size, and returns the range of the first page."""
     if type(size) is not int or size < 1:
         raise invalid("the size of a page is a whole number, and at least 1")
     return PageRange(limit=size)
 
 
 def _following(asked: PageRange, cursor: bytes | None) -> PageRange | None:
+    """Returns the range that continues from `cursor`, or None after the last page.
+
+    Raises an error if the cursor has not advanced, because the iteration would never end.
+    """
     if cursor is None:
         return None
     if cursor == asked.after:

@@ -1,10 +1,21 @@
-"""The binary messages of topic `answer`. docs/reference/rpc-methods.md describes their bytes."""
+"""Decodes the binary WebSocket messages in which a node sends patches for a watched getter.
+
+A message has the subscription's id (u64), the answer's ordinal (u64) and the patch. A patch is a
+sequence of steps, each of which appends bytes to the new answer:
+
+- `COPY`, an offset (u32) and a length (u32): append that range of the old answer.
+- `INSERT`, a length (u32) and that many bytes: append those bytes.
+
+Numbers are big-endian. `channel.py` uses this module, and `docs/reference/rpc-methods.md` has the
+specification.
+"""
 
 from .error import bad_reply
 
 COPY, INSERT = 0, 1
 HEAD_BYTES = 16
-#: This bit of the first number means that the next notification belongs to the same change.
+#: A flag in the top bit of the subscription's id. It means that the same change of the object has
+#: affected another watched getter, whose notification comes next.
 MORE = 1 << 63
 ANSWER_BYTES_MAX = 256 << 10
 #: No patch is longer than one that inserts the longest answer.
@@ -12,7 +23,10 @@ PATCH_BYTES_MAX = ANSWER_BYTES_MAX + 5
 
 
 def read_frame(message: bytes) -> tuple[str, str, bytes, bool]:
-    """Returns the subscription, the ordinal, the patch, and whether more of the change follows."""
+    """Splits a message into the subscription's id, the ordinal, the patch and the flag `MORE`.
+
+    The two numbers are returned as decimal strings, as in JSON notifications.
+    """
     if not 0 <= len(message) - HEAD_BYTES <= PATCH_BYTES_MAX:
         raise bad_reply("a binary message is too short or too long")
     first = _number(message[:8])
@@ -25,7 +39,7 @@ def read_frame(message: bytes) -> tuple[str, str, bytes, bool]:
 
 
 def apply_patch(old: bytes, patch: bytes) -> bytes:
-    """Returns the answer that `patch` makes of `old`."""
+    """Applies `patch` to the answer `old` and returns the new answer, or raises `bad_reply`."""
     answer, at = bytearray(), 0
     while at < len(patch):
         step, number = patch[at], _number(patch[at + 1 : at + 5])

@@ -1,4 +1,11 @@
-"""The bytes of a payment, and a payment that a receipt has proven."""
+"""The types that describe a payment.
+
+Applications see `Payment`, `Payout` and `Refusal`. The wallet uses `Terms` and `Record` to build
+the bytes that a payer signs.
+
+A payment to an object can call a method, which is encoded in its memo. The object sends back a
+*reply*: a credit that carries its answer, or its refusal together with the money.
+"""
 
 import functools
 import struct
@@ -8,26 +15,30 @@ from .codec import Reader
 from .key import Address, digest, is_object
 
 MEMO_BYTES_MAX = 64
-#: The limit of the arguments of a call with money, and of its answer.
+#: The size limit for the arguments of a method that a payment calls, and for its answer.
 SENT_BYTES_MAX = 1024
-#: A memo that is a call has this first byte, which begins no text, then the method and the arguments.
+#: The first byte of a memo that calls a method. No UTF-8 text begins with it. The method's id (u32)
+#: and the arguments follow.
 _CALL = b"\xff"
 CALL_BYTES_MAX = 5 + SENT_BYTES_MAX
 
 
 def call_memo(method: int, arguments: bytes) -> bytes:
-    """The memo with which a payment calls a method. `arguments` is a CBOR array."""
+    """Returns the memo with which a payment calls a method. `arguments` is a CBOR array."""
     return _CALL + struct.pack("<I", method) + arguments
 
 
 def memo_bytes_max(payee: bytes, memo: bytes) -> int:
-    """How long this memo may be in a payment to this payee."""
+    """Returns the size limit for this memo, which is higher if it calls a method of an object."""
     return CALL_BYTES_MAX if memo.startswith(_CALL) and is_object(payee) else MEMO_BYTES_MAX
 
 
 @dataclass(frozen=True)
 class Refusal:
-    """Why an object has refused a payment. `kind` is the program's word, or one of the network, such as `not_payable`."""
+    """The reason why an object has refused a payment.
+
+    `kind` is an identifier chosen by the program, or by the network, such as `not_payable`.
+    """
 
     kind: str
     text: str
@@ -43,36 +54,43 @@ class Payment:
     amount: int
     memo: bytes
     seq: int
-    #: The payment is in this epoch's state of the signers' shard at the latest.
+    #: The latest epoch whose cut can contain the payment, in the shard that signed the receipt.
     epoch: int
     #: Proves to anybody who knows the genesis that the payment is final.
     receipt: bytes = field(repr=False)
-    #: The payment as its payer has signed it. It is empty if the receipt is a history receipt.
+    #: The payment's bytes with the payer's signature. Empty if the receipt proves a credit, such as
+    #: an object's payment or reply.
     signed: bytes = field(repr=False)
-    #: A stage after `final` is the endpoint's word, unless the payment has an `answer`.
+    #: How far the payment has got, such as `credited` once the payee has the money. A stage after
+    #: `final` is reported by the endpoint without proof, unless `answer` is set.
     stage: str = "final"
-    #: The key that `pay` was given.
+    #: The idempotency key that was passed to `Wallet.pay`.
     idempotency_key: str | None = None
-    #: An earlier call has signed it, perhaps on another device.
+    #: Whether an earlier call had already signed this payment, perhaps on another device.
     replayed: bool = False
-    #: In `incoming`: pass it as `after` to continue after this payment.
+    #: Set by the stream `incoming`. Pass it as `after` to resume the stream after this payment.
     cursor: str | None = None
-    #: The answer of an object, in CBOR. `pay` sets it once the object has accepted the payment. The receipt of the reply has it too.
+    #: An object's answer, in CBOR. `Wallet.pay` sets it once the object has accepted the payment.
+    #: It is also set if this value represents the reply itself.
     answer: bytes | None = None
     #: The history receipt of the object's reply, which proves `answer`.
     reply_receipt: bytes | None = field(default=None, repr=False)
-    #: Only in the receipt of a reply: the object has refused a payment, and this credit returns the money.
+    #: Set only if this value represents a reply by which an object refuses a payment and returns
+    #: the money.
     refusal: Refusal | None = None
 
     @property
     def memo_text(self) -> str:
-        """The memo as UTF-8, with U+FFFD for other bytes. The payer has chosen it, so escape it before you print it."""
+        """The memo decoded as UTF-8, with U+FFFD in place of invalid bytes.
+
+        The payer has chosen this text, so escape it before you print it.
+        """
         return self.memo.decode(errors="replace")
 
 
 @dataclass(frozen=True, kw_only=True)
 class Payout:
-    """One payment of `pay_many`. The fields are those of `pay`."""
+    """One payment for `Wallet.pay_many`. The fields match the arguments of `Wallet.pay`."""
 
     payee: Address
     amount: int
@@ -82,7 +100,7 @@ class Payout:
 
 @dataclass(frozen=True)
 class Terms:
-    """What a payer asks for."""
+    """The parts of a payment that the application chooses."""
 
     payee: bytes
     amount: int
@@ -100,16 +118,19 @@ class Record:
     payer: bytes
     seq: int
     terms: Terms
-    #: Derived from the idempotency key, or else random, so that the receipt of an earlier payment with equal terms never fits.
+    #: Derived from the idempotency key, or random if there is none. It keeps an endpoint from
+    #: passing off the receipt of an earlier payment with equal terms as this payment's receipt.
     nonce: int
 
     @staticmethod
     def read(reader: Reader) -> "Record":
+        """Decodes a payment's fields, up to but not including the signature."""
         network, payer, seq = reader.number(4), reader.take(32), reader.number(8)
         terms = Terms(reader.take(32), reader.number(8), reader.take(reader.count(CALL_BYTES_MAX)))
         return Record(network, payer, seq, terms, reader.number(8))
 
     def encode(self) -> bytes:
+        """Returns the canonical bytes. Their hash is the payment's id, which the payer signs."""
         return (
             struct.pack("<I32sQ", self.network, self.payer, self.seq)
             + self.terms.encode()

@@ -1,20 +1,29 @@
-"""Poseidon over the scalar field of BN254 with circomlib's parameters: the hash of a genesis, and of a committee's keys.
+"""The Poseidon hash over the scalar field of BN254, with circomlib's parameters.
 
-It hashes only public values. The constants are drawn as the Poseidon paper says, which takes less room than listing them.
+The client needs it for the genesis hash, and for the hash by which a header names its committee.
+All inputs are public, so the code need not run in constant time.
+
+The round constants and matrices are generated as the Poseidon paper specifies, which takes less
+space than listing them.
 """
 
 import functools
 import itertools
 from collections.abc import Iterator, Sequence
 
+#: The field's prime modulus.
 P = 21888242871839275222246405745257275088548364400416034343698204186575808495617
 _FULL_ROUNDS = 8
-#: By the number of inputs, from one on.
+#: The number of partial rounds for 1, 2, …, 12 inputs.
 _PARTIAL_ROUNDS = (56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65)
 
 
 def poseidon(inputs: Sequence[int]) -> int:
-    """Hashes 1 to 12 elements. The first hash of each length takes about 50 ms, later ones a few."""
+    """Hashes 1 to 12 field elements.
+
+    The first hash of each length takes about 50 ms, because it generates the constants. Later
+    hashes take a few milliseconds.
+    """
     rounds, matrix = _parameters(len(inputs) + 1)
     state = [0, *inputs]
     for number, constants in enumerate(rounds):
@@ -28,7 +37,7 @@ def poseidon(inputs: Sequence[int]) -> int:
 
 
 def poseidon_list(elements: Sequence[int]) -> int:
-    """Hashes any number of elements."""
+    """Hashes any number of field elements, by chaining hashes of up to 11 new elements each."""
     state = len(elements)
     for start in range(0, len(elements), 11):
         state = poseidon([state, *elements[start : start + 11]])
@@ -36,19 +45,29 @@ def poseidon_list(elements: Sequence[int]) -> int:
 
 
 def halves(digest: bytes) -> list[int]:
-    """A digest as two elements."""
+    """Splits a 32-byte digest into two field elements, because it may not fit into one."""
     return [int.from_bytes(digest[:16]), int.from_bytes(digest[16:])]
 
 
 def unpack_point(key: bytes) -> list[int]:
-    """x and y of a packed BabyJubJub key. Bytes that are no point give numbers that no committee has signed."""
+    """Decompresses a BabyJubJub public key, and returns its coordinates x and y.
+
+    The key holds y, and in its top bit whether x is in the upper half of the field. x follows from
+    the curve equation.
+
+    The key is not validated. An invalid key gives meaningless coordinates, whose hash then matches
+    no signed header.
+    """
     is_upper, y = divmod(int.from_bytes(key, "little"), 2**255)
     x = _square_root((1 - y * y) * pow(168700 - 168696 * y * y, P - 2, P) % P)
     return [x if (x > P // 2) == is_upper else -x % P, y]
 
 
 def _square_root(square: int) -> int:
-    """By Tonelli and Shanks. P − 1 is 2^28 times an odd number, and 5 is no square."""
+    """Computes a square root modulo P with the Tonelli-Shanks algorithm.
+
+    It relies on two facts: P − 1 is 2^28 times an odd number, and 5 is not a square modulo P.
+    """
     odd = (P - 1) >> 28
     root, rest, unit = pow(square, (odd + 1) // 2, P), pow(square, odd, P), pow(5, odd, P)
     for order in range(26, -1, -1):
@@ -60,7 +79,7 @@ def _square_root(square: int) -> int:
 
 @functools.cache
 def _parameters(width: int) -> tuple[list[list[int]], list[list[int]]]:
-    """The constants of each round, and the matrix."""
+    """Generates each round's constants and the MDS matrix, for a state of `width` elements."""
     partial = _PARTIAL_ROUNDS[width - 2]
     bits = _grain(f"01{0:04b}{254:012b}{width:012b}{_FULL_ROUNDS:010b}{partial:010b}" + "1" * 30)
     numbers = (int("".join(itertools.islice(bits, 254)), 2) for _ in itertools.count())
@@ -71,10 +90,14 @@ def _parameters(width: int) -> tuple[list[list[int]], list[list[int]]]:
 
 
 def _grain(seed: str) -> Iterator[str]:
-    """The bits of the Grain shift register. Of each pair that it makes, the first says whether the second counts."""
+    """Yields the pseudorandom bits of the paper's Grain shift register, as "0" and "1".
+
+    The first 160 bits are discarded. The rest are read in pairs, and the second bit of a pair is
+    yielded only if the first is 1.
+    """
     state = int(seed[::-1], 2)
     for step in itertools.count():
-        # The nearest tap is 18 places back, so 16 bits can be made at once.
+        # A new bit depends only on bits at least 18 positions back, so 16 can be computed at once.
         made = (
             state >> 62 ^ state >> 51 ^ state >> 38 ^ state >> 23 ^ state >> 13 ^ state
         ) & 0xFFFF
@@ -83,7 +106,7 @@ def _grain(seed: str) -> Iterator[str]:
             yield from _KEPT[made & 0xFF] + _KEPT[made >> 8]
 
 
-#: The bits that count among the four pairs of a byte, lowest first.
+#: For each byte, the bits that `_grain` yields from its four pairs, lowest pair first.
 _KEPT = [
     "".join(str(byte >> at + 1 & 1) for at in (0, 2, 4, 6) if byte >> at & 1) for byte in range(256)
 ]

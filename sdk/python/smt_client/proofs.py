@@ -1,6 +1,16 @@
-"""Verifies account proofs and seq proofs against the state root of a certified header, by the steps of `docs/reference/formats.md`.
+"""Verifies Merkle proofs against the state root of a certified header.
 
-The rules for the shape of a trie are not checked: the hashes bind a proof to a trie that the committee has built.
+Wallets rely on two kinds. An *account proof* shows an account's next seq. A *seq proof* shows which
+payment has used a seq, or that a cut has skipped the seq. A failed check raises `Unproven`.
+`docs/reference/formats.md` specifies the bytes and the steps.
+
+Both proofs contain a path in a ternary Merkle sum trie. A key is read as a sequence of trits. An
+inner node *skips* the trits that all keys below it share, and the next trit selects one of its
+three children. A node's hash is BLAKE3 of 128 bytes, which include `total`, the sum of the amounts
+below the node.
+
+We omit the specification's checks that the trie is well formed, because the hashes already tie a
+proof to a trie that the committee has built.
 """
 
 import struct
@@ -11,15 +21,25 @@ from blake3 import blake3
 from .codec import Reader, little, need
 from .key import digest
 
+#: The number of trits in the path of a 32-byte key.
 _TRITS = 162
+#: The maximum number of trits that one node skips.
 _SKIP_MAX = 105
+#: The hash of an empty subtree.
 _EMPTY = bytes(32)
+#: The flags of a node at which the path goes to child 2. Children 0 and 1 fill BLAKE3's first
+#: block, so the proof saves space by giving only the *midstate*, the chaining value after that
+#: block.
 _MIDSTATE_FORM = 128
 
 
 @dataclass(frozen=True)
 class SlotProof:
-    """A path in the transaction trie of a cut that is proven to be in the history."""
+    """A path in one cut's *transaction trie*, which lists what that cut contains.
+
+    `epoch` is the cut's epoch, and `transactions` the trie's root. `read` has proven both to be in
+    the shard's history. `path` is verified only by `value`.
+    """
 
     epoch: int
     transactions: bytes
@@ -27,8 +47,11 @@ class SlotProof:
 
     @staticmethod
     def read(reader: Reader, state_root: bytes, epoch: int) -> "SlotProof":
-        """Reads a seq proof. `epoch` is that of the header."""
-        state = _state(reader, state_root)
+        """Reads a seq proof, and verifies that its cut is in the shard's history.
+
+        `state_root` and `epoch` come from the certified header.
+        """
+        state = _read_state(reader, state_root)
         cut, count, transactions = reader.number(8), reader.take(4), reader.take(32)
         entry = digest("smt 2026-11-20 epoch transactions", little(cut, 8), transactions, count)
         history = _history_root(reader.take(reader.number(4)), entry, cut - 1, epoch)
@@ -39,37 +62,53 @@ class SlotProof:
         return SlotProof(cut, transactions, reader.take(reader.number(4)))
 
     def value(self, key: bytes) -> bytes | None:
+        """Verifies the path for `key`, and returns the key's value, or None if it is absent."""
         return trie_value(self.path, self.transactions, key, 0)
 
 
 def next_seq(proof: bytes, state_root: bytes, address: bytes, level: int) -> int:
-    """The next seq of an account in a proven state of its shard: 0 if there is no such account."""
+    """Verifies an account proof, and returns the next seq, or 0 if the account does not exist.
+
+    `level` is the number of trits in a shard's address, and so the depth of its account trie's
+    root.
+    """
     reader = Reader(proof)
-    state = _state(reader, state_root)
+    state = _read_state(reader, state_root)
     value = trie_value(reader.take(reader.number(4)), state[:32], address, level)
     reader.end()
+    # An account is its balance and its next seq, 8 bytes each.
     need(value is None or len(value) == 16, "the account is malformed")
     return int.from_bytes(value[8:], "little") if value else 0
 
 
 def slot_key(address: bytes, seq: int) -> bytes:
-    """The key of an account's seq in a transaction trie."""
+    """Returns the key under which a transaction trie records an account's seq."""
     return digest("smt 2026-11-20 transaction key", address, little(seq, 8))
 
 
 def consumer(proof: bytes, state_root: bytes, epoch: int, address: bytes, seq: int) -> bytes | None:
-    """The id of the payment that has consumed a seq, or None if the seq was skipped. `epoch` is that of the header."""
+    """Verifies a seq proof, and returns the id of the payment that has used the seq.
+
+    Returns None if a cut has skipped the seq. `state_root` and `epoch` come from the certified
+    header.
+    """
     reader = Reader(proof)
     value = SlotProof.read(reader, state_root, epoch).value(slot_key(address, seq)) or b""
     reader.end()
+    # The leaf is the byte 1 for a skipped seq, or the byte 0 followed by the payment's id.
     need(value == b"\x01" or len(value) == 33 and value[0] == 0, "the cut has not consumed the seq")
     return value[1:] or None
 
 
 def trie_value(proof: bytes, root: bytes, key: bytes, root_depth: int) -> bytes | None:
-    """The value of a key in the trie with this root hash, or None if it is proven to be absent."""
+    """Verifies a path against the hash `root`, and returns the key's value, or None if absent.
+
+    It reads the inner nodes from the root downwards, and then hashes back up. `root_depth` is the
+    number of the key's leading trits that lie above the root.
+    """
     reader, path = Reader(proof), _path(key)
     depth, count = reader.number(1), reader.number(1)
+    # The proof for an empty trie is three zero bytes, whatever the root's depth.
     need(depth == root_depth or proof == bytes(3), "the trie begins at another depth")
     levels = []
     for _ in range(count):
@@ -82,11 +121,11 @@ def trie_value(proof: bytes, root: bytes, key: bytes, root_depth: int) -> bytes 
             (child, others, _inner_tail(depth, skip, total, _pack(path[depth : depth + skip])))
         )
         depth += skip + 1
-    node, value = _end(reader, key, root_depth, depth)
+    node, value = _read_path_end(reader, key, root_depth, depth)
     reader.end()
     for child, others, tail in reversed(levels):
         node = (
-            _finish(others[0], node + tail)
+            _hash_from_midstate(others[0], node + tail)
             if child == 2
             else blake3(b"".join([*others[:child], node, *others[child:], tail])).digest()
         )
@@ -94,7 +133,11 @@ def trie_value(proof: bytes, root: bytes, key: bytes, root_depth: int) -> bytes 
     return value
 
 
-def _state(reader: Reader, state_root: bytes) -> bytes:
+def _read_state(reader: Reader, state_root: bytes) -> bytes:
+    """Reads the 208 bytes whose hash is the state root, checks that hash, and returns the bytes.
+
+    They begin with the root of the account trie, and have the history's hash at offset 104.
+    """
     state = reader.take(208)
     need(
         digest("smt 2026-11-20 shard state", state) == state_root,
@@ -103,8 +146,15 @@ def _state(reader: Reader, state_root: bytes) -> bytes:
     return state
 
 
-def _end(reader: Reader, key: bytes, root_depth: int, depth: int) -> tuple[bytes, bytes | None]:
-    """The hash of what a path ends at, and the key's value if that is its leaf."""
+def _read_path_end(
+    reader: Reader, key: bytes, root_depth: int, depth: int
+) -> tuple[bytes, bytes | None]:
+    """Reads the node at which a path ends. Returns its hash, and the key's value or None.
+
+    A tag gives the kind of node. Tag 1 is the key's own leaf. The others prove that the key is
+    absent: 0 is an empty subtree, 2 is another key's leaf, and 3 is an inner node whose skipped
+    trits differ from the key's.
+    """
     match reader.number(1):
         case 0:
             return _EMPTY, None
@@ -142,26 +192,30 @@ def _end(reader: Reader, key: bytes, root_depth: int, depth: int) -> tuple[bytes
 
 
 def _children(reader: Reader, flags: int, count: int) -> list[bytes]:
+    """Reads `count` child hashes. A child whose bit in `flags` is 0 is empty and omitted."""
     return [reader.take(32) if flags >> place & 1 else _EMPTY for place in range(count)]
 
 
 def _leaf(key: bytes, field: bytes, depth: int, total: bytes, length: int) -> bytes:
+    """Returns a leaf's hash. `field` is the value, or its hash if its `length` exceeds 64."""
     return blake3(
         key + field.ljust(64, b"\0") + bytes([2, depth, 0]) + total + little(length, 21)
     ).digest()
 
 
 def _inner_tail(depth: int, skip: int, total: bytes, skipped: bytes) -> bytes:
-    """The 32 bytes of an inner node after its children."""
+    """Returns the last 32 bytes of an inner node, which follow its three child hashes."""
     return bytes([1, depth, skip]) + total + skipped.ljust(21, b"\0")
 
 
 def _path(key: bytes) -> list[int]:
+    """Returns a key's trits, most significant first."""
     number = int.from_bytes(key) * 3**_TRITS >> 256
     return [number // 3**place % 3 for place in reversed(range(_TRITS))]
 
 
 def _pack(trits: list[int]) -> bytes:
+    """Packs trits five to a byte, most significant first, and pads the last byte with zeros."""
     return bytes(
         sum(trit * weight for trit, weight in zip(trits[at:], (81, 27, 9, 3, 1)))
         for at in range(0, len(trits), 5)
@@ -169,7 +223,10 @@ def _pack(trits: list[int]) -> bytes:
 
 
 def _history_root(proof: bytes, entry: bytes, index: int, size: int) -> bytes:
-    """Follows an inclusion proof of RFC 9162."""
+    """Returns the root to which an RFC 9162 inclusion proof leads.
+
+    `entry` is the leaf at position `index` in a Merkle log of `size` leaves.
+    """
     reader = Reader(proof)
     need(
         (reader.number(8), reader.number(8)) == (index, size) and index < size,
@@ -185,8 +242,12 @@ def _history_root(proof: bytes, entry: bytes, index: int, size: int) -> bytes:
     return node
 
 
-def _finish(midstate: bytes, block: bytes) -> bytes:
-    """BLAKE3 of 128 bytes, from the chaining value after the first 64. The library offers no way to begin there."""
+def _hash_from_midstate(midstate: bytes, block: bytes) -> bytes:
+    """Computes BLAKE3 of 128 bytes from the midstate after the first 64, and the last 64 bytes.
+
+    This is BLAKE3's compression function, written out because the `blake3` package cannot resume
+    from a midstate.
+    """
     length, chunk_end_and_root = 64, 10
     state = [
         *struct.unpack("<8I", midstate),
@@ -214,4 +275,5 @@ def _finish(midstate: bytes, block: bytes) -> bytes:
 
 
 def _rotate(word: int, bits: int) -> int:
+    """Rotates a 32-bit word to the right."""
     return (word >> bits | word << 32 - bits) % 2**32

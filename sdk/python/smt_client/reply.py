@@ -1,4 +1,8 @@
-"""Reads an endpoint's JSON. A missing field, or one of another type, raises `bad_reply`."""
+"""Validating accessors for the JSON that an endpoint sends.
+
+Endpoints are not trusted, so the library reads their replies through `Reply`. A missing or
+malformed field raises the retryable error `bad_reply`.
+"""
 
 import itertools
 import re
@@ -8,8 +12,9 @@ from .error import SmtError, bad_reply
 from .key import Address, split_address
 
 _T = TypeVar("_T")
-#: The rest of an error's message or kind is dropped.
+#: Each text in an endpoint's error is truncated to this length.
 _TEXT_CHARACTERS_MAX = 2000
+#: The maximum number of an error's details that are kept.
 _DETAILS_MAX = 32
 
 
@@ -28,17 +33,17 @@ class Reply:
         return self._get(name, str)
 
     def flag(self, name: str) -> bool:
-        """An absent flag is false."""
+        """Returns a boolean field, or False if it is absent."""
         return self.has(name) and self._get(name, bool)
 
     def count(self, name: str) -> int:
-        """A u32, which is a JSON number."""
+        """Returns a u32 field, which is sent as a JSON number."""
         if not 0 <= (count := self._get(name, int)) < 2**32:
             raise bad_reply(f"`{name}` is out of range")
         return count
 
     def number(self, name: str, absent: int | None = None) -> int:
-        """A u64, which is a decimal string."""
+        """Returns a u64 field, which is sent as a decimal string. `absent` is its default."""
         if absent is not None and not self.has(name):
             return absent
         if (number := decimal(self.text(name))) is None:
@@ -46,12 +51,14 @@ class Reply:
         return number
 
     def hex(self, name: str, length: int | None = None) -> bytes:
+        """Returns the bytes of a hex field, and checks their number if `length` is given."""
         found = unhex(self.text(name))
         if found is None or length not in (None, len(found)):
             raise bad_reply(f"`{name}` is not the expected hex")
         return found
 
     def address(self, name: str) -> Address:
+        """Returns a field that holds a valid address, in lower case."""
         try:
             split_address(self.text(name))
         except SmtError:
@@ -59,9 +66,11 @@ class Reply:
         return self.text(name).lower()
 
     def part(self, name: str) -> "Reply":
+        """Returns a nested JSON object."""
         return Reply(self.fields.get(name))
 
     def parts(self, name: str, optional: bool = False) -> list["Reply"]:
+        """Returns a list of nested JSON objects. If it is `optional`, an absent list is empty."""
         return (
             []
             if optional and not self.has(name)
@@ -69,7 +78,7 @@ class Reply:
         )
 
     def texts(self, name: str) -> list[str]:
-        """An absent list is empty."""
+        """Returns a list of strings, or an empty list if the field is absent."""
         return (
             [Reply({name: text}).text(name) for text in self._get(name, list)]
             if self.has(name)
@@ -77,17 +86,22 @@ class Reply:
         )
 
     def error(self) -> SmtError:
-        """The error in the field `error`."""
+        """Converts the JSON-RPC error in the field `error` to an `SmtError`.
+
+        If an object's program has refused a call, the node sends the kind `refused`, and the
+        program's own kind in `details.refusal`. The result then has the program's kind, and is
+        never retryable.
+        """
         error = self.part("error")
         data = error.part("data")
-        said = (
+        reported = (
             itertools.islice(data.part("details").fields.items(), _DETAILS_MAX)
             if data.has("details")
             else ()
         )
         details = {
             name[:_TEXT_CHARACTERS_MAX]: text[:_TEXT_CHARACTERS_MAX]
-            for name, text in said
+            for name, text in reported
             if isinstance(text, str)
         }
         refused = data.text("kind") == "refused"
@@ -103,6 +117,7 @@ class Reply:
         )
 
     def _get(self, name: str, kind: type[_T]) -> _T:
+        """Returns a field of exactly the type `kind`, so a boolean does not pass for an integer."""
         value = self.fields.get(name)
         if type(value) is not kind:
             raise bad_reply(f"`{name}` is missing or has a wrong type")
@@ -110,12 +125,12 @@ class Reply:
 
 
 def decimal(text: str) -> int | None:
-    """The u64 in a text, if it is one."""
+    """Parses a decimal u64, or returns None if the text is not one."""
     return int(text) if re.fullmatch("[0-9]{1,20}", text) and int(text) < 2**64 else None
 
 
 def unhex(text: str) -> bytes | None:
-    """The bytes in a text, if it is hex."""
+    """Decodes hex, or returns None if the text is not hex."""
     try:
         return bytes.fromhex(text)
     except ValueError:

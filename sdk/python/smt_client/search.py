@@ -1,11 +1,20 @@
-"""Searches an account's earlier seqs for the payments of idempotency keys, which another device may have made.
+"""Searches an account's past payments for idempotency keys that another device has used.
 
-The key determines the payment's nonce. The search walks back from the seq that would be signed, and passes a seq only if the journal has
-paid it, or with a verified receipt or seq proof. It ends at seq 0, or at a payment that is older than the period.
+A wallet's journal knows only the keys that were used with that journal. So before `sender.py` signs
+a payment with a new key, it runs this search to avoid paying twice.
 
-Age is counted in epochs, because the device's clock may be wrong and a gateway can backdate its batch. A receipt names the last epoch that
-can have its payment, and with it all earlier seqs. A signed header names an epoch that has passed. A lie can only raise the first and lower
-the second, which makes the search longer.
+An idempotency key determines its payment's nonce, so the search looks for nonces. It walks back
+from the seq that would be signed next. It *passes* a seq only when it is certain how that seq was
+used: either the journal has paid it, or a verified receipt shows the payment, or a proof shows that
+the seq is void. The findings are cached in the journal as *spans* of consecutive seqs.
+
+The search ends at seq 0, or at a payment that is older than the *period*, the time for which the
+user wants keys to be remembered.
+
+Age is counted in epochs, because the device's clock may be wrong and a gateway can backdate its
+batch. A receipt gives an upper bound on the epoch of its payment, and so of all earlier seqs. A
+signed header gives a lower bound on the current epoch. So a lying endpoint can only make a payment
+look younger than it is, which merely makes the search longer.
 """
 
 import contextlib
@@ -14,7 +23,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from .codec import Reader
-from .endpoints import Endpoints, Wait, is_unproven
+from .endpoints import Endpoints, Deadline, is_retryable_or_unproven
 from .error import SmtError, bad_reply
 from .evidence import Evidence
 from .journal import Store
@@ -22,40 +31,50 @@ from .key import digest
 from .network import Network
 from .payment import Payment, Record
 
-#: How far back a wallet searches, unless it is told otherwise.
+#: The default period.
 IDEMPOTENCY_PERIOD_SECONDS = 24 * 3600
-#: Most spans that a search passes, and that a journal keeps. Each payment of another device is one.
+#: The maximum number of spans that a search passes, and that a journal keeps. Each payment of
+#: another device is one span.
 _SPANS_MAX = 10_000
-#: Most receipts in a reply.
+#: The maximum number of receipts that are fetched at once.
 _PAGE_MAX = 64
-#: Looking at fewer payments of the journal again is cheaper than storing that they were searched.
+#: A span of the journal's own payments justifies writing the cache only if it has at least this
+#: many. Rereading fewer payments is cheaper than the write.
 _OWN_WORTH_STORING = 16
-#: How often endpoints have to answer `pruned` before the search fails.
+#: The search fails once endpoints have answered `pruned` this many times.
 _PRUNED_TRIES = 6
-#: Stands for an unknown epoch.
+#: Stands for an unknown epoch. It exceeds every real epoch, so it never ends a search.
 _NEVER = 2**64
 
 
 class _Span(NamedTuple):
-    """The seqs from `first` to before `end`: one payment of another device, or any number that are void or paid by this journal."""
+    """The seqs from `first` to `end - 1`, whose use is proven.
+
+    A span is either one payment of another device, or any number of seqs that are void or were paid
+    by this journal.
+    """
 
     first: int
     end: int
-    #: All seqs before the span were settled by this epoch.
+    #: An epoch by which all seqs below `first` had been used.
     epoch: int
-    #: The nonce of the other device's payment.
+    #: The payment's nonce, if the span is a payment of another device.
     nonce: int | None = None
 
 
 def nonce_of(payer: bytes, key: str) -> int:
-    """The nonce of the payment with an idempotency key. `payer` is a public key."""
+    """Returns the nonce of the payment with the idempotency key `key`. `payer` is a public key."""
     return int.from_bytes(
         digest("smt 2026-12-30 idempotency key", payer, key.encode())[:8], "little"
     )
 
 
 class Search:
-    """One search, for any number of nonces. Its caller is `within` the wait that it passes."""
+    """One search, for any number of nonces.
+
+    `store` is the journal, and `evidence` fetches and verifies proofs. If the network was restarted
+    with a new genesis, `ancestors` has this device's journals for the earlier networks.
+    """
 
     def __init__(
         self,
@@ -74,57 +93,73 @@ class Search:
             evidence,
             payer,
         )
-        #: An epoch that has passed.
+        #: A proven lower bound on the shard's current epoch.
         self._epoch = 0
-        #: What is proven, in descending order.
+        #: The known spans, highest seqs first. There can be gaps between them.
         self._spans: list[_Span] = []
         self._is_worth_storing = False
-        #: All seqs from here on are passed.
+        #: The search's position: it has passed this seq and all higher ones.
         self._reached = 0
+        #: The number of `pruned` errors so far.
         self._pruned = 0
         #: The nonces that are not found yet.
         self._wanted: set[int] = set()
-        #: The payments with such nonces that were fetched, by seq. They count once the search reaches them.
+        #: Fetched payments with a wanted nonce, by seq. Each moves to `_found`, which is keyed by
+        #: nonce, when the search reaches its seq.
         self._fetched: dict[int, Payment] = {}
         self._found: dict[int, Payment] = {}
 
     async def find(
-        self, next_seq: int, nonces: Iterable[int], period: float, wait: Wait
+        self, next_seq: int, nonces: Iterable[int], period: float, deadline: Deadline
     ) -> dict[int, Payment]:
-        """The payments below `next_seq` that have one of these nonces, by nonce. The others are proven to be unused within the period."""
+        """Returns the payments below `next_seq` that have one of `nonces`, by nonce.
+
+        No other device has used the remaining nonces in the last `period` seconds. If that cannot
+        be proven, it raises `outcome_unknown`. The caller must enforce the deadline with
+        `Endpoints.within`.
+        """
         self._wanted = set(nonces)
         stored = await self._store.searched(self._payer)
-        # A damaged record only costs a longer search.
+        # Ignore a missing or damaged cache, which only makes the search longer.
         with contextlib.suppress(TypeError, ValueError):
             epoch, spans = json.loads(stored or "")
             self._epoch, self._spans = epoch, [_Span(*span) for span in spans]
-        wait.explain = self._failed
+        deadline.explain = self._search_error
         try:
             await self._endpoints.repeat(
-                lambda: self._walk(next_seq, self._epochs_in(period)), wait, self._may_pass
+                lambda: self._walk(next_seq, self._epochs_in(period)), deadline, self._should_retry
             )
         except SmtError as error:
             raise (
                 error
                 if error.kind in ("closed", "store") and not error.from_node
-                else self._failed(error)
+                else self._search_error(error)
             ) from None
         finally:
             if self._is_worth_storing:
-                await self._keep(self._epochs_in(max(period, IDEMPOTENCY_PERIOD_SECONDS)))
-        wait.explain = None
+                await self._save_spans(self._epochs_in(max(period, IDEMPOTENCY_PERIOD_SECONDS)))
+        deadline.explain = None
         return self._found
 
     def _epochs_in(self, period: float) -> float:
-        """The most epochs that can pass in a period.
+        """Returns an upper bound on the number of epochs that can pass in `period` seconds.
 
-        Unequal clocks allow two for each epoch's length, which is a second at most while a shard's time is ahead. Early cuts add one in
-        two seconds, after a few in a row.
+        It allows 2.5 epochs per epoch length, plus 8, because epochs can be shorter than
+        configured:
+
+        - If the replicas' clocks differ, two epochs can pass per epoch length.
+        - While a shard's time is ahead of the real time, the epoch length is at most a second.
+        - A shard can cut early. That adds a few epochs at once, and then one every two seconds.
         """
         return 2500 * period / min(self._network.epoch_ms, 1000) + 8
 
     async def _walk(self, next_seq: int, epochs: float) -> None:
-        """Makes one attempt."""
+        """Makes one attempt at the search, from `next_seq` back over `epochs` epochs.
+
+        Each iteration looks at the seq just below `_reached`. If a known span covers that seq, we
+        collect its payment if it is wanted, and pass the span. Otherwise we fill the gap, from the
+        journal if possible, or else from the endpoint. The spans are kept for the next attempt.
+        """
         self._reached, settled_by, passed, has_epoch, at = next_seq, _NEVER, 0, False, 0
         while self._wanted and self._reached > 0 and settled_by + epochs > self._epoch:
             span = self._spans[at] if at < len(self._spans) else _Span(0, 0, _NEVER)
@@ -143,10 +178,11 @@ class Search:
                         "unsearched", f"other devices have made over {_SPANS_MAX} payments since"
                     )
                 self._reached, settled_by, passed = span.first, span.epoch, passed + 1
-            elif own := await self._own(span.end):
+            elif own := await self._own_span(span.end):
                 self._spans.insert(at, own)
             elif not has_epoch:
-                # With a newer epoch, the last span may turn out to be old enough.
+                # Before fetching receipts, update the current epoch once. The last span that we
+                # passed may then turn out to be old enough to end the search.
                 self._epoch = max(self._epoch, await self._evidence.epoch())
                 has_epoch = self._is_worth_storing = True
             else:
@@ -155,7 +191,11 @@ class Search:
                 )
 
     async def _fetch_or_end(self, limit: int) -> list[_Span]:
-        """No node has the payments from before a restart, so the search ends at the newest one that this device has signed."""
+        """Fetches spans like `_fetch`, but ends the search at a restart of the network.
+
+        No node has the payments from before a restart. So if the next seq is pruned, and this
+        device signed it on an earlier network, this returns one span for all remaining seqs.
+        """
         try:
             return await self._fetch(limit)
         except SmtError as error:
@@ -165,8 +205,12 @@ class Search:
                 return [_Span(0, self._reached, 0)]
             raise
 
-    async def _own(self, floor: int) -> _Span | None:
-        """The span of the journal's own payments that come next, down to `floor`. The journal knows their keys."""
+    async def _own_span(self, floor: int) -> _Span | None:
+        """Returns the span of the journal's own paid seqs just below `_reached`, if there are any.
+
+        The span goes no lower than `floor`. Its nonces need no check, because the wallet has
+        already looked up the idempotency keys in the journal.
+        """
         end = first = self._reached
         receipt = b""
         while first > floor and (
@@ -179,7 +223,10 @@ class Search:
         return _Span(first, end, self._network.verify_receipt(receipt).epoch)
 
     async def _fetch(self, limit: int) -> list[_Span]:
-        """The spans of the seqs that come next: at least one, and at most `limit`."""
+        """Fetches and verifies 1 to `limit` seqs just below `_reached`, and returns their spans.
+
+        Payments with a wanted nonce are added to `_fetched`.
+        """
         found = await self._evidence.receipts(self._reached, limit)
         spans = [
             _Span(paid.seq, paid.seq + 1, paid.epoch, Record.read(Reader(paid.signed)).nonce)
@@ -188,10 +235,14 @@ class Search:
         self._fetched |= {
             paid.seq: paid for paid, span in zip(found, spans) if span.nonce in self._wanted
         }
+        # An empty list of receipts means that the next seq is proven void.
         return spans or [_Span(self._reached - 1, self._reached, _NEVER)]
 
-    async def _keep(self, epochs: float) -> None:
-        """Stores the spans that a search of so many epochs reaches. Neighbours without a nonce are joined."""
+    async def _save_spans(self, epochs: float) -> None:
+        """Caches the spans of the last `epochs` epochs in the journal.
+
+        Adjacent spans without a nonce are merged.
+        """
         spans: list[_Span] = []
         for span in self._spans:
             if (
@@ -207,15 +258,18 @@ class Search:
                 break
         await self._store.keep_searched(self._payer, json.dumps([self._epoch, spans]))
 
-    def _may_pass(self, error: SmtError) -> bool:
+    def _should_retry(self, error: SmtError) -> bool:
+        """Counts `pruned` errors, and returns whether to make another attempt after `error`."""
         self._pruned += error.kind == "pruned"
-        return is_unproven(error) and self._pruned < _PRUNED_TRIES
+        return is_retryable_or_unproven(error) and self._pruned < _PRUNED_TRIES
 
-    def _failed(self, cause: SmtError) -> SmtError:
+    def _search_error(self, cause: SmtError) -> SmtError:
+        """Returns the error that tells the user where the search has stopped, and what to do."""
         seq = self._reached - 1
         message = (
-            "nothing was signed, because another device may have paid with this idempotency key: the search of the account's payments "
-            f"stopped at seq {seq} ({cause.message}). Try again, or use a node with a longer history. If you know that the key is unused, "
+            "nothing was signed, because another device may have paid with this idempotency key: "
+            f"the search of the account's payments stopped at seq {seq} ({cause.message}). "
+            "Try again, or use a node with a longer history. If you know that the key is unused, "
             "shorten `idempotency_period`; 0 turns the search off"
         )
         return SmtError("outcome_unknown", message, True, {"unsearched_seq": str(seq)})

@@ -1,4 +1,11 @@
-"""An asynchronous iterator that loses nothing when a wait for its next item is cancelled or times out."""
+"""`AsyncStream`, the iterator that methods such as `watch`, `events` and `incoming` return.
+
+It wraps an asynchronous generator. Cancelling a wait on a bare generator would end the generator.
+So the stream fetches each item in a separate task, which survives a cancellation or a timeout and
+keeps its item for the next read.
+
+The generator yields the errors that concern only one item, and raises those that end the stream.
+"""
 
 import asyncio
 import contextlib
@@ -6,20 +13,23 @@ import weakref
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
 from typing import Any, Generic, Self, TypeAlias, TypeVar
 
-from .endpoints import Endpoints, Wait
+from .endpoints import Endpoints, Deadline
 from .error import SmtError
 
 _T = TypeVar("_T")
-#: Gets the errors after which a stream goes on.
+#: A callback for the errors that do not end a stream.
 Failed: TypeAlias = Callable[[SmtError], object]
 _FOREVER = float("inf")
 
 
 class AsyncStream(Generic[_T]):
-    """Use it with `async for`, from one task at a time. It ends its subscription when you close it or drop it.
+    """An iterator over items from the network, such as payments or a getter's answers.
 
-    An error about one item goes to the function `failed`, if the stream has one. Otherwise it is raised, and you can read on. Other errors
-    end the stream: each further read raises them again.
+    Use it with `async for`, from one task at a time. Closing or dropping it ends its subscription.
+
+    An error that concerns only one item is passed to the callback `failed`, if you gave one when
+    you created the stream. Otherwise the error is raised, and you can keep reading. Any other error
+    ends the stream, and each further read raises it again.
     """
 
     def __init__(
@@ -29,15 +39,21 @@ class AsyncStream(Generic[_T]):
         failed: Failed | None = None,
         start: Callable[[], Awaitable[object]] | None = None,
     ) -> None:
+        """Wraps the generator `source`. `start` fixes the starting point: see `__await__`."""
         self._endpoints, self._source, self._failed, self._start = endpoints, source, failed, start
         self._loop: asyncio.AbstractEventLoop | None = None
-        #: The task that gets the next item, if there is one. It must not refer to the stream, so that dropping the stream cancels it.
+        #: The task that is fetching the next item, if any, in a list that the finalizer shares. The
+        #: task must not refer to the stream, or a dropped stream would never be finalized.
         self._pending: list[asyncio.Task[_T | SmtError]] = []
+        #: Once the stream has ended, the exception that each further read raises.
         self._ended: BaseException | None = None
         weakref.finalize(self, _cancel, self._pending).atexit = False
 
     def __await__(self) -> Generator[Any, None, Self]:
-        """Fixes the moment that "from now on" means. Otherwise that is the first read."""
+        """Fixes the starting point of a stream that begins "now", and returns the stream.
+
+        Without `await` or `async with`, such a stream begins at its first read.
+        """
         return self.__aenter__().__await__()
 
     async def __aenter__(self) -> Self:
@@ -55,14 +71,18 @@ class AsyncStream(Generic[_T]):
         return await self.next()
 
     async def next(self, timeout: float | None = None) -> _T:
-        """Returns the next item, or raises `timeout` after so many seconds; by default it waits for ever. A later read gets the item."""
-        wait = Wait(timeout, _FOREVER)
-        while isinstance(item := await self._item(wait), SmtError):
+        """Returns the next item. By default it waits forever.
+
+        After `timeout` seconds it raises the error `timeout`. No item is lost then: a later read
+        returns it.
+        """
+        deadline = Deadline(timeout, _FOREVER)
+        while isinstance(item := await self._item(deadline), SmtError):
             self._report(item)
         return item
 
     async def close(self) -> None:
-        """Ends the stream, and the loop that reads it."""
+        """Ends the stream, which also stops an `async for` loop over it."""
         self._ended = StopAsyncIteration()
         if self._loop is not asyncio.get_running_loop():
             return
@@ -72,12 +92,16 @@ class AsyncStream(Generic[_T]):
         await self._source.aclose()
 
     def _report(self, error: SmtError) -> None:
+        """Passes an error to the callback `failed`, or raises it if there is no callback."""
         if self._failed is None:
             raise error
         self._failed(error)
 
-    async def _item(self, wait: Wait) -> _T | SmtError:
-        """The next item, or an error after which the stream goes on."""
+    async def _item(self, deadline: Deadline) -> _T | SmtError:
+        """Waits for the next item, or the next error that does not end the stream.
+
+        It reuses the task that an interrupted read has left behind, if there is one.
+        """
         self._loop = self._loop or asyncio.get_running_loop()
         if self._loop is not asyncio.get_running_loop():
             raise SmtError(
@@ -85,10 +109,11 @@ class AsyncStream(Generic[_T]):
                 "the stream belongs to another process or event loop: start a new one here",
             )
         if self._ended is None:
-            async with self._endpoints.within(wait):
+            async with self._endpoints.within(deadline):
                 if not self._pending:
                     self._pending.append(asyncio.create_task(_next(self._source)))
-                    # Nobody may be there to take its exception.
+                    # Retrieve the exception here, or asyncio would log it as never retrieved if the
+                    # reader has gone.
                     self._pending[0].add_done_callback(
                         lambda task: task.cancelled() or task.exception()
                     )
@@ -103,11 +128,13 @@ class AsyncStream(Generic[_T]):
 
 
 async def _next(source: AsyncGenerator[_T, None]) -> _T:
+    """Wraps `anext` in a coroutine for `create_task`, without referring to the stream."""
     return await anext(source)
 
 
 def _cancel(tasks: list[asyncio.Task[Any]]) -> None:
+    """Cancels the pending task of a stream that was garbage collected, from any thread."""
     for task in tasks:
-        # Its loop may be closed.
+        # This raises `RuntimeError` if the task's event loop is already closed.
         with contextlib.suppress(RuntimeError):
             task.get_loop().call_soon_threadsafe(task.cancel)

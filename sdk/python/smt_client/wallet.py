@@ -1,4 +1,19 @@
-"""The payments of one key, for asyncio. `sender.py` has the rules."""
+"""`AsyncWallet`, with which an asyncio application makes payments from one account.
+
+A payment takes three steps, which `AsyncWallet._run` drives:
+
+1. `Sender.prepare` signs it and stores it in the journal as an `Entry`, or finds an earlier payment
+   to resume. `sender.py` has the rules that prevent paying twice.
+2. `_conclude` submits it until its outcome is proven. It is then either final, or *void* because
+   its seq was used without it.
+3. `_report` *closes* it, which records in the journal that a caller has received the outcome. Until
+   then the payment is *open*, and can be resumed after a crash.
+
+A payment without an idempotency key must be returned to only one caller, or two callers would count
+it as theirs. So the caller that sends it holds a lock on it, the *claim*.
+
+An object responds to a payment with a *reply*, which has its answer or its refusal.
+"""
 
 import asyncio
 import contextlib
@@ -13,7 +28,7 @@ from . import form as t
 from .codec import Unproven
 from .connection import AsyncConnection
 from .delivery import RUN_MAX
-from .endpoints import Wait, is_unproven
+from .endpoints import Deadline, is_retryable_or_unproven
 from .error import SmtError, bad_reply, invalid
 from .history import HistoryEntry
 from .journal import VOID, Entry, JournalLike, journal_of
@@ -37,11 +52,12 @@ from .stream import AsyncStream, Failed
 
 _T = TypeVar("_T")
 IDEMPOTENCY_KEY_BYTES_MAX = 255
-#: Most payments of one call that wait for a later stage or a reply at the same time.
+#: The maximum number of one call's payments that wait concurrently for a later stage or a reply.
 _WAITS_MAX = 64
-#: The stages that `pay` can wait for.
+#: The stages that `pay` can wait for. A payment is `final` once it has a receipt, `snapshotted`
+#: once it is in a cut of the payer's shard, and `credited` once the payee has the money.
 WaitFor: TypeAlias = Literal["final", "snapshotted", "credited"]
-#: The stages that satisfy each of them.
+#: For each stage in `WaitFor`, the stages reported by a node that count as having reached it.
 _REACHED = {
     "final": ("final", "snapshotted", "proven", "incoming", "credited"),
     "snapshotted": ("snapshotted", "proven", "credited"),
@@ -51,7 +67,10 @@ _REACHED = {
 
 @dataclass(frozen=True)
 class OpenPayment:
-    """A signed payment whose outcome no caller has received. It may be paid already, or be paid later."""
+    """A signed payment whose outcome no caller has received yet.
+
+    It may already be paid, or may still be paid later.
+    """
 
     id: str
     seq: int
@@ -62,31 +81,34 @@ class OpenPayment:
 
 
 @dataclass
-class _End:
-    """What a caller gets for a payment."""
+class _Conclusion:
+    """The result of sending one payment, both for the caller and for the journal."""
 
     entry: Entry
     result: Payment | SmtError
-    #: Its receipt or `VOID`; None if it must stay open.
+    #: What to store in the journal: the receipt or `VOID`. None if the payment must stay open.
     outcome: bytes | None = None
-    #: Whether this call has closed it, so that it is no longer among the open payments.
+    #: Whether this call, and not another one, has closed the payment.
     is_closed_here: bool = False
 
 
 @dataclass
 class _Progress:
-    """What has become of the requests of one call."""
+    """The results that one call of `pay` or `pay_many` has collected so far."""
 
-    #: By their idempotency keys.
+    #: The result of each finished request, by its idempotency key.
     results: dict[str | None, Payment | SmtError] = field(default_factory=dict)
-    #: Whether the call has signed a payment, or closed an open one. An error must not hide its results then.
+    #: Whether the call has signed a payment or closed an open one. If so, `pay_many` must return
+    #: its results even after an error, so that the application learns of that payment.
     owes_results: bool = False
 
 
 class AsyncWallet:
-    """Makes the payments of one key, or of another signer. All wallets of a key need the same journal, and may run at the same time.
+    """Makes payments from the account of a `Key` or of a custom `Signer`.
 
-    `folder` is the journal, or its folder. The default is a durable `Journal()` in the user's data directory.
+    `folder` is the journal, or the path of its folder. The default is a durable `Journal()` in the
+    user's data directory. Several wallets for one key can run at the same time, but they must use
+    the same journal.
     """
 
     def __init__(
@@ -99,27 +121,32 @@ class AsyncWallet:
 
     async def address(self, *, timeout: float | None = None) -> Address:
         """Returns the account's address in the connection's network."""
-        async with self._endpoints.within(Wait(timeout)) as wait:
-            return (await self._identify(wait))[0]
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
+            return (await self._identify(deadline))[0]
 
     async def balance(self, *, timeout: float | None = None) -> int:
-        """Returns what can be spent now, according to an endpoint that has applied this wallet's finished payments."""
-        async with self._endpoints.within(Wait(timeout)) as wait:
-            address, genesis = await self._identify(wait)
+        """Returns the account's balance as an endpoint reports it.
+
+        It waits for an endpoint that has applied all of this wallet's finished payments.
+        """
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
+            address, genesis = await self._identify(deadline)
             used, store = 0, self._journal.store(genesis) if genesis else None
             if store and (last := await store.last(self._payer)):
                 unsettled = await store.unsettled(self._payer) if last.outcome is None else []
                 used = unsettled[0].record.seq if unsettled else last.record.seq + 1
             return (
-                await self._endpoints.repeat(lambda: account(self._endpoints, address, used), wait)
+                await self._endpoints.repeat(
+                    lambda: account(self._endpoints, address, used), deadline
+                )
             ).balance
 
     async def fee(self, *, timeout: float | None = None) -> int:
-        """Returns what each payment costs beside its amount, according to the verified genesis."""
+        """Returns the fee for each payment, according to the verified genesis."""
         return (await self._connection.network(timeout=timeout)).fee
 
     async def payable(self, *, timeout: float | None = None) -> int:
-        """Returns the most that one payment can carry now: the balance less the fee."""
+        """Returns the largest amount that one payment can have now: the balance minus the fee."""
         return max(await self.balance(timeout=timeout) - await self.fee(timeout=timeout), 0)
 
     async def pay(
@@ -133,30 +160,39 @@ class AsyncWallet:
         idempotency_period: float | None = None,
         timeout: float | None = None,
     ) -> Payment:
-        """Pays, and returns the fields of the verified receipt once the payment is `final`, `snapshotted` or `credited`.
+        """Pays `amount` to `payee`, and returns the payment with its verified receipt.
 
-        An `idempotency_key` (1 to 255 bytes) names one payment, so with it you can always repeat the call. Without one, each call is a new
-        payment, unless an equal one without a key is still open: then that one is continued.
+        `wait` is the stage to wait for: `final`, `snapshotted` or `credited`. If the payee is a
+        key, the default is `final`. If the payee is an object, the call waits for the object's
+        verified `answer`, unless you pass `final`.
 
-        The journal knows its own keys for ever. For a key that another device has used, the wallet searches the account's payments of
-        the last `idempotency_period` seconds, by default 24 hours; 0 turns that off. If the search is incomplete, it signs nothing and
-        raises `outcome_unknown`.
+        An `idempotency_key` (1 to 255 bytes) identifies one payment, which makes the call safe to
+        repeat. Without a key, each call makes a new payment, unless a keyless payment with the same
+        payee, amount and memo was left unfinished. The call then resumes that payment.
 
-        After `outcome_unknown` or a cancellation, the payment may happen and stays open: repeat the call, or use `finish_payments`.
-        After `paid` it is final, but has not reached the later stage. After `void`, which needs a call without a key, it never happens.
-        With any other error, this call has signed nothing that can be paid.
+        The journal remembers its own idempotency keys forever. To find a key that another device
+        has used, the wallet searches the account's payments of the last `idempotency_period`
+        seconds. The default is 24 hours, and 0 turns the search off. If the search cannot be
+        completed, the wallet signs nothing and raises `outcome_unknown`.
 
-        `wait` is `final` by default if the payee is a key. A payment to an object returns with the object's verified `answer`, unless `wait`
-        is `final`. If the object refuses it, the error has `refused` set, and the money is on its way back.
+        An error tells you what has become of the money:
+
+        - `outcome_unknown`, or a cancellation: the payment may still go through. Repeat the call,
+          or use `finish_payments`.
+        - `paid`: the payment is final, but waiting for the later stage has failed.
+        - `void`: the payment will never go through. Only calls without an idempotency key get this.
+        - An error with `refused` set: the object has refused the payment, and the money is on its
+          way back.
+        - Any other error: this call has signed nothing that can be paid.
         """
         if wait is not None:
             t.choice(*_REACHED).write(wait, "")
         prefix, terms = self._terms(payee, amount, memo, idempotency_key)
-        period, time, progress = _period(idempotency_period), Wait(timeout), _Progress()
-        async with self._endpoints.within(time):
-            sender = await self._sender(time)
+        period, deadline, progress = _period(idempotency_period), Deadline(timeout), _Progress()
+        async with self._endpoints.within(deadline):
+            sender = await self._sender(deadline)
         check_prefix(prefix, sender.network.prefix)
-        await self._run(sender, {idempotency_key: terms}, wait, period, time, progress)
+        await self._run(sender, {idempotency_key: terms}, wait, period, deadline, progress)
         if isinstance(result := progress.results[idempotency_key], SmtError):
             raise result
         return result
@@ -168,32 +204,42 @@ class AsyncWallet:
         idempotency_period: float | None = None,
         timeout: float | None = None,
     ) -> list[Payment | SmtError]:
-        """Makes many payments, much faster than `pay` would, and returns the payment or the error of each, in the order of the list.
+        """Makes many payments, much faster than repeated calls of `pay`.
 
-        Repeat the call until no error is retryable: with one journal, no idempotency key is paid twice. It signs, stores and submits up to
-        1,000 payments at once, and each 1,000 have the whole timeout. A signed payment cannot be withdrawn, so finish a list with the
-        journal that began it. Use its keys with another journal only two minutes after that.
+        Returns the payment or the error for each payout, in order. Repeat the call until no error
+        is retryable. As long as you use the same journal, no idempotency key is paid twice.
 
-        It raises an error only if it has signed nothing. It first checks each payout, and that the account can afford all that are
-        unpaid. For an invalid one, the details have its `index`.
+        Payments are signed, stored and submitted in groups of up to 1,000, and `timeout` applies to
+        each group. A signed payment cannot be withdrawn, so finish a list with the journal that
+        began it. Then wait two minutes before you use its idempotency keys with another journal.
+
+        The call raises an error only if it has signed nothing. It first validates every payout, and
+        checks that the account can afford all unpaid ones. The error for an invalid payout has its
+        `index` in the details.
         """
         period, progress = _period(idempotency_period), _Progress()
-        async with self._endpoints.within(Wait(timeout)) as time:
-            sender = await self._sender(time)
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
+            sender = await self._sender(deadline)
         requests = list(self._requests(payouts, sender.network.prefix).items())
         try:
-            # A run checks only its own payments.
+            # `_run` checks only its own group, so check a longer list as a whole before signing.
             if len(requests) > RUN_MAX:
-                async with self._endpoints.within(Wait(timeout)) as time:
-                    await sender.check(dict(requests), period, time)
+                async with self._endpoints.within(Deadline(timeout)) as deadline:
+                    await sender.check(dict(requests), period, deadline)
             for at in range(0, len(requests), RUN_MAX):
                 await self._run(
-                    sender, dict(requests[at : at + RUN_MAX]), None, period, Wait(timeout), progress
+                    sender,
+                    dict(requests[at : at + RUN_MAX]),
+                    None,
+                    period,
+                    Deadline(timeout),
+                    progress,
                 )
         except Exception as error:
             if not progress.owes_results:
                 raise
-            # Not even a signer's own exception may hide what is paid.
+            # Return the results so far, even after an arbitrary exception from a custom signer,
+            # because the application must learn what was paid.
             cause = (
                 error
                 if isinstance(error, SmtError)
@@ -210,11 +256,13 @@ class AsyncWallet:
         near: Address | None = None,
         timeout: float | None = None,
     ) -> Payment:
-        """Buys gas for `amount`: for an object, or for a key in the shard of `near`, by default that in which the connection publishes.
+        """Spends `amount` on gas for `holder`, which is an object or a key.
 
-        It is a payment to that shard's registry, and fails as `pay` does.
+        An object gets the gas in its own shard. A key gets it in the shard of `near`, or by default
+        in the shard where the connection publishes programs. The purchase is a payment to that
+        shard's registry, so it can fail as `pay` does.
         """
-        return await self._buy(holder, amount, " gas", near, Wait(timeout))
+        return await self._buy(holder, amount, " gas", near, Deadline(timeout))
 
     async def buy_storage(
         self,
@@ -224,13 +272,16 @@ class AsyncWallet:
         near: Address | None = None,
         timeout: float | None = None,
     ) -> Payment:
-        """Like `buy_gas`, but buys as many units of storage as the amount pays for. The rest comes back."""
-        return await self._buy(holder, amount, "", near, Wait(timeout))
+        """Buys as many units of storage as `amount` pays for. The remainder is refunded.
+
+        The arguments and errors are those of `buy_gas`.
+        """
+        return await self._buy(holder, amount, "", near, Deadline(timeout))
 
     async def open_payments(self, *, timeout: float | None = None) -> list[OpenPayment]:
-        """Lists the payments whose outcome no caller has received, by seq."""
-        async with self._endpoints.within(Wait(timeout)) as wait:
-            sender = await self._sender(wait)
+        """Lists the payments whose outcome no caller has received yet, in seq order."""
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
+            sender = await self._sender(deadline)
             return [
                 _open_payment(sender, entry)
                 for entry in await sender.store.open_payments(self._payer)
@@ -239,46 +290,57 @@ class AsyncWallet:
     async def finish_payments(
         self, *, timeout: float | None = None
     ) -> list[tuple[OpenPayment, Payment | SmtError]]:
-        """Drives each open payment to its end, and returns it with its result. One that is `outcome_unknown` stays open.
+        """Resends the open payments, and returns each with its result.
 
-        Call this at the start of a program. It leaves out a payment without a key that a live call of `pay` waits for.
+        Call this when your application starts. A payment whose result is `outcome_unknown` stays
+        open. A payment without an idempotency key is skipped while a running `pay` is waiting for
+        it.
         """
-        wait = Wait(timeout)
+        deadline = Deadline(timeout)
         with contextlib.ExitStack() as claims:
-            async with self._endpoints.within(wait):
-                sender = await self._sender(wait)
+            async with self._endpoints.within(deadline):
+                sender = await self._sender(deadline)
                 entries = await sender.unclaimed(claims)
-            # At once, so that one whose outcome or reply no node knows any more does not use up the time of the others.
+            # Handle the payments with and without a stored outcome concurrently. If the nodes have
+            # pruned an outcome or a reply, waiting for it must not use up the other group's time.
             groups = [
                 [entry for entry in entries if (entry.outcome is None) == is_unsettled]
                 for is_unsettled in (False, True)
             ]
             settled, unsettled = await asyncio.gather(
-                *(self._conclude(sender, group, True, None, wait) for group in groups)
+                *(self._conclude(sender, group, True, None, deadline) for group in groups)
             )
-            # They are reported only now, so that a cancellation loses no outcome.
-            ends = await _report(
-                sender, sorted(settled + unsettled, key=lambda end: end.entry.record.seq)
+            # Close the payments only at the end. If we are cancelled earlier, they stay open and no
+            # outcome is lost.
+            conclusions = await _report(
+                sender,
+                sorted(settled + unsettled, key=lambda conclusion: conclusion.entry.record.seq),
             )
-            return [(_open_payment(sender, end.entry), end.result) for end in ends]
+            return [
+                (_open_payment(sender, conclusion.entry), conclusion.result)
+                for conclusion in conclusions
+            ]
 
     async def reach(
         self, payment: Payment, wait: WaitFor, *, timeout: float | None = None
     ) -> Payment:
-        """Waits until a payment has reached a later stage, according to the endpoint. Otherwise it raises `paid`.
+        """Waits until the endpoint reports that a final payment has reached the stage `wait`.
 
-        For a payment to an object, it waits for the outcome as `pay` does.
+        If waiting fails, it raises `paid`, because the payment is final anyway. For a payment to an
+        object, it instead waits for the object's verified answer or refusal, as `pay` does.
         """
         t.choice(*_REACHED).write(wait, "")
         if _needs_reply(payment, wait):
-            async with self._endpoints.within(Wait(timeout)) as time:
-                network = await self._endpoints.network(time)
+            async with self._endpoints.within(Deadline(timeout)) as deadline:
+                network = await self._endpoints.network(deadline)
                 reply = await self._endpoints.repeat(
-                    lambda: evidence.reply_to(self._endpoints, network, payment), time, is_unproven
+                    lambda: evidence.reply_to(self._endpoints, network, payment),
+                    deadline,
+                    is_retryable_or_unproven,
                 )
             result = _with_reply(payment, reply)
         else:
-            result = await self._reach(payment, wait, Wait(timeout))
+            result = await self._reach(payment, wait, Deadline(timeout))
         if isinstance(result, SmtError):
             raise result
         return result
@@ -287,29 +349,32 @@ class AsyncWallet:
         """Returns the verified receipt of any final payment."""
         if not isinstance(id, str) or not re.fullmatch("[0-9a-fA-F]{64}", id):
             raise invalid("the id of a payment has 64 hex digits")
-        async with self._endpoints.within(Wait(timeout)) as wait:
-            network = await self._endpoints.network(wait)
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
+            network = await self._endpoints.network(deadline)
             return (
                 await self._endpoints.repeat(
-                    lambda: evidence.receipt(self._endpoints, network, id.lower()), wait
+                    lambda: evidence.receipt(self._endpoints, network, id.lower()), deadline
                 )
             ).receipt
 
     async def faucet(self, amount: int, *, timeout: float | None = None) -> None:
-        """Takes money from the faucet of a development or test network. It asks once, because each request is a payment."""
+        """Requests money from the faucet of a development or test network.
+
+        The request is not retried, because each request makes another payment.
+        """
         t.u64.read(amount, "")
-        async with self._endpoints.within(Wait(timeout)) as wait:
-            address, _ = await self._identify(wait)
-            await self._endpoints.repeat(self._endpoints.channel, wait)
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
+            address, _ = await self._identify(deadline)
+            await self._endpoints.repeat(self._endpoints.channel, deadline)
             await self._endpoints.ask(
                 "smt_faucet",
                 address=address,
                 amount=str(amount),
-                timeout_ms=int(min(wait.seconds, 60) * 1000),
+                timeout_ms=int(min(deadline.seconds, 60) * 1000),
             )
 
     def history(self, *, timeout: float | None = None) -> AsyncStream[HistoryEntry]:
-        """The connection's `history` of this account."""
+        """Streams this account's payments, newest first. See `AsyncConnection.history`."""
         return self._stream(
             lambda address: history.history(self._endpoints, address, timeout), timeout, None
         )
@@ -317,7 +382,7 @@ class AsyncWallet:
     def incoming(
         self, after: str | None = None, failed: Failed | None = None
     ) -> AsyncStream[Payment]:
-        """The connection's `incoming` for this account."""
+        """Streams the verified payments to this account. See `AsyncConnection.incoming`."""
         cursor = history.check_cursor(after)
         return self._stream(
             lambda address: history.incoming(self._endpoints, address, cursor), float("inf"), failed
@@ -329,6 +394,11 @@ class AsyncWallet:
         timeout: float | None,
         failed: Failed | None,
     ) -> AsyncStream[_T]:
+        """Returns a stream of the items of `source(address)` for this account.
+
+        The address is determined at the first read, because its prefix depends on the network.
+        """
+
         async def items() -> AsyncGenerator[_T | SmtError, None]:
             async with contextlib.aclosing(source(await self.address(timeout=timeout))) as found:
                 async for item in found:
@@ -337,33 +407,50 @@ class AsyncWallet:
         return AsyncStream(self._endpoints, items(), failed)
 
     async def _buy(
-        self, holder: Address, amount: int, goods: str, near: Address | None, wait: Wait
+        self,
+        holder: Address,
+        amount: int,
+        memo_suffix: str,
+        near: Address | None,
+        deadline: Deadline,
     ) -> Payment:
-        async with self._endpoints.within(wait):
-            prefix = (await self._endpoints.network(wait)).prefix
+        """Pays a registry for gas or storage.
+
+        The memo tells the registry what to sell: it is the holder's address without its prefix,
+        followed by `memo_suffix`, which is " gas" for gas and empty for storage.
+        """
+        async with self._endpoints.within(deadline):
+            prefix = (await self._endpoints.network(deadline)).prefix
         beside = holder if is_object(address_bytes(holder, prefix)) else near
         registry = await self._connection._registry.address(
-            wait, None if beside is None else address_bytes(beside, prefix)
+            deadline, None if beside is None else address_bytes(beside, prefix)
         )
-        left = max(wait.end - asyncio.get_running_loop().time(), 0)
+        left = max(deadline.end - asyncio.get_running_loop().time(), 0)
         return await self.pay(
-            registry, amount, holder.lower().rpartition("1")[2] + goods, timeout=left
+            registry, amount, holder.lower().rpartition("1")[2] + memo_suffix, timeout=left
         )
 
-    async def _identify(self, wait: Wait) -> tuple[Address, str | None]:
-        """Returns the account's address, and the genesis hash if it is verified. Reads need none."""
+    async def _identify(self, deadline: Deadline) -> tuple[Address, str | None]:
+        """Returns the account's address, and the genesis hash, or None if it cannot be verified.
+
+        Reading needs no verified genesis, so in that case the endpoint supplies the address prefix.
+        """
         try:
-            network = await self._endpoints.network(wait)
+            network = await self._endpoints.network(deadline)
         except SmtError as error:
             if error.kind != "no_genesis":
                 raise
             return address_text(
-                account_of(self._payer), await self._endpoints.insist(_prefix, wait, "smt_nodeInfo")
+                account_of(self._payer),
+                await self._endpoints.insist(_prefix, deadline, "smt_nodeInfo"),
             ), None
         return address_text(account_of(self._payer), network.prefix), network.hash
 
-    async def _sender(self, wait: Wait) -> Sender:
-        network = await self._endpoints.network(wait)
+    async def _sender(self, deadline: Deadline) -> Sender:
+        """Creates the `Sender` for one call, and loads the hand-overs that the journal has
+        saved.
+        """
+        network = await self._endpoints.network(deadline)
         sender = Sender(
             self._endpoints, network, self._journal.store(network.hash), self._signer, self._payer
         )
@@ -374,15 +461,18 @@ class AsyncWallet:
     def _terms(
         self, payee: Address, amount: int, memo: str | bytes, key: str | None
     ) -> tuple[str, Terms]:
-        """Refuses what every node would refuse, because it would stay open for ever. Returns the payee's prefix and the terms."""
+        """Validates a payment's arguments, and returns the payee's address prefix and the `Terms`.
+
+        We must not sign a payment that every node rejects, because it would stay open forever.
+        """
         prefix, address = split_address(payee)
         t.u64.write(amount, "")
         if amount == 0:
             raise SmtError("amount_zero", "the amount is 0")
         memo_bytes = memo if isinstance(memo, bytes) else t.string.read(memo, "").encode()
-        if len(memo_bytes) > (most := memo_bytes_max(address, memo_bytes)):
+        if len(memo_bytes) > (maximum := memo_bytes_max(address, memo_bytes)):
             raise SmtError(
-                "memo_too_long", f"a memo has at most {most} bytes, not {len(memo_bytes)}"
+                "memo_too_long", f"a memo has at most {maximum} bytes, not {len(memo_bytes)}"
             )
         if (
             key is not None
@@ -394,7 +484,7 @@ class AsyncWallet:
         return prefix, Terms(address, amount, memo_bytes)
 
     def _requests(self, payouts: Iterable[Payout], prefix: str) -> Requests:
-        """Checks the form of each payout."""
+        """Validates the payouts, and returns their `Terms` by idempotency key, in order."""
         if not isinstance(payouts, Iterable):
             raise invalid("`pay_many` takes a list of `Payout`")
         requests: dict[str | None, Terms] = {}
@@ -420,30 +510,40 @@ class AsyncWallet:
         requests: Requests,
         stage: str | None,
         period: float,
-        wait: Wait,
+        deadline: Deadline,
         progress: _Progress,
     ) -> None:
-        """Gets a result for each request. An error concerns those that have none, and for which nothing was signed that can be paid."""
+        """Signs or resumes a payment for each request, and puts the results into `progress`.
+
+        One iteration may handle only some of the requests, so it loops until all have a result. If
+        it raises an error, nothing that can still be paid was signed for the requests without a
+        result.
+        """
         sender.is_current = False
         while left := {
             key: terms for key, terms in requests.items() if key not in progress.results
         }:
             with contextlib.ExitStack() as claims:
-                async with self._endpoints.within(wait):
-                    entries, replayed = await sender.prepare(left, period, claims, wait)
+                async with self._endpoints.within(deadline):
+                    entries, replayed = await sender.prepare(left, period, claims, deadline)
                 progress.owes_results |= not replayed
-                ends = await self._conclude(
-                    sender, entries, replayed, stage, wait, may_be_behind=replayed
+                conclusions = await self._conclude(
+                    sender, entries, replayed, stage, deadline, resend_earlier=replayed
                 )
+                # The sender signs several payments at once only while its journal seems up to date:
+                # this call has signed a payment, and every payment since has succeeded.
                 sender.is_current = (sender.is_current or not replayed) and all(
-                    end.outcome not in (None, VOID) for end in ends
+                    conclusion.outcome not in (None, VOID) for conclusion in conclusions
                 )
-                # The claim makes us the first. If its lock was lost and another caller has this payment, ours is a new one.
-                for end in await _report(sender, ends):
-                    # A key whose payment is void may be paid at another seq, so its request starts over too.
-                    if end.outcome != VOID or end.entry.idempotency_key is None:
-                        progress.owes_results |= end.is_closed_here
-                        progress.results[end.entry.idempotency_key] = end.result
+                # Our claim normally ensures that we are the first to close a keyless payment. If
+                # the lock was lost and another caller has closed it, `_report` omits it, and the
+                # next iteration signs a new payment.
+                for conclusion in await _report(sender, conclusions):
+                    # A void payment does not use up its idempotency key. So its request gets no
+                    # result yet, and starts over in the next iteration.
+                    if conclusion.outcome != VOID or conclusion.entry.idempotency_key is None:
+                        progress.owes_results |= conclusion.is_closed_here
+                        progress.results[conclusion.entry.idempotency_key] = conclusion.result
 
     async def _conclude(
         self,
@@ -451,59 +551,83 @@ class AsyncWallet:
         entries: Sequence[Entry],
         replayed: bool,
         stage: str | None,
-        wait: Wait,
-        may_be_behind: bool = False,
-    ) -> list[_End]:
-        """Sends stored payments until each has reached a stage, or else its usual one. Any that they `may_be_behind` go along."""
+        deadline: Deadline,
+        resend_earlier: bool = False,
+    ) -> list[_Conclusion]:
+        """Submits stored payments, waits until they reach `stage`, and returns their results.
+
+        The default stage is `final` for a payment to a key, and the reply for a payment to an
+        object. A payment whose outcome is not proven in time gets the result `outcome_unknown`.
+
+        `replayed` tells whether an earlier call has signed the payments. With `resend_earlier`,
+        unfinished payments with lower seqs are submitted too, because they would block these.
+        """
         delivery, cause = sender.delivery(entries), None
         try:
             if any(entry.outcome is None for entry in entries):
-                async with self._endpoints.within(wait):
-                    if may_be_behind:
+                async with self._endpoints.within(deadline):
+                    if resend_earlier:
                         delivery = sender.delivery(
                             entries, await sender.store.unsettled(self._payer)
                         )
                     await self._endpoints.repeat(
                         delivery.attempt,
-                        wait,
+                        deadline,
                         lambda error: error.kind != "store" or error.from_node,
                     )
         except SmtError as error:
             cause = error
-        ends, waits, places = [], [], asyncio.Semaphore(_WAITS_MAX)
+        conclusions, waits, semaphore = [], [], asyncio.Semaphore(_WAITS_MAX)
         for entry in entries:
             if cause and entry.outcome is None and entry.record.seq not in delivery.proven:
-                ends.append(_End(entry, _unknown(entry, cause)))
+                conclusions.append(_Conclusion(entry, _unknown(entry, cause)))
                 continue
-            ends.append(end := _end(sender, entry, delivery.proven, replayed))
+            conclusions.append(
+                conclusion := _conclusion_of(sender, entry, delivery.proven, replayed)
+            )
             # An object may still refuse a payment that is final.
             wanted = stage or ("credited" if is_object(entry.record.terms.payee) else "final")
-            if wanted != "final" and isinstance(end.result, Payment):
-                waits.append(self._await(sender, end, end.result, wanted, wait, places))
+            if wanted != "final" and isinstance(conclusion.result, Payment):
+                waits.append(
+                    self._await_stage(
+                        sender, conclusion, conclusion.result, wanted, deadline, semaphore
+                    )
+                )
         await asyncio.gather(*waits)
-        return ends
+        return conclusions
 
-    async def _await(
+    async def _await_stage(
         self,
         sender: Sender,
-        end: _End,
+        conclusion: _Conclusion,
         payment: Payment,
         stage: str,
-        wait: Wait,
-        places: asyncio.Semaphore,
+        deadline: Deadline,
+        semaphore: asyncio.Semaphore,
     ) -> None:
-        """Changes the end of a final payment to what the caller gets once it has reached a later stage."""
-        async with places:
+        """Waits until a final payment has reached `stage`, and updates its `conclusion`.
+
+        If an object's reply does not arrive, the outcome is cleared, so that the payment stays
+        open.
+        """
+        async with semaphore:
             if not _needs_reply(payment, stage):
-                end.result = await self._reach(payment, stage, wait)
+                conclusion.result = await self._reach(payment, stage, deadline)
                 return
             try:
-                async with self._endpoints.within(wait):
-                    end.result = _with_reply(payment, await sender.reply(end.entry, payment, wait))
+                async with self._endpoints.within(deadline):
+                    conclusion.result = _with_reply(
+                        payment, await sender.reply(conclusion.entry, payment, deadline)
+                    )
             except SmtError as error:
-                end.result, end.outcome = _unknown(end.entry, error), None
+                conclusion.result, conclusion.outcome = _unknown(conclusion.entry, error), None
 
-    async def _reach(self, payment: Payment, stage: str, wait: Wait) -> Payment | SmtError:
+    async def _reach(self, payment: Payment, stage: str, deadline: Deadline) -> Payment | SmtError:
+        """Waits for `stage`, and returns the updated payment, or the error `paid` on failure.
+
+        It waits by resubmitting the same bytes, which the node answers once the stage is reached.
+        """
+
         def read(reply: Reply) -> str:
             if reply.text("stage") not in _REACHED[stage]:
                 raise bad_reply(f"the payment is not {stage}")
@@ -512,12 +636,19 @@ class AsyncWallet:
         if payment.stage in _REACHED[stage]:
             return payment
         try:
-            async with self._endpoints.within(wait):
+            async with self._endpoints.within(deadline):
                 reached = await self._endpoints.insist(
-                    read, wait, "smt_submitTransaction", payment=payment.signed.hex(), wait=stage
+                    read,
+                    deadline,
+                    "smt_submitTransaction",
+                    payment=payment.signed.hex(),
+                    wait=stage,
                 )
         except SmtError as error:
-            message = f"the payment is final, so do not repeat it; waiting until it is {stage} has failed: {error}"
+            message = (
+                f"the payment is final, so do not repeat it; waiting until it is {stage} has "
+                f"failed: {error}"
+            )
             return SmtError(
                 "paid",
                 message,
@@ -529,6 +660,7 @@ class AsyncWallet:
 
 
 def _period(given: float | None) -> float:
+    """Validates the user's `idempotency_period`, and applies the default."""
     period = IDEMPOTENCY_PERIOD_SECONDS if given is None else given
     if not (isinstance(period, int | float) and period >= 0):
         raise invalid("an idempotency period is a number of seconds, and not negative")
@@ -536,11 +668,12 @@ def _period(given: float | None) -> float:
 
 
 def _needs_reply(payment: Payment, stage: str) -> bool:
+    """Returns whether waiting for `stage` means waiting for an object's reply."""
     return stage != "final" and is_object(split_address(payment.payee)[1])
 
 
 def _with_reply(payment: Payment, reply: Payment) -> Payment | SmtError:
-    """The payment with the object's answer, or the refusal as an error."""
+    """Returns the payment with the object's answer, or the object's refusal as an error."""
     if reply.refusal is None:
         return dataclasses.replace(
             payment, stage="credited", answer=reply.answer, reply_receipt=reply.receipt
@@ -552,14 +685,20 @@ def _with_reply(payment: Payment, reply: Payment) -> Payment | SmtError:
     )
 
 
-def _end(sender: Sender, entry: Entry, proven: dict[int, Payment | None], replayed: bool) -> _End:
-    """The end of a payment whose outcome is stored or has just been proven."""
+def _conclusion_of(
+    sender: Sender, entry: Entry, proven: dict[int, Payment | None], replayed: bool
+) -> _Conclusion:
+    """Builds the result for a payment whose outcome is in the journal or in `proven`.
+
+    `proven` has the newly proven outcomes by seq: the final payment, or None if it is void. A
+    receipt from the journal is verified again.
+    """
     payment = proven.get(entry.record.seq)
     if entry.outcome:
         try:
             payment = sender.network.verify_own(entry.outcome, entry.signed)
         except Unproven as error:
-            return _End(
+            return _Conclusion(
                 entry,
                 _unknown(
                     entry,
@@ -567,7 +706,7 @@ def _end(sender: Sender, entry: Entry, proven: dict[int, Payment | None], replay
                 ),
             )
     if payment:
-        return _End(
+        return _Conclusion(
             entry,
             dataclasses.replace(payment, idempotency_key=entry.idempotency_key, replayed=replayed),
             payment.receipt,
@@ -578,29 +717,42 @@ def _end(sender: Sender, entry: Entry, proven: dict[int, Payment | None], replay
         else ". To pay, call `pay` again with the same idempotency key"
     )
     message = f"something else has taken the payment's seq, so nothing was paid{advice}"
-    return _End(entry, SmtError("void", message, False, _details(entry), "void"), VOID)
+    return _Conclusion(entry, SmtError("void", message, False, _details(entry), "void"), VOID)
 
 
-async def _report(sender: Sender, ends: list[_End]) -> list[_End]:
-    """Closes the payments that have an outcome. Returns the ends that this caller gets: a payment without a key has only one."""
-    closing = [(end.entry, end.outcome) for end in ends if end.outcome is not None]
+async def _report(sender: Sender, conclusions: list[_Conclusion]) -> list[_Conclusion]:
+    """Closes the payments that have an outcome, and returns the results that this caller gets.
+
+    A keyless payment is omitted if another caller has closed it first. If the journal cannot be
+    written, the payments stay open and their results become `outcome_unknown`.
+    """
+    closing = [
+        (conclusion.entry, conclusion.outcome)
+        for conclusion in conclusions
+        if conclusion.outcome is not None
+    ]
     try:
         are_first = iter(await sender.store.report(closing))
     except SmtError as error:
         return [
-            end if end.outcome is None else _End(end.entry, _unknown(end.entry, error))
-            for end in ends
+            conclusion
+            if conclusion.outcome is None
+            else _Conclusion(conclusion.entry, _unknown(conclusion.entry, error))
+            for conclusion in conclusions
         ]
-    for end in ends:
-        end.is_closed_here = end.outcome is not None and next(are_first)
+    for conclusion in conclusions:
+        conclusion.is_closed_here = conclusion.outcome is not None and next(are_first)
     return [
-        end
-        for end in ends
-        if end.outcome is None or end.is_closed_here or end.entry.idempotency_key is not None
+        conclusion
+        for conclusion in conclusions
+        if conclusion.outcome is None
+        or conclusion.is_closed_here
+        or conclusion.entry.idempotency_key is not None
     ]
 
 
 def _unknown(entry: Entry, cause: SmtError) -> SmtError:
+    """Returns the retryable error `outcome_unknown` for a signed payment that stays open."""
     message = f"the payment is signed and may be paid; repeat the same call to finish it: {cause}"
     error = SmtError("outcome_unknown", message, True, _details(entry))
     error.__cause__ = cause
@@ -608,11 +760,13 @@ def _unknown(entry: Entry, cause: SmtError) -> SmtError:
 
 
 def _details(entry: Entry) -> dict[str, str]:
+    """Returns the details that identify a payment in an error."""
     key = entry.idempotency_key
     return {"id": entry.record.id.hex()} | ({} if key is None else {"idempotency_key": key})
 
 
 def _open_payment(sender: Sender, entry: Entry) -> OpenPayment:
+    """Converts a journal entry to the type that applications see."""
     record, terms = entry.record, entry.record.terms
     payee = address_text(terms.payee, sender.network.prefix)
     return OpenPayment(
@@ -621,6 +775,7 @@ def _open_payment(sender: Sender, entry: Entry) -> OpenPayment:
 
 
 def _prefix(info: Reply) -> str:
+    """Returns the address prefix in a reply to `smt_nodeInfo`."""
     if (prefix := info.text("address_prefix")) not in PREFIXES:
         raise bad_reply("it names an unknown prefix")
     return prefix

@@ -1,30 +1,39 @@
 import { type Answer, type AnswerState, LivePages, type PagedQuery, type PagesOptions, type PagesState } from "./index.js";
 import { type Presence, type SmtError } from "./index.js";
 export { optimistic } from "./index.js";
-/** In place of a hook's first argument, this makes it do nothing. */
+/** A falsy value. Pass it as a hook's first argument to disable the hook. */
 export type Skip = false | null | undefined | "" | 0 | 0n;
 /** Options of `useAnswer` and `useAnswerState`. */
 export interface AnswerOptions {
-    /** While the answer to new arguments is loading, keep the value of the previous ones. */
+    /** Whether to keep the previous value while the answer for new arguments is loading. */
     keepPrevious?: boolean | undefined;
 }
-/** The result of `usePages`. `more` and `focus` are those of `LivePages`. */
+/** The result of `usePages`. See `LivePages` for `more` and `focus`. */
 export interface Pages<T> extends Omit<PagesState<T>, "value">, Pick<LivePages<T>, "more" | "focus"> {
-    /** All rows loaded so far, in the query's order. */
+    /** All items loaded so far, in the getter's order. */
     items: T[];
 }
 /** The result of `usePresence`. */
 export interface PresenceState {
-    /** The object has admitted the user. */
+    /** Whether the object has admitted the user. */
     isJoined: boolean;
-    /** Of joining, or of the last update or renewal. */
+    /** The error of joining, or of the last attempt to update the value or keep the user online. */
     error: SmtError | undefined;
 }
-/** A getter's answer, kept up to date, or undefined while it is loading. Errors that are not retryable go to the nearest error boundary. */
+/**
+ * Returns a getter's answer and keeps it up to date. Returns undefined while it is loading. Errors
+ * that are not retryable are thrown to the nearest error boundary.
+ */
 export declare function useAnswer<T>(answer: Answer<T> | Skip, options?: AnswerOptions): T | undefined;
-/** Like `useAnswer`, but it returns errors. */
+/** Watches an answer as `useAnswer` does, but returns errors instead of throwing them. */
 export declare function useAnswerState<T>(answer: Answer<T> | Skip, { keepPrevious }?: AnswerOptions): AnswerState<T>;
-/** A list that is loaded page by page and kept up to date. It starts anew when the getter or its other arguments change. */
+/**
+ * Returns a list that is loaded page by page and kept up to date. The list starts over when the
+ * getter or any of its arguments other than the page range changes.
+ */
 export declare function usePages<T>(query: PagedQuery<T> | Skip, options?: PagesOptions<T>): Pages<T>;
-/** Keeps the user present while the component is mounted, and sends `value` whenever its content changes. */
+/**
+ * Shows the user as online in an object while the component is mounted. `value` is the user's data
+ * there, such as a name, and is sent whenever its content changes.
+ */
 export declare function usePresence<T>(presence: Presence<T> | Skip, value: NoInfer<T>): PresenceState;

@@ -1,23 +1,33 @@
-// Hooks for React 18 and later. They import nothing of the library but its index, so that its copy stays one file.
+// Hooks that keep components up to date with shared objects, for React 18 and later.
+//
+// This file imports the library only through `index.js`, so that it also works with the build that
+// bundles the library into a single file.
 import { useEffect, useMemo, useRef, useState, useSyncExternalStore } from "react";
 import { LiveAnswer, LivePages, } from "./index.js";
 import { queryKey } from "./index.js";
 export { optimistic } from "./index.js";
 const ignore = () => { };
 const noSubscription = () => ignore;
-/** The state of a live value. On the server and during hydration it is `empty`, and loading unless it is skipped. */
+/**
+ * Subscribes the component to a `LiveAnswer` or `LivePages`, and returns its state. Returns `empty`
+ * if the hook is disabled, in which case `live` is undefined. An enabled hook returns `empty` with
+ * `isLoading` set on the server and during hydration.
+ */
 function useLive(live, empty) {
     const first = useMemo(() => ({ ...empty, isLoading: live !== undefined }), [live]);
     return useSyncExternalStore(live?.subscribe ?? noSubscription, () => live?.state ?? first, () => first);
 }
-/** A getter's answer, kept up to date, or undefined while it is loading. Errors that are not retryable go to the nearest error boundary. */
+/**
+ * Returns a getter's answer and keeps it up to date. Returns undefined while it is loading. Errors
+ * that are not retryable are thrown to the nearest error boundary.
+ */
 export function useAnswer(answer, options) {
     const { value, error } = useAnswerState(answer, options);
     if (error && !error.retryable)
         throw error;
     return value;
 }
-/** Like `useAnswer`, but it returns errors. */
+/** Watches an answer as `useAnswer` does, but returns errors instead of throwing them. */
 export function useAnswerState(answer, { keepPrevious } = {}) {
     const live = useMemo(() => (answer ? new LiveAnswer(answer) : undefined), [answer && answer.key]);
     const state = useLive(live, {
@@ -32,7 +42,10 @@ export function useAnswerState(answer, { keepPrevious } = {}) {
     }, [state]);
     return keepPrevious && state.isLoading ? { ...state, value: previous.current } : state;
 }
-/** A list that is loaded page by page and kept up to date. It starts anew when the getter or its other arguments change. */
+/**
+ * Returns a list that is loaded page by page and kept up to date. The list starts over when the
+ * getter or any of its arguments other than the page range changes.
+ */
 export function usePages(query, options = {}) {
     const live = useMemo(() => (query ? new LivePages(query, options) : undefined), [query && queryKey(query), options.size, options.livePages]);
     const { value, ...state } = useLive(live, {
@@ -43,7 +56,10 @@ export function usePages(query, options = {}) {
     });
     return { ...state, items: value, more: live?.more ?? ignore, focus: live?.focus ?? ignore };
 }
-/** Keeps the user present while the component is mounted, and sends `value` whenever its content changes. */
+/**
+ * Shows the user as online in an object while the component is mounted. `value` is the user's data
+ * there, such as a name, and is sent whenever its content changes.
+ */
 export function usePresence(presence, value) {
     const [{ key, session, error }, setState] = useState({});
     const isCurrent = !!presence && presence.key === key;
@@ -53,7 +69,7 @@ export function usePresence(presence, value) {
             return;
         const unmounting = new AbortController();
         const [{ signal }, { key }] = [unmounting, presence];
-        // StrictMode unmounts at once, which cancels this before anything is signed.
+        // React's StrictMode unmounts immediately, which cancels the join before anything is signed.
         const joining = presence.join(value, {
             signal,
             timeout: Infinity,

@@ -1,27 +1,36 @@
 /**
- * A key whose secret no script can read: a non-extractable WebCrypto key, kept in this origin's IndexedDB.
+ * A key whose secret no script can read: a non-extractable WebCrypto key, kept in this origin's
+ * IndexedDB.
  *
- * Scripts of the origin can still sign with it. It has no backup, so it is lost when the browser's data for the site is cleared.
+ * Scripts of the origin can still sign with it. It has no backup, so it is lost when the browser's
+ * data for the site is cleared.
  */
 declare class BrowserKey implements Signer {
     #private;
     readonly publicKey: Uint8Array;
     private constructor();
     /**
-     * The key that is stored under this name. It is made if there is none, and never overwritten: tabs that open it at once get the same key.
-     * Throws `not_available` outside browsers, and on pages that come neither with TLS nor from localhost.
+     * Returns the key that is stored under this name, and creates it if there is none. A key is never
+     * overwritten, so tabs that call this concurrently get the same key.
+     *
+     * Throws `not_available` outside browsers, and on pages that are served neither with TLS nor from
+     * localhost.
      */
     static open(name?: string): Promise<BrowserKey>;
-    /** `prefix`: `address_prefix` of the network. */
+    /** Returns the address of this key's account. `prefix` is the network's `address_prefix`. */
     address(prefix: string): string;
+    /** Signs the id of a payment, call or login. */
     sign(id: Uint8Array): Promise<Uint8Array>;
 }
-/** Keeps signed calls until their callers have the outcome. `genesis`, `id` and `operation` (the signed bytes) are in hex. */
+/**
+ * Stores signed calls until their callers have received the outcome. `genesis` (the network's
+ * genesis hash), `id` and `operation` (the signed bytes) are in hex.
+ */
 interface CallJournal {
-    /** The call is durable when this resolves. */
+    /** Stores a call. The call must be durable when the promise resolves. */
     putCall(genesis: string, id: string, operation: string): Promise<void>;
     removeCall(genesis: string, id: string): Promise<void>;
-    /** The `operation` of each stored call. */
+    /** Returns the `operation` of each stored call. */
     listCalls(genesis: string): Promise<string[]>;
 }
 /** A signed call whose outcome no caller has received. */
@@ -30,12 +39,12 @@ interface OpenCall {
     object: Address;
     caller: Address;
     method: number;
-    /** CBOR. */
+    /** The arguments, encoded as CBOR. */
     arguments: Uint8Array;
     /** The signed bytes in hex, for `smt_submitOperation`. */
     operation: string;
 }
-/** The end of an open call: its answer in CBOR, or its error. */
+/** The outcome of an `OpenCall`: its answer in CBOR, or its error. */
 type FinishedCall = {
     call: OpenCall;
     answer: Uint8Array;
@@ -51,20 +60,23 @@ interface Unsigned {
     method: number;
     arguments: Uint8Array;
     fuel: number;
-    /** The signer's gas pays for it, as for every call of the registry. Otherwise the object pays. */
+    /**
+     * If set, the signer's gas pays for the call. Otherwise the object pays, except for calls of the
+     * registry, which the signer always pays for.
+     */
     payer?: "caller" | undefined;
-    /** It must not be finished after a restart. */
+    /** Keeps the call out of the journal, so that it is not resent after a restart. */
     skipsJournal?: boolean;
 }
-/** A number that is written as a float even if it is whole. */
+/** A number that is encoded as a float even if its value is an integer. */
 declare class Float {
     readonly value: number;
     constructor(value: number);
 }
-/** Whole numbers that a `number` cannot hold exactly are read as `bigint`. */
+/** An untyped CBOR value. Integers that a `number` cannot hold exactly are decoded as `bigint`. */
 type Plain = null | boolean | number | bigint | string | Uint8Array | Float | Plain[];
 declare function encode(value: Plain): Uint8Array;
-/** Throws on anything else than one value. */
+/** Decodes CBOR. Throws unless the bytes are exactly one value. */
 declare function decode(bytes: Uint8Array): Plain;
 /** The `WebSocket` of browsers, of Node, or of the package `ws`. */
 type WebSocketClass = new (url: string) => {
@@ -73,27 +85,34 @@ type WebSocketClass = new (url: string) => {
 };
 interface ConnectionOptions {
     /**
-     * The network's genesis hash, in hex. Take it from a source that you trust, not from the endpoint. Without it the connection can read any
-     * network, but signs and verifies only for a development network.
+     * The network's genesis hash, in hex. Take it from a source that you trust, not from the
+     * endpoint. Without it the connection can read any network, but signs and verifies only for a
+     * development network.
      */
     genesis?: string | undefined;
     /** The genesis file, which saves fetching a long one. It is verified against `genesis`. */
     genesisFile?: Uint8Array | undefined;
-    /** Stores each call before it is sent, so that `finishCalls` can learn its outcome after a restart. A `Journal` also keeps calls with money. */
+    /**
+     * Stores each call before it is sent, so that `finishCalls` can learn its outcome after a
+     * restart. If this is an instance of `Journal`, it also stores the calls that carry money.
+     */
     journal?: CallJournal | undefined;
-    /** Called when the connection is there or lost. */
+    /** Called whenever the connection is established or lost. */
     status?: ((connected: boolean) => void) | undefined;
-    /** For Node before 22, which has none of its own unless started with `--experimental-websocket`. */
+    /**
+     * The WebSocket class to use. Node before version 22 needs this option, unless it is started with
+     * `--experimental-websocket`.
+     */
     WebSocket?: WebSocketClass | undefined;
 }
-/** Reply of `smt_nodeInfo`, in part. All of it is the endpoint's word. */
+/** Some fields of the reply of `smt_nodeInfo`. None of them is verified. */
 interface NodeInfo {
     network: number;
     genesis_hash: string;
     address_prefix: string;
-    /** Of the hierarchy: a network has `3 ** level` shards. */
+    /** The depth of the hierarchy of triangles. A network has `3 ** level` shards. */
     level: number;
-    /** Address of the built-in table. */
+    /** Address of the built-in table of strings, a shared object that every shard has. */
     object: string;
     /** Address of the registry of the node's shard. */
     registry: string;
@@ -115,122 +134,198 @@ interface NodeInfo {
     };
 }
 /**
- * One WebSocket for all calls and watches, to one of several endpoints of a network. If it is lost, if a request gets no answer for ten seconds,
- * or if the endpoint sends nonsense, the next endpoint is tried. A connection lives until `close`.
+ * A connection to a network. All requests and subscriptions share one WebSocket to one of the given
+ * endpoints.
+ *
+ * The connection moves to the next endpoint if the socket is lost, a request gets no answer for ten
+ * seconds, or the endpoint sends a malformed message. It keeps reconnecting until you call `close`.
  */
 declare class Connection {
     #private;
-    /** `endpoints`: URLs with `ws`, `wss`, `http` or `https`. It connects in the background. */
+    /**
+     * Starts connecting in the background. `endpoints` are URLs with the scheme `ws`, `wss`, `http`
+     * or `https`.
+     */
     constructor(endpoints: string | string[], options?: ConnectionOptions);
-    /** How many endpoints it has. */
+    /** The number of endpoints. */
     get endpoints(): number;
-    /** One attempt at one method of `docs/reference/rpc-methods.md`. It waits for ten seconds at most. The result is the endpoint's word. */
+    /**
+     * Calls an RPC method once, and waits at most ten seconds for the answer. The result is not
+     * verified. `docs/reference/rpc-methods.md` lists the methods.
+     */
     call<T = any>(method: string, params?: object, options?: WaitOptions & LoginOptions): Promise<T>;
-    /** Repeats a method until its answer is definite. For methods that may be repeated: all but the faucet. It fails as `repeat` does. */
+    /**
+     * Calls an RPC method, and retries until it gets a result or an error that is not retryable.
+     * Every method except the faucet is safe to retry.
+     *
+     * At the deadline it fails with `unreachable` if no endpoint has answered, and otherwise with
+     * `timeout`.
+     */
     insist<T = any>(method: string, params?: object, options?: WaitOptions & LoginOptions): Promise<T>;
-    /** What the present endpoint says about itself and its network. */
+    /** Returns what the current endpoint reports about itself and its network. */
     info(options?: WaitOptions): Promise<NodeInfo>;
     /**
-     * The network, read from its genesis file and verified against the option `genesis`. It is fetched once.
+     * Returns the network's parameters. The first call fetches the genesis file, and verifies it
+     * against the option `genesis`.
      *
-     * Fails with `wrong_network` if no endpoint has that genesis, and with `no_genesis` if the option is missing and this is no development network.
+     * Fails with `wrong_network` if no endpoint has that genesis. Fails with `no_genesis` if the
+     * option is missing and the network is not a development network.
      */
     network(options?: WaitOptions): Promise<Network>;
-    /** Verifies a receipt (bytes or hex) against the genesis, and returns the payment that it proves. Fails with `bad_receipt`. */
+    /**
+     * Verifies a receipt (bytes or hex) against the genesis, and returns the payment that it proves.
+     * Fails with `bad_receipt`.
+     */
     verifyReceipt(receipt: Uint8Array | string, options?: WaitOptions): Promise<FinalPayment>;
-    /** An account's payments, newest first, as far as the endpoint keeps them. They are its word. Each page is fetched when it is needed. */
+    /**
+     * Yields an account's payments, newest first, as far back as the endpoint keeps them. They are
+     * not verified. Each page is fetched when it is needed.
+     */
     history(address: Address, options?: WaitOptions): AsyncGenerator<HistoryEntry, void>;
     /**
-     * The payments to an account, oldest first and without end, each with its receipt verified. It waits out failures and skips nothing, but
-     * an endpoint that lies can withhold a payment or show one twice, so remember the ids that you have handled. It includes the payments
-     * of objects, and leaves out their replies and collected fees.
+     * Yields the payments to an account, oldest first, and then waits for new payments. Each receipt
+     * is verified. Payments made by objects are included, but objects' replies and collected fees are
+     * not.
      *
-     * Leave the loop or use `signal` to end it. It fails with `pruned` if the nodes have deleted what comes next.
+     * After a failure it retries, and skips nothing. However, a lying endpoint can withhold a payment
+     * or deliver it twice, so remember the ids that you have handled.
+     *
+     * To stop, leave the loop or use `signal`. Fails with `pruned` if the nodes have deleted the next
+     * payments.
      */
     incoming(address: Address, options?: IncomingOptions): AsyncGenerator<IncomingPayment, void>;
     /**
-     * Follows a topic of `smt_subscribe` across lost connections. Returns what ends it.
+     * Subscribes to a topic of `smt_subscribe`, and resubscribes after a lost connection. Returns a
+     * function that unsubscribes.
      *
-     * `request` gives the parameters for each new start. If `event` throws, the event counts as malformed, and the subscription starts anew.
-     * `failed` gets the error that ends the subscription. It also gets a retryable error for each half minute in which no endpoint has a recent
-     * state; the subscription goes on then.
+     * - `request` returns the parameters each time the subscription starts.
+     * - `event` receives each event. If it throws, the event counts as malformed, and the
+     *   subscription restarts.
+     * - `failed` receives the error that ends the subscription. It also receives a retryable error
+     *   every half minute while no endpoint has a recent state. The subscription continues after such
+     *   an error.
      */
     subscribe(request: () => object, event: (event: any) => void, failed: (error: SmtError) => void, login?: LoginOptions): () => void;
     /**
-     * Publishes a program in the shard of the present endpoint, unless it is there already. Returns its hash in hex.
-     * `module`: the WebAssembly that `smt-node object build` makes. Fails with `no_gas` or `state_full` if the signer has to buy gas or
-     * storage first: see `Wallet.buyGas`.
+     * Publishes a program in the shard of the current endpoint, unless it is there already. Returns
+     * its hash in hex. `module` is the WebAssembly from `smt-node object build`.
+     *
+     * Fails with `no_gas` or `state_full` if the signer has to buy gas or storage first. See
+     * `Wallet.buyGas`.
      */
     publish(module: Uint8Array, signer: Signer, options?: WaitOptions): Promise<string>;
-    /** Creates an object of a published program, owned by the signer. Returns its address. It is a call, and fails as `SharedObject.change` does. */
+    /**
+     * Creates an object of a published program, owned by the signer, and returns its address. This
+     * calls the registry, so it has the same errors as `SharedObject.change`.
+     */
     create(program: string, signer: Signer, options?: CreateOptions): Promise<Address>;
-    /** Like `create`, with the arguments of the program's `init`. If that refuses, no object is made. */
+    /**
+     * Creates an object as `create` does, and passes `values`, encoded by `form`, to the program's
+     * `init`. If `init` refuses, no object is created.
+     */
     createWith<A extends unknown[]>(program: string, signer: Signer, form: Form<A>, values: A, options?: CreateOptions): Promise<Address>;
-    /** Makes another key, or an object of the same family, the owner of an object. The signer must be its owner now. */
+    /**
+     * Transfers the ownership of an object. The signer must be its current owner. The new owner is a
+     * key, or an object of the same family (see `CreateOptions.near`).
+     */
     handOver(object: Address, owner: Address, signer: Signer, options?: WaitOptions): Promise<void>;
-    /** The gas of an object, or that of a key in the endpoint's shard. */
+    /** Returns the gas of an object, or the gas that a key has in the endpoint's shard. */
     gas(address: Address, options?: WaitOptions): Promise<Gas>;
-    /** Moves gas from the signer's balance in the shard of an object to that object. */
+    /** Gives gas to an object. The gas comes from the signer's balance in the object's shard. */
     giveGas(object: Address, gas: bigint, signer: Signer, options?: WaitOptions): Promise<void>;
-    /** The calls in the journal whose outcome no caller has received, oldest first. Those that this connection is sending are left out. */
+    /**
+     * Returns the *open* calls, oldest first: the calls in the journal whose outcome no caller has
+     * received. Calls that this connection is currently sending are left out.
+     */
     openCalls(options?: WaitOptions): Promise<OpenCall[]>;
     /**
-     * Sends the open calls again as the same bytes, and returns their outcomes. A call that has run does not run again. One that gets no answer
-     * within the timeout (150 seconds by default) has the error `outcome_unknown`, and stays open.
+     * Resends the open calls as the same bytes, and returns their outcomes. A call that has run does
+     * not run again. A call that gets no answer within the timeout (150 seconds by default) has the
+     * error `outcome_unknown`, and stays open.
      */
     finishCalls(options?: WaitOptions): Promise<FinishedCall[]>;
-    /** Makes all watches and requests fail with `closed`, now and later. Payments and calls that are signed already fail with `outcome_unknown`. */
+    /**
+     * Closes the connection. All pending and future requests and subscriptions fail with `closed`.
+     * Payments and calls that are already signed fail with `outcome_unknown`.
+     */
     close(): void;
 }
-/** A call has failed. Act on `kind`; `message` is for people. */
+/** An error of this library. Branch on `kind` in code, and show `message` to people. */
 declare class SmtError extends Error {
     /**
-     * The program's own word if `refused` is true. Otherwise a word of the node (`docs/reference/errors.md`) or of this client, such as
-     * `timeout`, `cancelled`, `closed`, `unreachable`, `no_genesis`, `invalid_value` or `outcome_unknown`.
+     * The error code. If `refused` is true, the program has chosen it. Otherwise it comes from the
+     * node (`docs/reference/errors.md`) or from this client, such as `timeout`, `cancelled`,
+     * `closed`, `unreachable`, `no_genesis`, `invalid_value` or `outcome_unknown`.
      */
     readonly kind: string;
-    /** The same call can succeed later. */
+    /** Whether the same call can succeed later. */
     readonly retryable: boolean;
     readonly details: Readonly<Record<string, string>>;
-    /** The stage that a payment has reached. */
+    /** If the error is about a payment, the stage that it has reached, such as `final`. */
     readonly stage?: string | undefined;
-    /** The program has refused the call. It may choose any word, also one that the node or this client uses. */
+    /**
+     * Whether the object's program has refused the call. A program can choose any `kind`, including
+     * the kinds that the node or this client uses.
+     */
     readonly refused: boolean;
     readonly name = "SmtError";
     constructor(
     /**
-     * The program's own word if `refused` is true. Otherwise a word of the node (`docs/reference/errors.md`) or of this client, such as
-     * `timeout`, `cancelled`, `closed`, `unreachable`, `no_genesis`, `invalid_value` or `outcome_unknown`.
+     * The error code. If `refused` is true, the program has chosen it. Otherwise it comes from the
+     * node (`docs/reference/errors.md`) or from this client, such as `timeout`, `cancelled`,
+     * `closed`, `unreachable`, `no_genesis`, `invalid_value` or `outcome_unknown`.
      */
     kind: string, message: string, 
-    /** The same call can succeed later. */
+    /** Whether the same call can succeed later. */
     retryable?: boolean, details?: Readonly<Record<string, string>>, 
-    /** The stage that a payment has reached. */
+    /** If the error is about a payment, the stage that it has reached, such as `final`. */
     stage?: string | undefined, 
-    /** The program has refused the call. It may choose any word, also one that the node or this client uses. */
+    /**
+     * Whether the object's program has refused the call. A program can choose any `kind`, including
+     * the kinds that the node or this client uses.
+     */
     refused?: boolean);
-    /** Whether the node or this client reports one of these kinds. False for a program's refusal, whatever its word. */
+    /**
+     * Returns whether the node or this client reports one of these kinds. Always returns false for a
+     * program's refusal.
+     */
     is(...kinds: string[]): boolean;
 }
-/** Whether an error is an endpoint's word. An endpoint can use the kinds of this client too. */
+/**
+ * Returns whether an endpoint has sent this error. The kind does not show that, because an endpoint
+ * can also send the kinds that this client uses.
+ */
 declare const isOfEndpoint: (error: SmtError) => boolean;
-/** The endpoint has sent something that no honest node sends. `Connection.repeat` then tries the next one. */
+/**
+ * Creates the error for a reply that no honest node sends. It makes `Connection.repeat` try the
+ * next endpoint.
+ */
 declare const badReply: (why: string) => SmtError;
-/** What a signer throws must not pass for a fault of the endpoint, or the user would be asked again and again. */
+/**
+ * Wraps a signer's exception in an error that is not retryable. The retry loop would otherwise
+ * blame the endpoint, and ask the user to sign again and again.
+ */
 declare const signerError: (error: unknown) => SmtError;
-/** Calls a function of the user. What it throws is reported as uncaught, but does not interrupt the library's own work. */
+/**
+ * Calls a user's callback. If the callback throws, the exception is reported as uncaught, but does
+ * not interrupt the library's own work.
+ */
 declare function notify<T>(listener: ((value: T) => void) | undefined, value: T): void;
-/** An account or object: 32 bytes in bech32m. */
+/** The address of an account or object: 32 bytes, written in bech32m. */
 type Address = string;
-/** Checks a value and turns it into what CBOR knows, and back. `prefix`: that of the network's addresses. */
+/**
+ * The codec for one type. `write` converts a value to its CBOR representation, and `read` converts
+ * it back. Both throw if the value does not fit the type. `prefix` is the network's address prefix.
+ */
 interface Form<T> {
     write(value: T, prefix: string): Plain;
     read(plain: Plain, prefix: string): T;
 }
+/** Returns the form of a byte string, which must have `length` bytes if that is given. */
 declare const byteArray: (length?: number) => Form<Uint8Array>;
 /** The forms of a variant's fields: by name, or in an array if they are unnamed. */
 type Fields = Form<any>[] | Record<string, Form<any>>;
-/** The forms of all types that programs take and answer. */
+/** The forms of all types that programs accept and return. */
 declare const t: {
     bool: Form<boolean>;
     string: Form<string>;
@@ -247,7 +342,7 @@ declare const t: {
     f32: Form<number>;
     f64: Form<number>;
     char: Form<string>;
-    /** Writing also takes an array of numbers, or hex digits. */
+    /** Bytes of any length. Writing also accepts an array of numbers, or a hex string. */
     bytes: Form<Uint8Array<ArrayBufferLike>>;
     /** Bytes of a fixed length. */
     byteArray: typeof byteArray;
@@ -258,11 +353,20 @@ declare const t: {
     set: <T>(of: Form<T>) => Form<Set<T>>;
     map: <K, V>(key: Form<K>, of: Form<V>) => Form<Map<K, V>>;
     tuple: <T extends unknown[]>(...of: { [K in keyof T]: Form<T[K]>; }) => Form<T>;
-    /** The array of its fields. Those that an older writer did not have are read as null; those of a newer one are passed over. */
+    /**
+     * Returns the form of a struct, which is encoded as the array of its fields. Fields that an older
+     * program omits are read as null, and extra fields of a newer program are ignored.
+     */
     record: <T extends object>(of: { [K in keyof T]: Form<T[K]>; }) => Form<T>;
-    /** An enum without fields: one of several words, by its place. A variant of a newer writer is read as "unknown". */
+    /**
+     * Returns the form of an enum without fields. A value is one of the strings in `cases`, and is
+     * encoded as its index. A variant that a newer program has added is read as "unknown".
+     */
     choice: <T extends string>(...cases: T[]) => Form<T | "unknown">;
-    /** An enum with fields, as `{ tag, value }`. A variant of a newer writer is read as `{ tag: "unknown" }`. */
+    /**
+     * Returns the form of an enum with fields, whose values are `{ tag, value }`. A variant that a
+     * newer program has added is read as `{ tag: "unknown" }`.
+     */
     variants: <T extends {
         tag: string;
         value?: unknown;
@@ -272,7 +376,7 @@ type Named = {
     name: string;
     type: Type;
 };
-/** A type as a program's description has it. */
+/** A type, as it appears in the JSON description of a program's interface. */
 type Type = "unit" | "bool" | `${"u" | "i"}${8 | 16 | 32 | 64 | 128}` | "f32" | "f64" | "char" | "string" | "bytes" | "address" | {
     option: Type;
 } | {
@@ -299,31 +403,38 @@ type Type = "unit" | "bool" | `${"u" | "i"}${8 | 16 | 32 | 64 | 128}` | "f32" | 
         fields: Named[];
     })[];
 };
-/** The form of a type that is known only when the program runs. */
+/** Returns the form of a type that is known only at run time. */
 declare function formOf(type: Type): Form<any>;
-/** What somebody else has written: without characters that change the order or the look of what follows. Those that texts need stay. */
+/**
+ * Makes untrusted text safe to display. Control and formatting characters, which could reorder or
+ * disguise the text that follows, become U+FFFD. Those that ordinary text needs, such as line feeds
+ * and joiners, are kept.
+ */
 declare const foreign: (text: string) => string;
-/** The gas that a key or an object can use. It is the endpoint's word. */
+/** The gas that a key or an object can use, as reported by the endpoint without proof. */
 interface Gas {
-    /** Whose gas it is: the address itself, or the object that has created it. */
+    /** The owner of the gas: the queried address itself, or the object that created that object. */
     sponsor: Address;
     balance: bigint;
     /** The part of the balance that guests cannot use. */
     kept: bigint;
-    /** How much gas a second the sponsor spends on each member. */
+    /** The gas per second that the sponsor allows each member. */
     memberRate: bigint;
-    /** How much it spends on all guests together. */
+    /** The gas per second that the sponsor allows all guests together. */
     guestsRate: bigint;
 }
 /** What a call would cost. */
 interface Cost {
     fuel: bigint;
-    /** What it would cost on a network with prices. */
+    /** The gas that the call would use on a network with prices. */
     gas: bigint;
     /** The price of that gas in base units; 0 without prices. */
     price: bigint;
 }
-/** What a call would do if it ran now: its cost, and either `answer` or `error`. It is the endpoint's word. */
+/**
+ * What a call would do if it ran now: its cost, and either `answer` or `error`. The endpoint
+ * reports this without proof.
+ */
 type Simulation<T> = Cost & ({
     answer: T;
     error?: undefined;
@@ -331,168 +442,229 @@ type Simulation<T> = Cost & ({
     answer?: undefined;
     error: SmtError;
 });
-/** A payment from or to an account. It is the endpoint's word: rely on `incoming` or a receipt before you deliver goods. */
+/**
+ * A payment from or to an account, as reported by the endpoint without proof. Before you deliver
+ * goods, rely on `incoming` or on a receipt instead.
+ */
 interface HistoryEntry {
-    /** In hex. */
+    /** The payment's id, in hex. */
     id: string;
     direction: "in" | "out";
     counterparty: Address;
     amount: bigint;
-    /** What the account has paid beside the amount. */
+    /** The fee that the account has paid in addition to the amount. */
     fee: bigint;
     /** The payer's seq. */
     seq: bigint;
     memo: Uint8Array;
-    /** The memo as text. Bytes that are no UTF-8 become U+FFFD. */
+    /** The memo as text. Bytes that are not valid UTF-8 become U+FFFD. */
     memoText: string;
-    /** The stage on the account's side. */
+    /** How far the payment has progressed in this account's shard, such as `final`. */
     stage: string;
-    /** The epoch of the account's shard that has it. */
+    /** The epoch in which this account's shard included the payment. */
     epoch?: bigint;
-    /** It is an object's reply, which returns money. */
+    /** Whether this is an object's reply that returns money. */
     returned: boolean;
-    /** Why the object has returned it. */
+    /** Why the object has returned the money. */
     refusal?: Refusal;
-    /** It is no payment, but the fees that a fee account has collected in an epoch. */
+    /** Whether this entry is not a payment, but the fees that the account collected in an epoch. */
     collected: boolean;
-    /** Its place in the history, for `after` of `incoming`. */
+    /** The entry's position in the list. You can pass it to `incoming` as `after`. */
     cursor: string;
 }
 /** A payment to an account, with its receipt verified. */
 interface IncomingPayment extends FinalPayment {
-    /** Store it once you have handled the payment, and pass it as `after` to continue. It is valid at every node. */
+    /**
+     * The position of this payment, which is valid at every node. Store it once you have handled the
+     * payment, and pass it as `after` to resume.
+     */
     cursor: string;
 }
-/** `timeout` is the longest wait for each payment; by default there is none. */
+/** The options of `incoming`. `timeout` applies to each payment, and is unlimited by default. */
 interface IncomingOptions extends WaitOptions {
-    /** The cursor of the last payment that you have handled. By default the stream begins with the oldest one that the node has. */
+    /**
+     * The cursor of the last payment that you have handled. By default the stream begins with the
+     * oldest payment that the node has.
+     */
     after?: string | null;
 }
 /**
- * Where signed payments are kept, and calls if a `Connection` is given one. It holds no secrets, and has separate parts for each network
- * and payer, so any number of wallets, tabs and processes can share it. When its storage fails, the error is `store`.
+ * The storage for signed payments, and also for signed calls if you pass it to a `Connection`.
+ *
+ * It holds no secrets. It has separate parts for each network and payer, so any number of wallets,
+ * tabs and processes can share it. When the storage fails, the error's kind is `store`.
  */
 declare class Journal {
     #private;
     private constructor();
-    /** The default: IndexedDB in a browser. In Node the folder `SMT_WALLET_DIR`, or else `smt/wallet` in the user's data directory. */
+    /**
+     * Opens the default journal. In a browser that is in IndexedDB. In Node it is in the folder
+     * `SMT_WALLET_DIR`, or else in `smt/wallet` in the user's data directory.
+     */
     static durable(): Journal;
-    /** In Node, in a folder on a local disk. It is made with mode 0700 if it does not exist. */
+    /**
+     * Opens a journal in a folder on a local disk, for Node. A missing folder is created with mode
+     * 0700.
+     */
     static inFolder(folder: string): Journal;
-    /** In a browser, in the origin's IndexedDB database of this name. */
+    /** Opens a journal in the origin's IndexedDB database of this name, for browsers. */
     static inBrowser(database?: string): Journal;
-    /** For tests. It forgets open payments when the process ends, so a retry without an idempotency key then pays again. */
+    /**
+     * Creates a journal in memory, for tests. It forgets unfinished payments when the process exits,
+     * so a later retry without an idempotency key pays again.
+     */
     static inMemory(): Journal;
-    /** Stores a signed call durably. All three are in hex. A `Connection` calls this and the next two. */
+    /** Stores a signed call durably, on behalf of a `Connection`. All arguments are in hex. */
     putCall(genesis: string, id: string, operation: string): Promise<void>;
-    /** Forgets a call whose caller has its outcome. */
+    /** Removes a call whose caller has received its outcome. */
     removeCall(genesis: string, id: string): Promise<void>;
-    /** The stored calls of a network, in any order. */
+    /** Returns the stored calls of a network, in any order. */
     listCalls(genesis: string): Promise<string[]>;
 }
-/** H(domain, bytes) of `docs/reference/formats.md`. */
+/**
+ * Hashes bytes with BLAKE3 in the domain `context`. This is H(domain, bytes) in
+ * `docs/reference/formats.md`.
+ */
 declare const digest: (context: string, bytes: Uint8Array) => Uint8Array;
-/** An unsigned number, little endian. */
+/** Encodes an unsigned integer in this number of bytes, little-endian. */
 declare const little: (bytes: number, value: bigint | number) => Uint8Array;
-/** Signs payments and calls. Implement it to keep the secret elsewhere, such as in a hardware wallet or a key service. */
+/**
+ * Signs payments and calls. Implement it to keep the secret elsewhere, such as in a hardware wallet
+ * or a key service.
+ */
 interface Signer {
     /** An ed25519 public key: 32 bytes. */
     readonly publicKey: Uint8Array;
     /**
-     * The ed25519 signature (64 bytes) of the id (32 bytes) of a payment, call or login. The library verifies it before it stores or sends
-     * anything. It also passes what the id is the hash of (`docs/reference/formats.md`), so that a signer can check what it signs.
+     * Returns the ed25519 signature (64 bytes) of the id (32 bytes) of a payment, call or login. The
+     * library verifies the signature before it stores or sends anything.
+     *
+     * The id is the hash of `signed.record` in `signed.domain` (see `docs/reference/formats.md`), so
+     * a signer can check what it signs.
      */
     sign(id: Uint8Array, signed?: {
         domain: string;
         record: Uint8Array;
     }): Uint8Array | Promise<Uint8Array>;
 }
-/** An ed25519 key in memory. Anyone who has its secret can pay and call in its name. It works on pages without TLS too, unlike `BrowserKey`. */
+/**
+ * An ed25519 key in memory. Anyone who has its secret can pay and call in its name. It works on
+ * pages without TLS too, unlike `BrowserKey`.
+ */
 declare class Key implements Signer {
     #private;
     readonly publicKey: Uint8Array;
     private constructor();
-    /** A new random key. */
+    /** Generates a random key. */
     static make(): Key;
-    /** `secret`: 64 hex digits, with or without `0x`. */
+    /** Creates a key from its secret: 64 hex digits, with or without `0x`. */
     static import(secret: string): Key;
-    /** The secret, for `Key.import`. */
+    /** Returns the secret in hex, for `Key.import`. */
     export(): string;
-    /** `prefix`: `address_prefix` of the network. */
+    /** Returns the address of this key's account. `prefix` is the network's `address_prefix`. */
     address(prefix: string): string;
     sign(id: Uint8Array): Uint8Array;
 }
-/** Reads 64 hex digits, with or without `0x`. The error does not repeat the text, which may be a secret. */
+/**
+ * Parses 64 hex digits, with or without `0x`. The error calls the value `what` and does not quote
+ * the text, which might be a secret.
+ */
 declare function hex32(text: string, what: string): Uint8Array;
-/** The public key of a signer that the user has passed. Throws `invalid_value` if it is no signer. */
+/**
+ * Returns a copy of the public key of a signer that the user has passed. Throws `invalid_value` if
+ * the argument does not implement `Signer`.
+ */
 declare function publicKeyOf(signer: Signer): Uint8Array;
-/** The record, followed by the signature of its id. Throws `bad_signature` unless a node would accept the signature. */
+/**
+ * Signs a record's id, which is its hash in the domain `context`, and returns the record followed
+ * by the signature. The signature of any signer other than our own `Key` is verified first, and
+ * causes `bad_signature` if it is invalid.
+ */
 declare function signRecord(signer: Signer, context: string, record: Uint8Array): Promise<Uint8Array>;
-/** The address of the account that belongs to a public key. */
+/** Returns the address of the account that belongs to a public key. */
 declare const addressOf: (publicKey: Uint8Array, prefix: string) => string;
-/** What addresses begin with, in each kind of network. */
+/** The address prefix of each kind of network. `value` is a network with real money. */
 declare const PREFIXES: {
     value: string;
     development: string;
     test: string;
 };
-/** The text form of an address of 32 bytes: bech32m. */
+/** Encodes the 32 bytes of an address as bech32m. */
 declare const addressText: (address: Uint8Array, prefix: string) => string;
 /**
- * The 32 bytes of an address. Throws `bad_address` if it is mistyped, `wrong_prefix` if it belongs to another network.
- * Neither error repeats the text, which may be a secret in the wrong place.
+ * Decodes an address to its 32 bytes. Throws `bad_address` if it is mistyped, and `wrong_prefix` if
+ * `prefix` is given and the address has another. Neither error quotes the text, which might be a
+ * secret that was passed by mistake.
  */
 declare function addressBytes(text: string, prefix?: string): Uint8Array;
-/** What stands before the `1` of an address. */
+/** Returns an address's prefix, which is the part before bech32m's separator `1`. */
 declare const addressPrefix: (text: string) => string;
-/** What a user interface shows of an answer. */
+/** The state of a watched answer, for rendering. */
 interface AnswerState<T> {
-    /** With optimistic updates. Undefined before the first answer, and after an error that is not retryable. */
+    /**
+     * The answer with optimistic updates applied. It is undefined before the first answer, and after
+     * an error that is not retryable.
+     */
     value: T | undefined;
-    /** It is gone with the next answer. */
+    /** The last error. The next answer clears it. */
     error: SmtError | undefined;
     isLoading: boolean;
 }
-/** An answer as the state of a user interface. It is watched while it has listeners, and all answers with the same key share one watch. */
+/**
+ * A getter's answer that stays up to date while it has listeners. All instances whose answers have
+ * the same `key` share one subscription.
+ */
 declare class LiveAnswer<T> {
     #private;
     constructor(answer: Answer<T>);
-    /** The same object until something changes. */
+    /** The current state. It keeps its object identity until something changes. */
     get state(): AnswerState<T>;
-    /** Calls `listener` after each change of `state`. Returns what ends that. */
+    /** Calls `listener` after each change of `state`. Returns a function that unsubscribes. */
     subscribe(listener: (state: AnswerState<T>) => void): () => void;
 }
-/** What a user interface shows of a list. `isLoading` is true while the first or a further page is awaited. */
+/** The state of a list, for rendering. `isLoading` is true while a new page is being loaded. */
 interface PagesState<T> extends AnswerState<T[]> {
-    /** All rows loaded so far, in the query's order and with optimistic updates. They stay after an error. */
+    /**
+     * All rows loaded so far, in the query's order and with optimistic updates. They stay after an
+     * error.
+     */
     value: T[];
     hasMore: boolean;
 }
-/** A list that is loaded page by page and stays up to date. It starts with its first listener, and forgets its rows with the last. */
+/**
+ * A list that is loaded page by page and stays up to date. It starts loading when the first
+ * listener subscribes, and drops its rows when the last listener unsubscribes.
+ */
 declare class LivePages<T> {
     #private;
     constructor(query: PagedQuery<T>, options?: PagesOptions<T>);
-    /** The same object until something changes. */
+    /** The current state. It keeps its object identity until something changes. */
     get state(): PagesState<T>;
-    /** Calls `listener` after each change of `state`. Returns what ends that. */
+    /** Calls `listener` after each change of `state`. Returns a function that unsubscribes. */
     subscribe(listener: (state: PagesState<T>) => void): () => void;
-    /** Loads one more page, and moves the focus there. Does nothing at the end of the list, or while a page is awaited. */
+    /**
+     * Loads one more page, and moves the `focus` there. Does nothing at the end of the list, or while
+     * a page is being loaded.
+     */
     more(): void;
-    /** Names the index of a row that the user sees. The pages around it are watched; distant ones keep the rows that they had. */
+    /**
+     * Sets the index of the row that the user is looking at. The pages around that row are kept up to
+     * date, while distant pages keep the rows that they last had.
+     */
     focus(row: number): void;
 }
-/** In whose name a request is made. */
+/** Says on whose behalf a request is made. */
 interface LoginOptions {
-    /** Logs in if the endpoint asks for that. */
+    /** The key that logs in if the endpoint requires a login. */
     signer?: Signer | undefined;
 }
-/** What payments and storage cost, in base units. */
+/** What payments and storage cost, in base units (the smallest unit of money). */
 interface Prices {
-    /** Of each payment, beside its amount. */
+    /** The fee for each payment, in addition to its amount. */
     fee: bigint;
     /** The deposit for a unit of storage in an empty shard. */
     unitPrice: bigint;
-    /** Units of storage in a shard. */
+    /** The maximum number of storage units in a shard. */
     unitsMax: number;
 }
 /** How to show money: one `name` is `10 ** decimals` base units. */
@@ -500,13 +672,17 @@ interface Currency {
     name: string;
     decimals: number;
 }
-/** A network whose genesis has been verified: see `Connection.network` and `verifyGenesis`. Nothing in it is an endpoint's word. */
+/**
+ * A network whose genesis has been verified, so none of its fields relies on trusting an endpoint.
+ * Get it from `Connection.network` or `verifyGenesis`.
+ */
 declare class Network {
     #private;
     /** The genesis hash, in hex. */
     readonly hash: string;
-    /** The number that signatures name. */
+    /** The network's number, which is part of every signed payment and call. */
     readonly network: number;
+    /** `value` means a network with real money. */
     readonly kind: "value" | "development" | "test";
     readonly address_prefix: string;
     /** A network has `3 ** level` shards. */
@@ -515,9 +691,12 @@ declare class Network {
     readonly prices?: Prices;
     /** Absent if the genesis gives money no name. Amounts in this library are always base units. */
     readonly currency?: Currency;
-    /** What each payment costs beside its amount. */
+    /** The fee for each payment, in addition to its amount. */
     readonly fee: bigint;
-    /** Whether nothing that is signed for it can be valid in a test network or a network of value. */
+    /**
+     * Whether this is a development network with a number reserved for development. If so, nothing
+     * that is signed for it can be valid on a test network or on a network with real money.
+     */
     readonly isDevelopment: boolean;
     /** Whether only an object's owner sees its state, log and events. */
     readonly isClosed: boolean;
@@ -525,142 +704,208 @@ declare class Network {
     readonly epochMs: number;
     /** Whether the genesis names keys for recursive proofs. */
     readonly hasProofs: boolean;
-    /** The key of the circuit Step, then that of Join if the network needs it. Development networks have built-in keys instead. */
+    /**
+     * The verifying key of the circuit `Step`, followed by that of `Join` if the network needs it.
+     * Development networks have built-in keys instead.
+     */
     readonly verifyingKey?: {
         bytes: Uint8Array;
         hash: Uint8Array;
     };
-    /** The genesis hashes of the networks that this one continues, in hexadecimal. */
+    /** The genesis hashes, in hex, of the stopped networks from whose state this one restarted. */
     readonly ancestors: string[];
     /**
-     * Verifies a receipt (bytes or hex) without any node, and returns the payment that it proves. Check its payee, amount and memo yourself.
-     * It also takes the history receipt of an object's payment, or of its reply, which has `answer` or `refusal`.
-     * Throws `bad_receipt`. Cost: some 10 ms; with hand-overs some 100 ms once, and 20 ms for each new one.
+     * Verifies a receipt (bytes or hex) offline, and returns the payment that it proves. Check the
+     * payee, amount and memo yourself. Throws `bad_receipt` if the receipt is invalid.
+     *
+     * It also accepts the history receipt of a payment or reply that an object has sent. For a reply,
+     * the result has `answer` or `refusal`.
+     *
+     * A call takes about 10 ms. Hand-overs add about 100 ms once, plus 20 ms for each new hand-over.
      */
     verifyReceipt(receipt: Uint8Array | string): FinalPayment;
 }
 /**
- * The network in a reply of `smt_getGenesis`. Its hash is computed from the file in the reply, and must be `expected` (hex) if that is
- * given. Throws `wrong_network`. Cost: some 100 ms at first, then a millisecond.
+ * Returns the network that a reply of `smt_getGenesis` describes. The genesis hash is computed from
+ * the file in the reply. Throws `wrong_network` if the file is malformed, or if `expected` (hex) is
+ * given and the hash differs.
+ *
+ * The first call takes about 100 ms, and later calls about a millisecond.
  */
 declare function verifyGenesis(reply: unknown, expected?: string): Network;
-/** The answer of a method that only reads. Each `await` reads it anew. As a stream, it gives the answer now and whenever it changes. */
+/**
+ * The answer of a getter. Each `await` reads it again. As a stream, it yields the current answer
+ * and then each change.
+ */
 interface Answer<T> extends Promise<T>, Stream<T> {
-    /** The answer after everything that was answered to anybody before. Costs as much as an operation. */
+    /**
+     * Reads the answer from a state that includes every operation whose outcome any client has
+     * received before. This costs as much as an operation.
+     */
     confirmed(options?: WaitOptions): Promise<T>;
-    /** The same for the same connection, object, signer, method and arguments. */
+    /** A cache key, equal for the same connection, object, signer, method and arguments. */
     readonly key: string;
 }
-/** The options of a payable method. With money, `timeout` is 30 seconds by default. */
+/**
+ * The options of a method that accepts money. If the call carries money, `timeout` is 30 seconds by
+ * default.
+ */
 interface PayingOptions extends WaitOptions {
     /** The money that the call carries. Without it, or with 0, the call is an ordinary one. */
     pay?: bigint | undefined;
-    /** As in `Wallet.pay`. A call without money cannot honour one, so it fails with `amount_zero`. */
+    /**
+     * As in `Wallet.pay`. Only a call with money supports an idempotency key, so a call that has a
+     * key but no money fails with `amount_zero`.
+     */
     idempotencyKey?: string | undefined;
     /** As in `Wallet.pay`. */
     idempotencyPeriod?: number | undefined;
 }
 /** The options of an object's client. */
 interface ClientOptions {
-    /** The signer's own gas pays for its calls. By default the object pays. Calls with different payers may overtake each other. */
+    /**
+     * Whether the signer's own gas pays for the calls. By default the object pays. Calls with
+     * different payers can overtake each other.
+     */
     ownGas?: boolean | undefined;
 }
 /** An event with its declared type. */
 interface ObjectEvent<T> {
     value: T;
-    /** Of the operation that has emitted it. The events of one operation share it. */
+    /** The ordinal of the operation that emitted the event. An operation can emit several events. */
     ordinal: bigint;
-    /** Of that operation. */
+    /** The caller of that operation. */
     caller: Address;
 }
-/** `Proof` of `docs/reference/rpc-types.md`. Bytes are in hex. */
+/**
+ * A proof of one value in an object's state. Bytes are in hex. See `Proof` in
+ * `docs/reference/rpc-types.md`.
+ */
 interface ObjectProof {
     epoch: string;
     header: string;
     signatures: object[];
-    /** The path from the signed header. */
+    /** The Merkle path from the signed header to the value. */
     proof: string;
-    /** The newest global proof with its path, if the node has one: a file for `smt-node light verify`. */
+    /**
+     * The newest global proof with its path, if the node has one: a file for `smt-node light verify`.
+     */
     light?: string;
 }
-/** What generated clients extend. */
+/** The client of one shared object, and the base class of generated clients. */
 declare class SharedObject {
     #private;
-    /** Without a signer it can only read. With one, it logs in when a getter or a closed network asks who is reading. */
+    /**
+     * Creates a client. Without a signer it can only read. With a signer it can also call mutators,
+     * and it logs in when a getter or the network requires the reader's identity.
+     */
     constructor(connection: Connection, address: Address, signer?: Signer, { ownGas }?: ClientOptions);
     get objectAddress(): Address;
     /**
-     * Calls a method that may change the object. It takes effect at most once, however often connections and nodes fail meanwhile.
+     * Calls a mutator. The call takes effect at most once, however often connections and nodes fail
+     * meanwhile. By default it waits 30 seconds for an endpoint, and 150 seconds for the outcome.
      *
-     * `timeout`, `unreachable`, `cancelled` and `closed` mean that nothing was sent. Once the call is signed, it fails with `outcome_unknown`
-     * instead. If it cannot run within two minutes, it fails with `operation_expired`, without effect. By default it waits 30 seconds for an
-     * endpoint, and 150 seconds for the outcome. If nobody pays for it, it fails with `no_gas`, or with `rate_used_up` unless waiting helps.
+     * Its errors include:
+     *
+     * - `timeout`, `unreachable`, `cancelled` and `closed`: nothing was sent.
+     * - `outcome_unknown`, which replaces those four errors once the call is signed.
+     * - `operation_expired`: the call could not run within two minutes, and has had no effect.
+     * - `no_gas`: nobody pays for the call.
+     * - `rate_used_up`: the sponsor's rate is exhausted, and does not recover before the timeout.
      */
     change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Promise<T>;
     /**
-     * Calls a payable method. With money the call is a payment of the signer, so it follows the rules of `Wallet.pay`, and its answer or refusal
-     * is verified. It is stored in the connection's `Journal`, or else in the default one.
+     * Calls a mutator that accepts money. Without money this is the same as `change`.
+     *
+     * With money, the call is a payment from the signer. So it follows the rules of `Wallet.pay`, and
+     * the object's answer or refusal is verified. The payment is stored in the connection's
+     * `Journal`, or else in the default journal.
      */
     changePaying<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: PayingOptions): Promise<T>;
-    /** Tries a mutator of a generated client, as in `chat.simulate("post", "hello")`. See `simulateChange`. */
+    /**
+     * Simulates a mutator of a generated client by name, as in `chat.simulate("post", "hello")`. See
+     * `simulateChange`.
+     */
     simulate<C extends Record<K, (...values: any[]) => Promise<unknown>>, K extends string>(this: C, name: K, ...values: Parameters<C[K]>): Promise<Simulation<Awaited<ReturnType<C[K]>>>>;
-    /** Tries a call of `change` as the client's signer, which logs in for it. This changes nothing and costs nothing. */
+    /**
+     * Returns what `change` would answer and cost if it ran now. The client's signer logs in to act
+     * as the caller. A simulation changes nothing and is free.
+     */
     simulateChange<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Promise<Simulation<T>>;
-    /** Calls a method that only reads. `options` apply to reading it once. */
+    /**
+     * Returns the `Answer` of a getter. Nothing is requested until you await or watch it. `options`
+     * apply to each `await`, but not to watching.
+     */
     ask<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Answer<T>;
-    /** Proves the value under a key of the object's state, or that there is none. The proof is not checked here. */
+    /**
+     * Fetches a proof of the value under a key of the object's state, or of the key's absence. The
+     * proof is not verified here.
+     */
     proofOf(key: Uint8Array | string, options?: WaitOptions): Promise<ObjectProof>;
-    /** The operations on this object in order, without omissions. `from`: the first ordinal wanted; without it, those from now on. */
+    /**
+     * Streams the operations on this object, in order and without gaps. The stream begins at the
+     * ordinal `from`, or by default with the next operation.
+     */
     operations(from?: bigint): Stream<Operation>;
     /**
-     * The events of one name that this object emits in its operations, in order, without omissions. `from`: the first ordinal wanted; without it,
-     * those from now on. An event of another type is reported as `unexpected_answer`, with `details.ordinal`.
+     * Streams this object's events with the given name, in order and without gaps. The stream begins
+     * at the ordinal `from`, or by default with the next operation. An event that `form` cannot
+     * decode is reported as `unexpected_answer`, with `details.ordinal`.
      */
     events<T>(name: string, form: Form<T>, from?: bigint): Stream<ObjectEvent<T>>;
 }
-/** An operation that has run, with its answer or error: `OperationRecord` of `docs/reference/rpc-types.md`. It is the endpoint's word. */
+/**
+ * An operation that has run, with its answer or error. The endpoint reports it without proof. See
+ * `OperationRecord` in `docs/reference/rpc-types.md`.
+ */
 interface Operation {
     id: string;
     ordinal: bigint;
     /**
-     * What has caused it. `message` is a call by an object, or a key's call with money. `reply` answers a message of this object. `call` is
-     * an operation of another object that has called this one: it has only this object's events, and neither arguments nor an answer.
+     * What caused the operation. The less obvious values are:
+     *
+     * - `message`: a message from an object, or a key's call that carries money.
+     * - `reply`: the reply to a message that this object has sent.
+     * - `call`: an operation of another object, which has called this object directly. The record has
+     *   only this object's events, and neither arguments nor an answer.
      */
     origin: "signed" | "payment" | "message" | "reply" | "call" | "schedule";
-    /** The signer, the payer or the sender of the message. For a scheduled call, the object itself. */
+    /**
+     * The signer, the payer or the sender of the message. For a scheduled call, the object itself.
+     */
     caller: Address;
-    /** Its number in its lane, or in the object's queue if nobody has signed it. */
+    /** The operation's number in its lane, or in the object's queue if it is not signed. */
     seq: bigint;
     method: number;
-    /** CBOR, as is `answer`. */
+    /** The arguments, encoded as CBOR like `answer`. */
     arguments: Uint8Array;
     /** Milliseconds since 1970. */
     time: number;
-    /** The money that came with it, or 0. */
+    /** The money that came with the operation, or 0. */
     amount: bigint;
     answer?: Uint8Array;
     error?: SmtError;
-    /** What the program has emitted, in order, declared or not. */
+    /** The emitted events in order, including events that the program's interface does not list. */
     events: Emitted[];
     /** The lines that the program has logged. */
     log: string[];
     sent: Sent[];
-    /** The gas that it has cost. Absent without prices. */
+    /** The gas that the operation has cost. Absent on a network without prices. */
     gas?: bigint;
     /** Present if the caller's own gas has paid for it. */
     payer?: "caller";
 }
-/** An event of an operation, without its type. */
+/** An event of an operation, decoded without knowledge of its type. */
 interface Emitted {
-    /** The operation's object, or one that it has called. */
+    /** The emitter: the operation's object, or an object that it has called. */
     object: Address;
     name: string;
-    /** Records are arrays of their fields here. Undefined if `bytes` are no CBOR. */
+    /** The decoded value, with structs as arrays. Undefined if `bytes` are not valid CBOR. */
     value: Plain | undefined;
     /** The value as the program has emitted it. */
     bytes: Uint8Array;
 }
-/** A payment, message or reply of an object. */
+/** A payment, message or reply that an object has sent. */
 interface Sent {
     /** Its id in account histories. */
     id: string;
@@ -670,138 +915,187 @@ interface Sent {
     amount: bigint;
     /** The method that a message calls. */
     method?: number;
-    /** It answers a payment or message that the object has received. */
+    /** Whether this is the reply to a payment or message that the object has received. */
     reply: boolean;
 }
-/** Throws `bad_reply` if the record is malformed. */
+/** Parses an operation from an endpoint's JSON. */
 declare function readOperation(record: any): Operation;
-/** The answer or the error of an operation or of a watched getter. */
+/** Parses the answer or the error of an operation, a simulation or a watched getter. */
 declare function readOutcome(record: any): {
     answer: Uint8Array;
 } | {
     error: SmtError;
 };
 /**
- * Shows the expected effect of a call at once, in all hooks and live states of an answer or a list. The effect is withdrawn if the call fails,
- * and otherwise replaced by the first answer that includes the call. Returns `call`, which you must have made just now.
+ * Shows the expected effect of a call immediately, in every hook, `LiveAnswer` or `LivePages` that
+ * watches the given answer or query. The effect is rolled back if the call fails, and is otherwise
+ * replaced by the first answer that includes the call.
  *
- * `update` runs again for each answer that lacks the call, so it must return a new value and change nothing.
+ * Returns `call`, which you must have started just now. `update` runs again for each answer that
+ * does not include the call yet, so it must return a new value and have no side effects.
  */
 declare function optimistic<R, T>(call: Promise<R>, query: PagedQuery<T>, update: (items: T[]) => NoInfer<T>[]): Promise<R>;
 declare function optimistic<R, T>(call: Promise<R>, answer: Answer<T>, update: (value: T) => NoInfer<T>): Promise<R>;
 /** A position in a query. Only the program knows what its bytes mean. */
 type Cursor = Uint8Array;
-/** Asks for up to `limit` rows behind the cursor `after`, up to and including `until`. Null stands for an end of the query. */
+/**
+ * A request for at most `limit` rows that follow the cursor `after`, up to and including `until`. A
+ * null `after` means the start of the list, and a null `until` means its end.
+ */
 interface PageRange {
     after: Cursor | null;
     until: Cursor | null;
     limit: number;
 }
-/** Rows of a query. `next` is the cursor of the last one, if more follow within the range. */
+/** Some rows of a query. `next` is the last row's cursor if the range has more rows, else null. */
 interface Page<T> {
     items: T[];
     next: Cursor | null;
 }
-/** A getter that returns a page, with all its arguments but the range. */
+/** A getter that returns a page, with all its arguments bound except the range. */
 type PagedQuery<T> = (range: PageRange) => Answer<Page<T>>;
-/** All rows of a query, read `size` at a time (default 100). Each page is read when it is needed, so together they are no snapshot. */
+/**
+ * Yields all rows of a query, reading `size` rows at a time (default 100). Each page is read when
+ * it is needed, so the pages can come from different states.
+ */
 declare function rows<T>(query: PagedQuery<T>, { size }?: {
     size?: number | undefined;
 }): AsyncGenerator<T, void, undefined>;
-/** The same for queries that differ in nothing but the range. */
+/** Returns a cache key that identifies a query, regardless of the range. */
 declare const queryKey: (query: PagedQuery<unknown>) => string;
 /** How a list is loaded. */
 interface PagesOptions<T> {
-    /** The most rows that one page asks for; 100 by default. */
+    /** The maximum number of rows that one page requests. The default is 100. */
     size?: number | undefined;
-    /** How many pages are watched: the first, the last, and those around the focus. 16 by default, and at least 3. */
+    /**
+     * How many pages are kept up to date: the first, the last, and those around the row given to
+     * `focus`. The default is 16, and the minimum is 3.
+     */
     livePages?: number | undefined;
-    /** Identifies a row. Pass it if rows can change their place in the order, so that one which moves to another page is shown once. */
+    /**
+     * Returns a row's identity. Pass it if rows can change their position in the order, so that a row
+     * that moves to another page is shown only once.
+     */
     key?: ((row: T) => string | number | bigint) | undefined;
 }
-/** `timeout` and `signal` apply to joining for the first time. */
+/** The options of `Presence.join`. `timeout` and `signal` apply only to the initial join. */
 interface JoinOptions extends WaitOptions {
-    /** Called after each update and renewal, with its error if it has failed. The session keeps trying. */
+    /**
+     * Called after each update and renewal, with its error if it has failed. The session keeps
+     * trying.
+     */
     status?: ((error: SmtError | undefined) => void) | undefined;
 }
-/** A user's presence. It lasts, across lost connections, until you leave or close the connection. */
+/**
+ * A user's presence. It lasts, across lost connections, until you leave or close the connection.
+ */
 interface PresenceSession<T> {
     /**
-     * Changes the value. Call it as often as you like: one call is under way at a time, the next takes the newest value, and an unchanged one
-     * is not sent. After a refusal, the session goes on with the value before.
+     * Changes the value. You can call this as often as you like: only one call is in flight at a
+     * time, the next call sends the newest value, and an unchanged value is not sent. If the object
+     * refuses a value, the session continues with the last accepted value.
      */
     update(value: T): Promise<void>;
-    /** Ends the session, and waits until the object knows. */
+    /** Ends the session, and waits until the object has recorded that. */
     leave(options?: WaitOptions): Promise<void>;
 }
-/** The presence field of an object. */
+/** The client for the part of an object's state that lists who is online, each with a `T`. */
 declare class Presence<T> {
     #private;
     constructor(object: SharedObject, form: Form<T>);
-    /** The same for the same connection, object and signer. */
+    /** A cache key, equal for the same connection, object and signer. */
     get key(): string;
-    /** Makes the client's key present with this value. It fails as `SharedObject.change` does. */
+    /** Joins as the client's signer with this value. Has the errors of `SharedObject.change`. */
     join(value: T, options?: JoinOptions): Promise<PresenceSession<T>>;
 }
 /** A payment that a receipt proves. Every field comes from the verified bytes. */
 interface FinalPayment {
-    /** In hex. */
+    /** The payment's id, in hex. */
     id: string;
     payer: Address;
     payee: Address;
     amount: bigint;
     memo: Uint8Array;
-    /** The memo as text. Bytes that are no UTF-8 become U+FFFD. The payer chooses it, so treat it as foreign input. */
+    /**
+     * The memo as text, with U+FFFD for invalid UTF-8. The payer chooses it, so treat it as untrusted
+     * input.
+     */
     memoText: string;
     /** The payment's number among those of its payer. */
     seq: bigint;
-    /** The payment is in this epoch's state of the signers' shard at the latest. */
+    /** The epoch by which, at the latest, the state of the signers' shard includes the payment. */
     epoch: bigint;
     /** The receipt, in hex. Two receipts of one payment can have different signers. */
     receipt: string;
-    /** Replicas that have signed that they have applied it. */
+    /** The seats of the replicas that have signed the receipt. */
     signers: number[];
-    /** The first epoch of the committee that signed, and its last one if it has closed. The keys of a closed committee may have leaked since. */
+    /**
+     * The first epoch of the committee that signed, and its last epoch if it is known to have closed.
+     * The keys of a closed committee might have leaked since.
+     */
     served: {
         since: bigint;
         until?: bigint;
     };
-    /** The answer of an object, in CBOR. `pay` sets it once the object has accepted the payment. A verified receipt has it if it is that of the reply. */
+    /**
+     * An object's answer, in CBOR. `Wallet.pay` sets it once the object has accepted the payment.
+     * `verifyReceipt` sets it only for the receipt of the object's reply.
+     */
     answer?: Uint8Array;
-    /** Only in the receipt of a reply: the object has refused a payment, and this credit returns the money. */
+    /** Set only for an object's reply that refuses a payment and returns the money. */
     refusal?: Refusal;
 }
 /** Why an object has refused a payment. */
 interface Refusal {
-    /** The program's word, or one of the network, such as `not_payable`. */
+    /** An error code from the program or from the network, such as `not_payable`. */
     kind: string;
     text: string;
 }
 interface CreateOptions extends WaitOptions {
-    /** The new object joins the family of this address, so it can `call` the objects there. The program must be published in that shard. */
+    /**
+     * Creates the object in the *family* of this address. The objects of a family share an address
+     * prefix, so they are always in one shard and can `call` each other directly. The program must be
+     * published in that shard.
+     */
     near?: Address | undefined;
 }
-/** The hash that names a program, in hex. */
+/** Returns the hash that identifies a program, in hex. */
 declare const programHash: (module: Uint8Array) => string;
-/** Values that keep coming, across lost connections. Follow them with callbacks or with `for await`. */
+/**
+ * A sequence of values that continues across lost connections. Consume it with callbacks or with
+ * `for await`.
+ */
 interface Stream<T> extends AsyncIterable<T> {
     /**
-     * Calls `show` with each value until you call the function that this returns.
+     * Calls `show` with each value. Returns a function that stops watching.
      *
-     * `failed` gets the errors; by default the console does. The stream goes on after a retryable error, after a program's refusal and after
-     * `unexpected_answer`. Other errors, such as `closed`, end it.
+     * `failed` receives the errors, which by default are logged to the console. The stream continues
+     * after a retryable error, a program's refusal or `unexpected_answer`. Other errors, such as
+     * `closed`, end it.
      */
     watch(show: (value: T) => void, failed?: (error: SmtError) => void): () => void;
-    /** The values for `for await`. `timeout` limits the wait for each one; there is none by default. Errors that are not retryable are thrown. */
+    /**
+     * Yields the values for `for await`. `timeout` limits the wait for each value, and is unlimited
+     * by default. Errors that are not retryable are thrown.
+     */
     values(options?: WaitOptions): AsyncGenerator<T, void, undefined>;
 }
-/** Starts the delivery of values, and returns what stops it. When it is called again, it continues behind the last value. */
+/**
+ * Starts delivering values, and returns a function that stops the delivery. When a source is called
+ * again, it resumes after the last value that it has delivered.
+ */
 type Source<T> = (show: (value: T) => void, failed: (error: SmtError) => void) => () => void;
-/** `open` gives each reader a source of its own. With `newestOnly`, a slow loop skips values that a newer one has replaced. */
+/**
+ * Creates a stream. `open` creates a separate source for each consumer. With `newestOnly`, a slow
+ * `for await` loop gets only the newest value, and skips older values.
+ */
 declare function streamOf<T>(open: () => Source<T>, { newestOnly }?: {
     newestOnly?: boolean | undefined;
 }): Stream<T>;
-/** The part of `AbortSignal` that this library uses. Its own type would need the types of the DOM or of Node. */
+/**
+ * The part of `AbortSignal` that this library uses. It is declared here so that users need the type
+ * definitions of neither the DOM nor Node.
+ */
 interface Signal {
     readonly aborted: boolean;
     addEventListener(type: "abort", listener: () => void): void;
@@ -809,45 +1103,76 @@ interface Signal {
 }
 /** The last parameter of every function that waits. */
 interface WaitOptions {
-    /** Milliseconds until it fails with `timeout`; 30 seconds unless the function says otherwise. May be `Infinity`. */
+    /**
+     * The milliseconds until the function fails with `timeout`. The default is 30 seconds, unless the
+     * function documents another. `Infinity` is allowed.
+     */
     timeout?: number | undefined;
-    /** Makes it fail with `cancelled`. */
+    /** Aborting this signal makes the function fail with `cancelled`. */
     signal?: Signal | undefined;
 }
+/** The default timeout. */
 declare const PATIENCE_MS = 30000;
 declare const sleep: (ms: number) => Promise<void>;
-/** One limit for several waits. Pass it on as their `WaitOptions`. */
+/**
+ * A time limit and an abort signal that several steps share. Pass it to each step as its
+ * `WaitOptions`, and the step gets the remaining time as its timeout.
+ */
 declare class Deadline implements WaitOptions {
     #private;
     readonly signal: Signal | undefined;
     constructor({ timeout, signal }?: WaitOptions, defaultMs?: number);
     get leftMs(): number;
     get timeout(): number;
-    /** Throws `cancelled` or `timeout` if the wait is over. */
+    /** Throws `cancelled` if the signal is aborted, or `timeout` if the deadline has passed. */
     check(): void;
-    /** The outcome of `work`, unless the wait is over before. The work itself goes on then. */
+    /**
+     * Waits for `work`, but fails early with `timeout` or `cancelled`. That does not stop the work
+     * itself.
+     */
     race<T>(work: T | PromiseLike<T>): Promise<T>;
+    /** Sleeps for `ms`, but fails early with `timeout` or `cancelled`. */
     sleep(ms: number): Promise<void>;
 }
-/** A timeout covers all steps. Without one, each step has its own default. */
+/**
+ * Returns the options to pass to each step of a longer task. If the user has set a timeout, all
+ * steps share it. Otherwise each step has its own default timeout.
+ */
 declare const overall: (options?: WaitOptions) => WaitOptions;
-/** Lets callers that come while `work` is under way wait for the same run. */
+/** Wraps `work` so that callers share the pending promise while a call is in progress. */
 declare function shared<T>(work: () => Promise<T>): () => Promise<T>;
-/** Stages that a payment can be awaited at. It has left the account at `final`; its payee can spend it at `credited`. */
+/**
+ * The stages of a payment that you can wait for. At `final` the money has left the account, at
+ * `snapshotted` the payment is in a snapshot of the payer's shard, and at `credited` the payee can
+ * spend the money.
+ */
 type Stage = "final" | "snapshotted" | "credited";
 interface WalletOptions {
-    /** A journal, or the path of its folder. By default `Journal.durable()`. All wallets of a key need the same one. */
+    /**
+     * A journal, or the path of its folder. The default is `Journal.durable()`. All wallets with the
+     * same signing key need the same journal.
+     */
     journal?: Journal | string;
 }
-/** `timeout` is 30 seconds by default. */
+/** The options of `Wallet.pay`. `timeout` is 30 seconds by default. */
 interface PayOptions extends WaitOptions {
     /** At most 64 bytes. Everybody can read it. */
     memo?: string | Uint8Array;
-    /** Names this purchase, in 1 to 255 bytes. Every call with it gives the same payment, also on other devices. Others can confirm a guess of it. */
+    /**
+     * Identifies this purchase, in 1 to 255 bytes. Every call with the same idempotency key returns
+     * the same payment, even on other devices. It is not secret: anyone who guesses it can check the
+     * guess against the payment.
+     */
     idempotencyKey?: string;
-    /** How far back to search for a payment that another device has made with that key, in milliseconds. By default 24 hours; 0 turns the search off. */
+    /**
+     * How far back to search for a payment that another device has made with the idempotency key, in
+     * milliseconds. The default is 24 hours, and 0 turns the search off.
+     */
     idempotencyPeriod?: number;
-    /** By default `final` if the payee is a key. A payment to an object waits for the object's outcome, unless this is `final`. */
+    /**
+     * The stage to wait for. For a payment to an ordinary account, the default is `final`. A payment
+     * to an object waits for the object's reply, unless you pass `final`.
+     */
     wait?: Stage;
 }
 /** One payment of `payMany`. The fields are those of `pay`. */
@@ -857,7 +1182,10 @@ interface Payout {
     idempotencyKey: string;
     memo?: string | Uint8Array;
 }
-/** `timeout` applies to each run of 1,000 payments, and is 30 seconds by default. */
+/**
+ * The options of `Wallet.payMany`. `timeout` applies to each group of 1,000 payments, and is 30
+ * seconds by default.
+ */
 type PayManyOptions = Pick<PayOptions, "idempotencyPeriod" | "timeout" | "signal">;
 /** What has become of a payout: either `payment`, or the `error` that `pay` would have thrown. */
 type PayoutResult = {
@@ -869,99 +1197,139 @@ type PayoutResult = {
 };
 /** The options of buying gas or storage. */
 interface BuyOptions extends WaitOptions {
-    /** A key gets it in the shard of this address. By default that is the endpoint's shard. */
+    /**
+     * If the holder is not an object, it gets the gas or storage in the shard of this address. The
+     * default is the endpoint's shard.
+     */
     near?: Address | undefined;
 }
 /** A payment of this wallet whose receipt has been verified. */
 interface Payment extends FinalPayment {
-    /** The stage that was awaited. `final` is proven, and so is `credited` for an object; otherwise it is the endpoint's word. */
+    /**
+     * The stage that was awaited. `final` is proven, and so is `credited` if the payee is an object.
+     * Any other stage is reported by the endpoint without proof.
+     */
     stage: Stage;
     /** The history receipt of the object's reply in hex, which proves `answer`. */
     replyReceipt?: string;
     /** The signed payment, in hex. */
     bytes: string;
     idempotencyKey?: string;
-    /** An earlier call has signed it, perhaps on another device. */
+    /** Whether an earlier call has signed this payment, perhaps on another device. */
     replayed: boolean;
 }
-/** A signed payment whose outcome no caller has received. It may be paid already. */
+/** A signed payment whose outcome no caller has received. It might already be final. */
 interface OpenPayment extends Pick<FinalPayment, "id" | "seq" | "payee" | "amount" | "memo" | "memoText"> {
     idempotencyKey?: string;
 }
-/** What `finishPayments` has found: either `payment` or `error`. After `outcome_unknown` the payment is still open. */
+/**
+ * What `finishPayments` has found: either `payment` or `error`. After `outcome_unknown` the payment
+ * is still open.
+ */
 interface FinishedPayment {
     open: OpenPayment;
     payment?: Payment;
     error?: SmtError;
 }
 /**
- * Payments of one key.
+ * Makes payments from the account of one signing key.
  *
- * A payment is in the journal before it leaves the process, and is only ever resent as the same bytes. It is paid once its receipt is
- * verified against the genesis, and void once a proof shows that something else has taken its seq. Nothing else that an endpoint says
- * ends it. Payments go in runs, which are signed, stored and submitted together, and an open run is finished before the next is signed.
- * A single payment is a run of one.
+ * A payment is stored in the journal before it is sent, and is only ever resent as the same bytes.
+ * It counts as paid once its receipt is verified against the genesis, and as void once a proof
+ * shows that something else has consumed its seq. No other answer of an endpoint is final.
  *
- * A wallet needs the verified network: without the connection's option `genesis` it works only on development networks (`no_genesis`).
+ * Payments are signed, stored and submitted in groups of one or more. The wallet finishes a pending
+ * group before it signs the next.
+ *
+ * A wallet needs the verified genesis. Without the connection's option `genesis` it works only on
+ * development networks, and otherwise fails with `no_genesis`.
  */
 declare class Wallet {
     #private;
-    /** `options` can also be just the journal, or the path of its folder. */
+    /** Creates a wallet. `options` can also be just the journal, or the path of its folder. */
     constructor(connection: Connection, signer: Signer, options?: WalletOptions | Journal | string);
     address(options?: WaitOptions): Promise<Address>;
-    /** What can be spent now, according to the endpoint. It reflects this wallet's finished payments. */
+    /**
+     * Returns the balance, as reported by the endpoint without proof. It reflects this wallet's
+     * finished payments.
+     */
     balance(options?: WaitOptions): Promise<bigint>;
-    /** What each payment costs beside its amount, according to the genesis. */
+    /** Returns the fee that each payment costs in addition to its amount, from the genesis. */
     fee(options?: WaitOptions): Promise<bigint>;
-    /** The most that one payment can carry now: the balance less the fee. */
+    /** Returns the largest amount that one payment can transfer now: the balance minus the fee. */
     payable(options?: WaitOptions): Promise<bigint>;
     /**
-     * Pays the amount and the fee, and returns when the receipt is verified and the payment has reached `wait`.
+     * Pays the amount and the fee. Returns when the receipt is verified and the payment has reached
+     * the stage `wait`.
      *
-     * Without an idempotency key each call is a new payment, unless an open one without a key has equal terms and nobody is sending it:
-     * that one is continued, with `replayed`.
+     * Without an idempotency key, each call makes a new payment, with one exception. If
+     * `openPayments` has a payment without a key and with the same payee, amount and memo, and no
+     * other call is sending it, this call resumes that payment and sets `replayed`.
      *
-     * After the error `outcome_unknown` the payment may still happen: call again with the same values. After `paid` it is final, but has
-     * not reached `wait`. After `void` nothing was paid. After any other error this call has signed nothing that can be paid.
+     * An error's kind tells you what has happened to the money:
      *
-     * With an idempotency key there is no `void`: the call searches for the key again, and signs at the next seq. If that search is
-     * incomplete, it signs nothing and fails with `outcome_unknown`.
+     * - `outcome_unknown`: the payment can still happen. Call again with the same values.
+     * - `paid`: the payment is final, but has not reached `wait`.
+     * - `void`: nothing was paid.
+     * - Any other kind: this call has signed nothing that can be paid.
      *
-     * A payment to an object returns with the object's verified `answer`. If the object refuses it, the error has `refused` set, and the money
-     * is on its way back.
+     * With an idempotency key, the call never fails with `void`. It checks again whether another
+     * device has paid with the key, and otherwise signs at the next seq. If it cannot complete that
+     * search, it signs nothing and fails with `outcome_unknown`.
+     *
+     * A payment to an object returns with the object's verified `answer`. If the object refuses the
+     * payment, the error has `refused` set, and the money is on its way back.
      */
     pay(payee: Address, amount: bigint, options?: PayOptions): Promise<Payment>;
     /**
-     * Makes many payments, much faster than `pay` would, and returns the payment or the error of each, in the order of the list. Repeat the
-     * call until no error is retryable: with one journal, no idempotency key is paid twice.
+     * Makes many payments, much faster than `pay` would. Returns the payment or the error of each
+     * payout, in the order of the list. Repeat the call until no error is retryable. As long as you
+     * use the same journal, no idempotency key is paid twice.
      *
-     * It signs, stores and submits up to 1,000 payments at once. A signed payment cannot be withdrawn, so finish a list with the journal
-     * that began it. Use its keys with another journal only two minutes after that.
+     * Up to 1,000 payments are signed, stored and submitted at once. A signed payment cannot be
+     * withdrawn, so finish a list with the journal that began it. After that, wait two minutes before
+     * you use the list's idempotency keys with another journal.
      *
-     * It throws only if it has signed nothing. It first checks each payout, and that the account can afford all that are unpaid. For an
-     * invalid one, the details have its `index`.
+     * The call throws only if it has signed nothing. It first checks that each payout is valid, and
+     * that the account can afford all unpaid payouts. The error for an invalid payout has
+     * `details.index`.
      */
     payMany(payouts: readonly Payout[], options?: PayManyOptions): Promise<PayoutResult[]>;
-    /** The payments whose outcome no caller has received, by seq. Those that a call is sending now are among them. */
+    /**
+     * Returns the payments whose outcome no caller has received, ordered by seq. They include
+     * payments that are currently being sent.
+     */
     openPayments(options?: WaitOptions): Promise<OpenPayment[]>;
     /**
-     * Drives the open payments to their end, and returns them by seq. Call it when your application starts. A payment without a key is left
-     * out if a living call of `pay` is sending it, because exactly one caller gets it as its success.
+     * Resends the open payments until their outcomes are known, and returns them ordered by seq. Call
+     * it when your application starts.
+     *
+     * A payment without an idempotency key is left out if a running call of `pay` is sending it,
+     * because exactly one caller must receive it as a success.
      */
     finishPayments(options?: WaitOptions): Promise<FinishedPayment[]>;
-    /** Waits until the endpoint says that a payment has reached a stage. For a payment to an object, it waits for the outcome as `pay` does. */
+    /**
+     * Waits until the endpoint reports that a payment has reached a stage. For a payment to an
+     * object, it waits for the object's verified reply, as `pay` does.
+     */
     reach(payment: Payment, wait: Stage, options?: WaitOptions): Promise<Payment>;
-    /** Fetches and verifies the receipt of any final payment. Returns it in hex, for `verifyReceipt` or `smt-node receipt verify`. */
+    /**
+     * Fetches and verifies the receipt of any final payment. Returns it in hex, for `verifyReceipt`
+     * or `smt-node receipt verify`.
+     */
     receipt(id: string, options?: WaitOptions): Promise<string>;
-    /** `Connection.history` of this wallet's address. */
+    /** Yields this account's payments, newest first and unverified. See `Connection.history`. */
     history(options?: WaitOptions): AsyncGenerator<HistoryEntry, void>;
-    /** `Connection.incoming` of this wallet's address. */
+    /** Yields the verified payments to this account, oldest first. See `Connection.incoming`. */
     incoming(options?: IncomingOptions): AsyncGenerator<IncomingPayment, void>;
-    /** Takes money from the faucet of a development or test network. It is tried once. */
+    /** Requests money from the faucet of a development or test network. Does not retry. */
     faucet(amount?: bigint, options?: WaitOptions): Promise<void>;
-    /** Buys gas for `amount`, for an object or a key. It is a payment to a registry, and fails as `pay` does. */
+    /**
+     * Spends `amount` on gas for `holder`, which is an object or an ordinary account. This is a
+     * payment to a registry, so it has the same errors as `pay`.
+     */
     buyGas(holder: Address, amount: bigint, options?: BuyOptions): Promise<Payment>;
-    /** Like `buyGas`, but buys as many units of storage as the amount pays for. The rest comes back. */
+    /** Buys as many units of storage as `amount` pays for, like `buyGas`. The rest is refunded. */
     buyStorage(holder: Address, amount: bigint, options?: BuyOptions): Promise<Payment>;
 }
 export { BrowserKey };

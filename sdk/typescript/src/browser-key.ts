@@ -1,3 +1,5 @@
+// A signing key that stays inside the browser. Web applications pass it as the `Signer` of a wallet
+// or of an object's client.
 import { SmtError } from "./error.js";
 import { addressOf, type Signer } from "./key.js";
 import { bindMethods } from "./reactive.js";
@@ -6,9 +8,11 @@ const DATABASE = "smt keys";
 const STORE = "keys";
 
 /**
- * A key whose secret no script can read: a non-extractable WebCrypto key, kept in this origin's IndexedDB.
+ * A key whose secret no script can read: a non-extractable WebCrypto key, kept in this origin's
+ * IndexedDB.
  *
- * Scripts of the origin can still sign with it. It has no backup, so it is lost when the browser's data for the site is cleared.
+ * Scripts of the origin can still sign with it. It has no backup, so it is lost when the browser's
+ * data for the site is cleared.
  */
 export class BrowserKey implements Signer {
   readonly #secret: CryptoKey;
@@ -22,8 +26,11 @@ export class BrowserKey implements Signer {
   }
 
   /**
-   * The key that is stored under this name. It is made if there is none, and never overwritten: tabs that open it at once get the same key.
-   * Throws `not_available` outside browsers, and on pages that come neither with TLS nor from localhost.
+   * Returns the key that is stored under this name, and creates it if there is none. A key is never
+   * overwritten, so tabs that call this concurrently get the same key.
+   *
+   * Throws `not_available` outside browsers, and on pages that are served neither with TLS nor from
+   * localhost.
    */
   static async open(name = "default"): Promise<BrowserKey> {
     if (!globalThis.indexedDB || !globalThis.crypto?.subtle) {
@@ -37,7 +44,7 @@ export class BrowserKey implements Signer {
         "sign",
         "verify",
       ])) as CryptoKeyPair;
-      const { publicKey, privateKey } = await keepFirst(name, fresh);
+      const { publicKey, privateKey } = await storeIfAbsent(name, fresh);
       return new BrowserKey(
         new Uint8Array(await crypto.subtle.exportKey("raw", publicKey)),
         privateKey,
@@ -50,32 +57,36 @@ export class BrowserKey implements Signer {
     }
   }
 
-  /** `prefix`: `address_prefix` of the network. */
+  /** Returns the address of this key's account. `prefix` is the network's `address_prefix`. */
   address(prefix: string): string {
     return addressOf(this.publicKey, prefix);
   }
 
+  /** Signs the id of a payment, call or login. */
   async sign(id: Uint8Array): Promise<Uint8Array> {
     return new Uint8Array(await crypto.subtle.sign("Ed25519", this.#secret, Uint8Array.from(id)));
   }
 }
 
-/** Stores a key unless the name is taken. Returns the key that has the name, once that is durable. */
-async function keepFirst(name: string, fresh: CryptoKeyPair): Promise<CryptoKeyPair> {
-  const database = await new Promise<IDBDatabase>((done, failed) => {
+/**
+ * Stores `fresh` under `name`, unless a key with that name exists. Returns the key that has the
+ * name afterwards, once the transaction is durable.
+ */
+async function storeIfAbsent(name: string, fresh: CryptoKeyPair): Promise<CryptoKeyPair> {
+  const database = await new Promise<IDBDatabase>((resolve, reject) => {
     const opening = indexedDB.open(DATABASE, 1);
     opening.onupgradeneeded = () => opening.result.createObjectStore(STORE);
-    opening.onsuccess = () => done(opening.result);
-    opening.onerror = () => failed(opening.error);
+    opening.onsuccess = () => resolve(opening.result);
+    opening.onerror = () => reject(opening.error);
   });
-  return new Promise<CryptoKeyPair>((done, failed) => {
+  return new Promise<CryptoKeyPair>((resolve, reject) => {
     const transaction = database.transaction(STORE, "readwrite", { durability: "strict" });
     const store = transaction.objectStore(STORE);
     const stored = store.get(name);
     stored.onsuccess = () => {
       if (stored.result === undefined) store.add(fresh, name);
     };
-    transaction.oncomplete = () => done(stored.result ?? fresh);
-    transaction.onabort = () => failed(transaction.error);
+    transaction.oncomplete = () => resolve(stored.result ?? fresh);
+    transaction.onabort = () => reject(transaction.error);
   }).finally(() => database.close());
 }

@@ -1,11 +1,23 @@
-// Signs the calls of a connection and sends them. A call is signed once, whatever an endpoint answers, so it takes effect at most once.
+// Signs calls of shared objects (operations), and submits them until their outcome is known. Each
+// `Connection` has one `Calls`, which all clients of objects on that connection share.
 //
-// The calls of one key to one object run in the order in which they were made, because they share a lane. A new lane begins after a call that
-// is not known to have run, because those behind it may wait in vain, and after an idle minute, because the shard forgets a lane whose calls
-// have all expired.
+// A call is signed only once, and every retry sends the same bytes. So the call takes effect at
+// most once, no matter what an endpoint answers.
 //
-// An endpoint can turn a call away, because nobody pays for it or because it has failed a guest's trial. That ends the call only if no other
-// attempt may have been accepted, or once the call has expired. It would also strand the calls behind it, so a guest signs one at a time.
+// The calls of one key to one object share a lane, so they run in the order in which they were
+// made. A new lane begins in two cases:
+//
+// - A call has failed and is not known to have run. Later calls in its lane might wait forever for
+//   its seq.
+// - The lane has been idle for a minute. The shard forgets a lane whose calls have all expired.
+//
+// An endpoint can *reject* a call instead of passing it to the log. It does so if nobody pays for
+// the call, or if the caller is a guest and the call fails in a trial run. A rejection is final
+// only if no earlier attempt can have been accepted, or once the call has expired. A rejected call
+// would also block the later calls in its lane, so a guest signs one call at a time.
+//
+// This file also tracks the highest ordinal seen for each object, so that reads never go back in
+// time.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 import { shardOf } from "./committee.js";
@@ -29,12 +41,15 @@ import { bytesField, u64Field } from "./reply.js";
 import { FORGOTTEN } from "./retry.js";
 import { Deadline, PATIENCE_MS, shared, type WaitOptions } from "./wait.js";
 
-/** Keeps signed calls until their callers have the outcome. `genesis`, `id` and `operation` (the signed bytes) are in hex. */
+/**
+ * Stores signed calls until their callers have received the outcome. `genesis` (the network's
+ * genesis hash), `id` and `operation` (the signed bytes) are in hex.
+ */
 export interface CallJournal {
-  /** The call is durable when this resolves. */
+  /** Stores a call. The call must be durable when the promise resolves. */
   putCall(genesis: string, id: string, operation: string): Promise<void>;
   removeCall(genesis: string, id: string): Promise<void>;
-  /** The `operation` of each stored call. */
+  /** Returns the `operation` of each stored call. */
   listCalls(genesis: string): Promise<string[]>;
 }
 
@@ -44,13 +59,13 @@ export interface OpenCall {
   object: Address;
   caller: Address;
   method: number;
-  /** CBOR. */
+  /** The arguments, encoded as CBOR. */
   arguments: Uint8Array;
   /** The signed bytes in hex, for `smt_submitOperation`. */
   operation: string;
 }
 
-/** The end of an open call: its answer in CBOR, or its error. */
+/** The outcome of an `OpenCall`: its answer in CBOR, or its error. */
 export type FinishedCall =
   | { call: OpenCall; answer: Uint8Array; error?: undefined }
   | { call: OpenCall; answer?: undefined; error: SmtError };
@@ -61,9 +76,12 @@ export interface Unsigned {
   method: number;
   arguments: Uint8Array;
   fuel: number;
-  /** The signer's gas pays for it, as for every call of the registry. Otherwise the object pays. */
+  /**
+   * If set, the signer's gas pays for the call. Otherwise the object pays, except for calls of the
+   * registry, which the signer always pays for.
+   */
   payer?: "caller" | undefined;
-  /** It must not be finished after a restart. */
+  /** Keeps the call out of the journal, so that it is not resent after a restart. */
   skipsJournal?: boolean;
 }
 
@@ -71,33 +89,39 @@ export interface Unsigned {
 interface Outcome {
   answer: Uint8Array;
   ordinal: bigint;
-  /** The object has paid for the caller as a guest. */
+  /** Whether the object has sponsored the call at its rate for guests. */
   isGuest: boolean;
 }
 
 /** What the attempts to submit a call have shown so far. */
 interface Attempts {
-  /** An endpoint may have accepted the call. */
+  /** Whether some endpoint might have accepted the call. */
   isInDoubt: boolean;
-  /** Why an endpoint has last turned it away. */
-  turnedAway?: SmtError;
+  /** The error with which an endpoint last rejected the call. */
+  rejection?: SmtError;
 }
 
-/** Calls that run in the order of their seqs. Its number is random, so no other client with the same key uses it. */
+/** The client's state of a lane, whose calls run in the order of their seqs. */
 interface Lane {
+  /** Chosen at random, so that no other client with the same key uses this lane. */
   number: Uint8Array;
+  /** The seq of the next call. */
   next: number;
-  underWay: number;
-  /** The object pays for it on a network with prices, and no result has shown that the caller is a member or the owner. */
+  /** The number of calls that are signed and still being submitted. */
+  inFlight: number;
+  /**
+   * Whether the caller might be a guest. That is so if the network has prices, the object pays, and
+   * the last result has not shown the caller to be a member or the owner.
+   */
   mayBeGuest: boolean;
-  /** When its last call was signed, by the shard's time. */
+  /** When the lane's last call was signed, in milliseconds of the shard's time. */
   signedAt: number;
-  /** Wakes the call that waits for room. */
+  /** Wakes the call that is waiting for `inFlight` to drop. */
   freed?: () => void;
 }
 
-/** The calls of one key to one object, with one payer. */
-interface Line {
+/** The calls of one key to one object with one payer of gas. They are signed one by one. */
+interface CallQueue {
   /** Resolves when all calls so far are signed or have failed. */
   signed: Promise<void>;
   lane?: Lane | undefined;
@@ -105,37 +129,46 @@ interface Line {
 
 /** What is known of a shard's time. */
 interface Clock {
-  /** Requests how far it is ahead of `Date.now()`. */
+  /** Asks the endpoint how many milliseconds the shard's time is ahead of `Date.now()`. */
   measure: () => Promise<number>;
-  /** The last result, and when it came. */
+  /** The last result of `measure`, and the local time at which it arrived. */
   last?: { aheadMs: number; at: number } | undefined;
 }
 
 const DOMAIN = "smt 2026-12-22 operation";
-const UNDER_WAY_MAX = 64;
-/** A call expires so long after it is signed. */
-const CALL_MS = 120_000;
+/** The maximum number of calls in flight in one lane. */
+const IN_FLIGHT_MAX = 64;
+/** The time from signing a call until it expires. */
+const CALL_LIFETIME_MS = 120_000;
 /**
- * How far a shard's time may be ahead of this device's: a day, which covers a clock that was set to the wrong time zone. A node that lies about
- * it could hold a call back for so long.
+ * The limit on how far a shard's time is ahead of this device's clock. A day covers a clock that is
+ * set to the wrong time zone. There must be a limit because a call's expiry is computed from the
+ * time that the endpoint reports. By reporting a later time, a lying endpoint can withhold a call
+ * and submit it that much later.
  */
 const AHEAD_MS_MAX = 86_400_000;
-/** How often a call is sent again to find an endpoint with a longer history. Enough for a few endpoints. */
-const FORGOTTEN_MAX = 8;
+/**
+ * How often a call is resent when an endpoint no longer has its outcome, in order to find an
+ * endpoint with a longer history. This is enough to try a few endpoints.
+ */
+const HISTORY_RETRIES_MAX = 8;
 
-/** @internal */
+/** Signs and submits the calls of one connection. @internal */
 export class Calls {
   readonly #connection: Connection;
   readonly #link: Link;
   readonly #journal: CallJournal | undefined;
-  readonly #lines = new Map<string, Line>();
+  readonly #queues = new Map<string, CallQueue>();
   /** Ids of the calls that this connection is sending. */
   readonly #sending = new Set<string>();
-  /** By object, the highest ordinal that an endpoint has reported, apart from `#doubted`. */
+  /** For each object, the highest ordinal reported since the last move to `#unconfirmed`. */
   readonly #newest = new Map<Address, bigint>();
-  /** By object, the highest one from before a confirmed read, which replaces it. */
-  readonly #doubted = new Map<Address, bigint>();
-  /** By the index of the shard. */
+  /**
+   * For each object, the highest ordinal that was reported before a confirmed read began. It is
+   * dropped when that read returns. See `beginConfirmedRead`.
+   */
+  readonly #unconfirmed = new Map<Address, bigint>();
+  /** The shards' clocks, by shard index. */
   readonly #clocks = new Map<number, Clock>();
 
   constructor(connection: Connection, link: Link, journal: CallJournal | undefined) {
@@ -144,54 +177,80 @@ export class Calls {
     this.#journal = journal;
   }
 
-  /** Later reads of an object must not be older than this ordinal: another replica may be behind. */
+  /**
+   * Returns the highest ordinal seen for an object. Reads require a state that is at least this
+   * new, because the replica that serves them might be behind.
+   */
   newest(object: Address): bigint {
-    const [newest, doubted] = [this.#newest.get(object) ?? 0n, this.#doubted.get(object) ?? 0n];
-    return newest > doubted ? newest : doubted;
+    const [newest, unconfirmed] = [
+      this.#newest.get(object) ?? 0n,
+      this.#unconfirmed.get(object) ?? 0n,
+    ];
+    return newest > unconfirmed ? newest : unconfirmed;
   }
 
-  /** Notes the ordinal of an answer, or of an error that has one. Returns whether there was an ordinal. */
-  saw(object: Address, seen: bigint | SmtError): boolean {
+  /**
+   * Records the ordinal of an answer, or the ordinal in an error's details. Returns false if `seen`
+   * is an error without an ordinal.
+   */
+  recordOrdinal(object: Address, seen: bigint | SmtError): boolean {
     if (seen instanceof SmtError)
       return (
         /^\d{1,19}$/.test(seen.details.ordinal ?? "") &&
-        this.saw(object, BigInt(seen.details.ordinal!))
+        this.recordOrdinal(object, BigInt(seen.details.ordinal!))
       );
     if (seen > (this.#newest.get(object) ?? 0n)) this.#newest.set(object, seen);
     return true;
   }
 
   /**
-   * Call this before a confirmed read. Returns what notes its ordinal. Such a read includes every true ordinal that was seen before it, so
-   * its own replaces them, and a false one is gone.
+   * Prepares for a confirmed read, which is a read that includes every operation completed before
+   * it. Returns a function to call with the read's ordinal or error.
+   *
+   * An endpoint can report an ordinal that is too high, after which every honest replica would seem
+   * to be behind. A confirmed read includes all genuine ordinals seen before it began. So the
+   * returned function replaces those ordinals with that of the read, which discards a false
+   * ordinal.
    */
-  doubt(object: Address): (seen: bigint | SmtError) => void {
-    if (!this.#doubted.get(object)) {
-      this.#doubted.set(object, this.newest(object));
+  beginConfirmedRead(object: Address): (seen: bigint | SmtError) => void {
+    if (!this.#unconfirmed.get(object)) {
+      this.#unconfirmed.set(object, this.newest(object));
       this.#newest.delete(object);
     }
-    const doubted = this.#doubted.get(object);
+    const unconfirmed = this.#unconfirmed.get(object);
     return (seen) => {
-      if (this.saw(object, seen) && this.#doubted.get(object) === doubted)
-        this.#doubted.delete(object);
+      if (this.recordOrdinal(object, seen) && this.#unconfirmed.get(object) === unconfirmed)
+        this.#unconfirmed.delete(object);
     };
   }
 
-  /** Signs a call and sends it until it has an outcome. See `SharedObject.change` for the errors. */
+  /**
+   * Signs a call and sends it until it has an outcome. See `SharedObject.change` for the errors.
+   */
   async make(signer: Signer, unsigned: Unsigned, options: WaitOptions = {}): Promise<Outcome> {
-    const whole = new Deadline(options, Infinity);
+    const overallDeadline = new Deadline(options, Infinity);
     const name = `${unsigned.object} ${bytesToHex(publicKeyOf(signer))} ${unsigned.payer}`;
-    const line = this.#lines.get(name) ?? { signed: Promise.resolve() };
-    this.#lines.set(name, line);
+    const queue = this.#queues.get(name) ?? { signed: Promise.resolve() };
+    this.#queues.set(name, queue);
 
-    const turn = line.signed;
-    const signing = this.#sign(signer, unsigned, line, turn, new Deadline(options), whole);
-    line.signed = Promise.allSettled([turn, signing]).then(() => {});
+    const turn = queue.signed;
+    const signing = this.#sign(
+      signer,
+      unsigned,
+      queue,
+      turn,
+      new Deadline(options),
+      overallDeadline,
+    );
+    queue.signed = Promise.allSettled([turn, signing]).then(() => {});
     const { network, call, lane, clock } = await signing;
     try {
-      // An expired call is answered with its outcome, so it is worth sending for a little longer.
+      // An endpoint still reports the outcome of an expired call, so keep submitting the call for a
+      // while after its expiry.
       const deadline =
-        options.timeout === undefined ? new Deadline(options, CALL_MS + PATIENCE_MS) : whole;
+        options.timeout === undefined
+          ? new Deadline(options, CALL_LIFETIME_MS + PATIENCE_MS)
+          : overallDeadline;
       const outcome = await this.#deliver(
         network,
         call,
@@ -202,23 +261,28 @@ export class Calls {
       lane.mayBeGuest = outcome.isGuest && network.prices !== undefined;
       return outcome;
     } catch (error) {
-      const hasRun = this.saw(call.object, error as SmtError);
-      if (!hasRun && line.lane === lane) line.lane = clock.last = undefined;
+      // An error has an ordinal only if the call has run. Otherwise its seq might stay unused, so
+      // the next call begins a new lane, and measures the shard's time again.
+      const hasRun = this.recordOrdinal(call.object, error as SmtError);
+      if (!hasRun && queue.lane === lane) queue.lane = clock.last = undefined;
       throw error;
     } finally {
-      lane.underWay--;
+      lane.inFlight--;
       lane.freed?.();
     }
   }
 
-  /** Signs a call in a lane of its own, for somebody else to submit. Returns it in hex. */
+  /**
+   * Signs a call in a lane of its own without sending it, so that a node can submit it later.
+   * Returns the signed bytes in hex.
+   */
   async signAlone(signer: Signer, unsigned: Unsigned, options: WaitOptions): Promise<string> {
-    const [line, deadline] = [{ signed: Promise.resolve() }, new Deadline(options)];
+    const [queue, deadline] = [{ signed: Promise.resolve() }, new Deadline(options)];
     const { call } = await this.#sign(
       signer,
       { ...unsigned, skipsJournal: true },
-      line,
-      line.signed,
+      queue,
+      queue.signed,
       deadline,
       deadline,
     );
@@ -226,11 +290,11 @@ export class Calls {
     return call.operation;
   }
 
-  /** See `Connection.openCalls`. */
+  /** Returns the journal's calls that this connection is not sending, oldest first. */
   async open(options?: WaitOptions): Promise<OpenCall[]> {
     if (!this.#journal) return [];
     const network = await this.#connection.network(options);
-    // A call that ends while the journal is read is not open either.
+    // Copy the set first, to also exclude calls that finish while the journal is being read.
     const sending = new Set(this.#sending);
     const stored = (await this.#journal.listCalls(network.hash)).map((operation) =>
       hexToBytes(operation),
@@ -243,9 +307,9 @@ export class Calls {
       .filter(({ id }) => !sending.has(id) && !this.#sending.has(id));
   }
 
-  /** See `Connection.finishCalls`. */
+  /** Resends all calls that `open` returns, and returns the outcome of each. */
   async finish(options?: WaitOptions): Promise<FinishedCall[]> {
-    const deadline = new Deadline(options, CALL_MS + PATIENCE_MS);
+    const deadline = new Deadline(options, CALL_LIFETIME_MS + PATIENCE_MS);
     const calls = await this.open(options);
     const finish = async (call: OpenCall): Promise<FinishedCall> => {
       const network = await this.#connection.network();
@@ -256,39 +320,46 @@ export class Calls {
         };
       } catch (thrown) {
         const error = thrown as SmtError;
-        this.saw(call.object, error);
-        // No endpoint has the history to tell, so the call would stay open for ever.
+        this.recordOrdinal(call.object, error);
+        // No endpoint has enough history to know the outcome. Remove the call, or it would stay in
+        // the journal forever.
         if (error.is("outcome_unknown") && FORGOTTEN.includes(error.details.cause ?? ""))
-          await this.#forget(network, call);
+          await this.#removeFromJournal(network, call);
         return { call, error };
       }
     };
     return Promise.all(calls.map(finish));
   }
 
-  /** Waits for the call's turn, signs it and stores it. `reach` limits the wait for an endpoint, `whole` all waits. */
+  /**
+   * Signs a call at the next seq of the queue's lane, and stores it in the journal.
+   *
+   * `turn` resolves when the earlier calls in the queue are signed. `endpointDeadline` limits
+   * fetching the genesis and the shard's time. `overallDeadline` limits the waits for the turn, for
+   * room in the lane and for the signer.
+   */
   async #sign(
     signer: Signer,
     unsigned: Unsigned,
-    line: Line,
+    queue: CallQueue,
     turn: Promise<void>,
-    reach: Deadline,
-    whole: Deadline,
+    endpointDeadline: Deadline,
+    overallDeadline: Deadline,
   ) {
-    const network = await this.#connection.network(reach);
+    const network = await this.#connection.network(endpointDeadline);
     const object = addressBytes(unsigned.object, network.address_prefix);
     const shard = shardOf(object, network.level);
     const callerPays = unsigned.payer === "caller" || equalBytes(object, network.registry(shard));
     const clock = this.#clockOf(shard, unsigned.object);
-    const aheadMs = await this.#aheadMs(clock, reach);
-    await this.#link.until(turn, whole);
+    const aheadMs = await this.#aheadMs(clock, endpointDeadline);
+    await this.#link.until(turn, overallDeadline);
     const lane = await this.#laneWithRoom(
-      line,
+      queue,
       aheadMs,
       network.prices !== undefined && !callerPays,
-      whole,
+      overallDeadline,
     );
-    whole.check();
+    overallDeadline.check();
     const signedAt = Date.now() + aheadMs;
     const record = concatBytes(
       little(4, network.network),
@@ -296,7 +367,7 @@ export class Calls {
       publicKeyOf(signer),
       lane.number,
       little(8, lane.next),
-      little(8, BigInt(signedAt + CALL_MS) * 1000n),
+      little(8, BigInt(signedAt + CALL_LIFETIME_MS) * 1000n),
       little(8, unsigned.fuel),
       little(1, callerPays ? 1 : 0),
       little(4, unsigned.method),
@@ -304,7 +375,7 @@ export class Calls {
       unsigned.arguments,
     );
     const call = openCall(
-      await this.#link.until(signRecord(signer, DOMAIN, record), whole),
+      await this.#link.until(signRecord(signer, DOMAIN, record), overallDeadline),
       network,
     );
     this.#sending.add(call.id);
@@ -316,50 +387,64 @@ export class Calls {
       throw error;
     }
     lane.next++;
-    lane.underWay++;
+    lane.inFlight++;
     lane.signedAt = signedAt;
     return { network, call, lane, clock };
   }
 
+  /**
+   * Returns the queue's lane once it allows another call in flight. Begins a new lane if there is
+   * none, or if the current lane has been idle for half of a call's lifetime.
+   */
   async #laneWithRoom(
-    line: Line,
+    queue: CallQueue,
     aheadMs: number,
     mayBeGuest: boolean,
     deadline: Deadline,
   ): Promise<Lane> {
     for (;;) {
       const now = Date.now() + aheadMs;
-      if (line.lane?.underWay === 0 && now > line.lane.signedAt + CALL_MS / 2)
-        line.lane = undefined;
-      const lane = (line.lane ??= {
+      if (queue.lane?.inFlight === 0 && now > queue.lane.signedAt + CALL_LIFETIME_MS / 2)
+        queue.lane = undefined;
+      const lane = (queue.lane ??= {
         number: crypto.getRandomValues(new Uint8Array(8)),
         next: 0,
-        underWay: 0,
+        inFlight: 0,
         mayBeGuest,
         signedAt: now,
       });
-      if (lane.underWay < (lane.mayBeGuest ? 1 : UNDER_WAY_MAX)) return lane;
+      if (lane.inFlight < (lane.mayBeGuest ? 1 : IN_FLIGHT_MAX)) return lane;
       await this.#link.until(new Promise<void>((wake) => (lane.freed = wake)), deadline);
     }
   }
 
-  /** Calls expire by the shard's time, so this device's clock may be wrong. The difference changes, because a shard that is ahead runs at half speed. */
+  /**
+   * Returns how far the shard's time is ahead of this device's clock. Calls expire by the shard's
+   * time, so this corrects for a wrong local clock.
+   *
+   * A measurement is reused only for a minute, because the difference changes: a shard whose time
+   * is ahead of the real time advances it at half speed.
+   */
   async #aheadMs(clock: Clock, deadline: Deadline): Promise<number> {
-    if (clock.last && Math.abs(Date.now() - clock.last.at) <= CALL_MS / 2)
+    if (clock.last && Math.abs(Date.now() - clock.last.at) <= CALL_LIFETIME_MS / 2)
       return clock.last.aheadMs;
     const aheadMs = await this.#connection.repeat(() => clock.measure().catch(distrust), deadline);
     if (aheadMs > AHEAD_MS_MAX) {
       const advice = "if it is right, use another node or tell the operators";
       throw new SmtError(
         "wrong_clock",
-        `this device's clock is ${Math.floor(aheadMs / 3_600_000)} hours behind the shard's time; ${advice}`,
+        `this device's clock is ${Math.floor(aheadMs / 3_600_000)} hours behind the shard's ` +
+          `time; ${advice}`,
       );
     }
     clock.last = { aheadMs, at: Date.now() };
     return aheadMs;
   }
 
-  /** `object` is any object of that shard. */
+  /**
+   * Returns a shard's clock, creating it on first use. `object` is any object in that shard, and
+   * serves to route the request for the time.
+   */
   #clockOf(shard: number, object: Address): Clock {
     const measure = async () =>
       Number(u64Field(await this.#connection.call("smt_getTime", { object }), "time_us") / 1000n) -
@@ -369,7 +454,11 @@ export class Calls {
     return clock;
   }
 
-  /** Sends the same bytes until they have an outcome, and then removes them from the journal. Throws only `SmtError`. */
+  /**
+   * Submits a call until it has a definite outcome, and then removes it from the journal. Without a
+   * definite outcome, it throws `outcome_unknown` and the call stays in the journal. Every error
+   * that it throws is an `SmtError`.
+   */
   async #deliver(
     network: Network,
     call: OpenCall,
@@ -380,17 +469,18 @@ export class Calls {
     this.#sending.add(call.id);
     try {
       const outcome = await this.#submit(call, deadline, attempts);
-      if (!skipsJournal) await this.#forget(network, call);
+      if (!skipsJournal) await this.#removeFromJournal(network, call);
       return outcome;
     } catch (thrown) {
-      const [last, { isInDoubt, turnedAway }] = [thrown as SmtError, attempts];
-      const error = turnedAway && (!isInDoubt || last.is("operation_expired")) ? turnedAway : last;
-      // From here on, no error may read as "nothing was sent", even if an endpoint has chosen its word.
+      const [last, { isInDoubt, rejection }] = [thrown as SmtError, attempts];
+      const error = rejection && (!isInDoubt || last.is("operation_expired")) ? rejection : last;
+      // The call is signed and might run. So replace every error that the caller would take to mean
+      // "nothing was sent", even if that error came from an endpoint.
       if (
         error.retryable ||
         error.is("cancelled", "closed", "unreachable", "wrong_network", ...FORGOTTEN)
       ) {
-        const cause = error.is("timeout") && turnedAway ? turnedAway : error;
+        const cause = error.is("timeout") && rejection ? rejection : error;
         const details = { id: call.id, operation: call.operation, cause: cause.kind };
         throw new SmtError(
           "outcome_unknown",
@@ -399,23 +489,28 @@ export class Calls {
           details,
         );
       }
-      await this.#forget(network, call);
+      await this.#removeFromJournal(network, call);
       throw error;
     } finally {
       this.#sending.delete(call.id);
     }
   }
 
+  /**
+   * Sends a call's bytes until they get an answer or a final error, or the deadline passes. Records
+   * in `attempts` whether an endpoint has rejected the call or might have accepted it.
+   */
   #submit(
     { id, object, operation }: OpenCall,
     deadline: Deadline,
     attempts: Attempts,
   ): Promise<Outcome> {
-    let forgotten = this.#link.endpoints > 1 ? FORGOTTEN_MAX : 0;
+    let historyRetriesLeft = this.#link.endpoints > 1 ? HISTORY_RETRIES_MAX : 0;
     const failed = (error: SmtError, wasInDoubt: boolean) => {
-      if (isTurnedAway(error) || error.is("rate_limited", "unreachable"))
+      // These errors mean that this attempt was not accepted, so it adds no doubt.
+      if (isRejection(error) || error.is("rate_limited", "unreachable"))
         attempts.isInDoubt = wasInDoubt;
-      if (isTurnedAway(error)) {
+      if (isRejection(error)) {
         const copy = (retryable: boolean) =>
           new SmtError(
             error.kind,
@@ -425,18 +520,22 @@ export class Calls {
             undefined,
             error.refused,
           );
-        // Its caller must not repeat it blindly, because that would sign a second call on an endpoint's word.
-        attempts.turnedAway = copy(false);
+        // The user gets the rejection as not retryable, because the user's retry would sign a
+        // second call based only on an endpoint's claim. Resending the same bytes is safe. Do so if
+        // an earlier attempt is in doubt, or if the rate recovers before the deadline.
+        attempts.rejection = copy(false);
         throw copy(
           wasInDoubt ||
             (error.is("rate_used_up") &&
               !(Number(error.details.retry_after_ms) >= deadline.leftMs)),
         );
       }
-      // At `seq_conflict` ours may still win in other replicas. Others may know what one replica has forgotten.
-      const isOpen =
-        error.is("seq_conflict", "wrong_network") || (error.is(...FORGOTTEN) && forgotten-- > 0);
-      throw isOpen ? new SmtError(error.kind, error.message, true, error.details) : error;
+      // After `seq_conflict`, this call can still win its seq at other replicas. And if one replica
+      // has deleted the outcome, another might still have it.
+      const shouldRetry =
+        error.is("seq_conflict", "wrong_network") ||
+        (error.is(...FORGOTTEN) && historyRetriesLeft-- > 0);
+      throw shouldRetry ? new SmtError(error.kind, error.message, true, error.details) : error;
     };
     return this.#connection.repeat(async () => {
       const wasInDoubt = attempts.isInDoubt;
@@ -450,22 +549,29 @@ export class Calls {
         ordinal: u64Field(reply, "ordinal"),
         isGuest: reply.guest === true,
       };
-      this.saw(object, outcome.ordinal);
+      this.recordOrdinal(object, outcome.ordinal);
       return outcome;
     }, deadline);
   }
 
-  /** The caller gets the outcome even if this fails. The call is then listed as open, and finishing it has no further effect. */
-  async #forget(network: Network, { id }: OpenCall): Promise<void> {
+  /**
+   * Removes a finished call from the journal. Errors are ignored, so that the caller still gets the
+   * outcome. The call then stays listed as open, but resending it has no further effect.
+   */
+  async #removeFromJournal(network: Network, { id }: OpenCall): Promise<void> {
     await this.#journal?.removeCall(network.hash, id).catch(() => {});
   }
 }
 
-/** Whether the endpoint has not accepted a call because nobody pays for it, or because it has failed a guest's trial. */
-const isTurnedAway = (error: SmtError): boolean =>
+/**
+ * Returns whether the endpoint has rejected a call, because nobody pays for it or because a guest's
+ * call has failed its trial run (`tried`). An error with an ordinal is no rejection, because that
+ * call is in the log.
+ */
+const isRejection = (error: SmtError): boolean =>
   (error.is("no_gas", "rate_used_up") || "tried" in error.details) && !("ordinal" in error.details);
 
-/** Reads a signed operation: "Operation" in `docs/reference/formats.md`. */
+/** Parses a signed operation. See "Operation" in `docs/reference/formats.md` for the layout. */
 function openCall(signed: Uint8Array, { address_prefix }: Network): OpenCall {
   return {
     id: bytesToHex(digest(DOMAIN, signed.subarray(0, -64))),

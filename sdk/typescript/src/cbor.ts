@@ -1,15 +1,19 @@
-// The part of CBOR (RFC 8949) that programs speak: no tags, no maps, no indefinite lengths, and floats of 64 bits.
+// Encodes and decodes the arguments, answers and events of programs. They use a subset of CBOR (RFC
+// 8949) that has no tags, maps or indefinite lengths, and only 64-bit floats.
 import * as cborg from "cborg";
 
-/** A number that is written as a float even if it is whole. */
+/** A number that is encoded as a float even if its value is an integer. */
 export class Float {
   constructor(readonly value: number) {}
 }
 
-/** Whole numbers that a `number` cannot hold exactly are read as `bigint`. */
+/** An untyped CBOR value. Integers that a `number` cannot hold exactly are decoded as `bigint`. */
 export type Plain = null | boolean | number | bigint | string | Uint8Array | Float | Plain[];
 
-/** Programs take one pattern of "not a number", and computed ones can have others. */
+/**
+ * Converts a `Float` to a CBOR token. It normalises NaN, because programs accept only one bit
+ * pattern for NaN, and a computed NaN can have another.
+ */
 const float = ({ value }: Float) =>
   new cborg.Token(cborg.Type.float, Number.isNaN(value) ? NaN : value);
 
@@ -18,13 +22,14 @@ export function encode(value: Plain): Uint8Array {
   return Uint8Array.from(cborg.encode(value, { float64: true, typeEncoders: { Object: float } }));
 }
 
-/** Throws on anything else than one value. */
+/** Decodes CBOR. Throws unless the bytes are exactly one value. */
 export function decode(bytes: Uint8Array): Plain {
   return plain(
     cborg.decode(bytes, { allowIndefinite: false, allowUndefined: false, useMaps: true }),
   );
 }
 
+/** Returns a decoded value as `Plain`. Throws if it contains a map. */
 function plain(value: unknown): Plain {
   if (value instanceof Map) throw new Error("programs use no maps");
   return Array.isArray(value) ? value.map(plain) : (value as Plain);

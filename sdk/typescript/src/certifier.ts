@@ -1,4 +1,8 @@
-// Checks a shard's signed headers, and remembers its hand-overs, so that a closed committee is never believed again.
+// Verifies that a snapshot header from an endpoint is certified by its shard's committee. The
+// wallet and the explorer do this before they check a proof against the header.
+//
+// The keys of a closed committee might have leaked. So verified hand-overs are stored in the
+// journal, and the client still knows after a restart which committees have closed.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import {
   HAND_OVERS_MAX,
@@ -22,24 +26,30 @@ export interface SignedHeader {
   signatures: { replica: number; ed25519: string }[];
 }
 
+/** Verifies the headers of one shard, and tracks the shard's hand-overs. */
 export class Certifier {
   readonly #connection: Endpoints;
   readonly #shard: number;
-  readonly #word: string;
+  readonly #shardName: string;
+  /** The shard's known committees, beginning with that of the genesis. */
   readonly #succession: Succession;
+  /** The part of the journal that stores hand-overs, each under the name `SHARD-NUMBER`. */
   readonly #handOvers: Shelf;
-  /** So many hand-overs of the shard are known to be in the journal. */
-  #kept = 0;
+  /** The number of the shard's hand-overs that are known to be in the journal. */
+  #storedCount = 0;
 
   constructor(connection: Endpoints, network: Network, shard: number, journal: Journal) {
     this.#connection = connection;
     this.#shard = shard;
-    this.#word = shardWord(shard, network.level);
+    this.#shardName = shardWord(shard, network.level);
     this.#succession = network.succession(shard);
     this.#handOvers = journal.shelf(network.hash, "hand-overs");
   }
 
-  /** The header in a reply, if the shard's committee has certified it. */
+  /**
+   * Returns the header in a reply, and throws unless it is certified. If the header names an
+   * unknown committee, this first fetches the shard's hand-overs.
+   */
   async header(reply: SignedHeader, options: WaitOptions = {}): Promise<Header> {
     const header = whole(reply.header, readHeader);
     await this.recall();
@@ -52,18 +62,18 @@ export class Certifier {
     return header;
   }
 
-  /** Learns the hand-overs that the endpoint shows. */
+  /** Fetches the shard's hand-overs, verifies them, and adds the committees that are new. */
   async fetch(options: WaitOptions = {}): Promise<void> {
     const { hand_overs: shown } = await this.#connection.call(
       "smt_getHandOvers",
-      { shard: this.#word },
+      { shard: this.#shardName },
       options,
     );
     need(shown.length <= HAND_OVERS_MAX, "there are too many hand-overs");
     this.#succession.follow(shown.map((hex: unknown) => whole(hex, readHandOver)));
   }
 
-  /** Learns the hand-overs that any user of the journal has verified before. */
+  /** Loads the hand-overs that this or another process has stored in the journal. */
   async recall(): Promise<void> {
     for (;;) {
       const known = this.#succession.handOvers;
@@ -75,18 +85,18 @@ export class Certifier {
     }
   }
 
-  /** Stores the hand-overs that have been verified. */
+  /** Stores the verified hand-overs that the journal does not have yet. */
   async keep(): Promise<void> {
     for (const [number, { bytes }] of this.#succession.handOvers.entries()) {
       const name = `${this.#shard}-${number}`;
-      if (number >= this.#kept && !(await this.#handOvers.get(name)))
+      if (number >= this.#storedCount && !(await this.#handOvers.get(name)))
         await this.#handOvers.add(name, bytesToHex(bytes));
-      this.#kept = Math.max(this.#kept, number + 1);
+      this.#storedCount = Math.max(this.#storedCount, number + 1);
     }
   }
 }
 
-/** Reads a record in hex that has nothing after its end. */
+/** Parses a record in hex with `read`. Throws if any bytes are left over. */
 export function whole<T>(hex: unknown, read: (reader: Reader) => T): T {
   const reader = new Reader(bytesOf(hex));
   const record = read(reader);

@@ -1,5 +1,10 @@
-// Committees, the snapshot headers that they certify, and hand-overs, by the steps of `docs/reference/formats.md`.
-// Of a replica's two signatures only that by ed25519 is checked: a quorum of those binds an honest majority.
+// Parses and verifies snapshot headers and hand-overs, and tracks each shard's committees. The
+// verification of receipts and proofs builds on this. `docs/reference/formats.md` specifies the
+// bytes and the checks.
+//
+// A replica signs a header twice: with ed25519, and with a second key for the circuits. Only the
+// ed25519 signatures are checked here, because a quorum of them already shows that the committee
+// has agreed.
 import { ed25519 } from "@noble/curves/ed25519.js";
 import { bytesToNumberBE, equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes } from "@noble/hashes/utils.js";
@@ -10,36 +15,44 @@ import { need, type Reader } from "./reader.js";
 
 export const REPLICAS_MAX = 27;
 export const HAND_OVERS_MAX = 256;
-/** A replica's two keys and their proofs of possession. */
+/**
+ * The size of a committee member's record: two public keys of 32 bytes, the ed25519 key first,
+ * followed by their proofs of possession.
+ */
 export const RECORD_BYTES = 192;
 
-/** The index of the shard in which an address lies. */
+/** Returns the index of an address's shard, in a network of `3 ** level` shards. */
 export const shardOf = (address: Uint8Array, level: number): number =>
   Number((bytesToNumberBE(address) * 3n ** BigInt(level)) >> 256n);
 
-/** The name of the shard with this index, such as `0.2`. */
+/** Returns the name of the shard with this index: its trits joined by dots, such as `0.2`. */
 export const shardWord = (shard: number, level: number): string =>
   level === 0 ? "root" : [...shard.toString(3).padStart(level, "0")].join(".");
 
-/** Checks a signature as the node does: by ZIP-215, and without keys of small order. Stricter rules would refuse payments that are final. */
+/**
+ * Verifies a signature as the node does: by the rules of ZIP-215, but rejecting keys of small
+ * order. Stricter rules would reject some payments that are final.
+ */
 export const isSigned = (signature: Uint8Array, message: Uint8Array, key: Uint8Array): boolean =>
   ed25519.verify(signature, message, key, { zip215: true }) &&
   !ed25519.Point.fromBytes(key, true).isSmallOrder();
 
+/** A cached `isSigned`, because the receipts of one batch share their signatures. */
 const hasSigned = memoized(256, (signature, message, key) => isSigned(signature, message, key));
 
-/** A snapshot header, in part. */
+/** The fields of a snapshot header that this client needs. */
 export interface Header {
   digest: Uint8Array;
-  /** Network, level and index of the shard, as encoded. */
+  /** The encoded network number, level and shard index, which identify the shard. */
   home: Uint8Array;
   epoch: bigint;
   /** The time of its cut, in microseconds since 1970. */
   timeUs: bigint;
   stateRoot: Uint8Array;
   supply: bigint;
-  /** Elements of the committee that signs this header, and of the one that signs the next. */
+  /** The `Committee.element` of the committee that signs this header. */
   committee: bigint;
+  /** The `Committee.element` of the committee that signs the next header. */
   next: bigint;
 }
 
@@ -49,6 +62,10 @@ export interface Signed {
   signature: Uint8Array;
 }
 
+/**
+ * A parsed hand-over. `header` and `signatures` come from the closing committee, and `members` are
+ * the records of the next committee.
+ */
 export interface HandOver {
   bytes: Uint8Array;
   header: Header;
@@ -56,6 +73,7 @@ export interface HandOver {
   members: Uint8Array[];
 }
 
+/** Parses a snapshot header and computes its digest. Skips the fields that `Header` lacks. */
 export function readHeader(reader: Reader): Header {
   const start = reader.at;
   const [home, epoch] = [reader.take(9), reader.u64()];
@@ -84,13 +102,14 @@ export function readHeader(reader: Reader): Header {
   };
 }
 
-/** The signatures that follow a header. */
+/** Parses the signatures that follow a header, keeping each replica's ed25519 signature. */
 export const readSignatures = (reader: Reader): Signed[] =>
   reader.list(REPLICAS_MAX, () => ({
     replica: reader.number(1),
     signature: reader.take(128).subarray(0, 64),
   }));
 
+/** Parses a hand-over without verifying it. */
 export function readHandOver(reader: Reader): HandOver {
   const start = reader.at;
   const header = readHeader(reader);
@@ -105,11 +124,12 @@ export class Committee {
   #element?: bigint;
 
   constructor(
-    /** Network, level and index of the shard, as encoded. */
+    /** The encoded network number, level and shard index, which identify the shard. */
     readonly home: Uint8Array,
+    /** The record with the public keys of each seat. */
     readonly members: Uint8Array[],
     readonly since = 0n,
-    /** The hand-over that has appointed it, unless the genesis has. */
+    /** The hand-over that appointed this committee. Absent for the committee of the genesis. */
     readonly appointment?: HandOver,
   ) {
     this.digest = digest(
@@ -118,6 +138,7 @@ export class Committee {
     );
   }
 
+  /** The committee's Poseidon hash, a field element by which headers identify it. */
   get element(): bigint {
     return (this.#element ??= element(this.digest, this.members));
   }
@@ -127,7 +148,10 @@ export class Committee {
     return size === 3 ? 2 : Math.floor((2 * size) / 3) + 1;
   }
 
-  /** Checks that exactly a quorum has signed. `message` gives what the signature at a place in the list is over. */
+  /**
+   * Throws unless `signatures` are valid signatures of exactly a quorum, in ascending order of the
+   * replicas. `message(place)` returns the bytes that `signatures[place]` signs.
+   */
   checkQuorum(signatures: Signed[], message: (place: number) => Uint8Array): void {
     need(signatures.length === this.quorum, "not a quorum has signed");
     signatures.forEach(({ replica, signature }, place) => {
@@ -143,12 +167,12 @@ export class Committee {
     });
   }
 
-  /** Whether a header names this committee as its own. */
+  /** Returns whether a header names this committee as its signer. Checks no signatures. */
   owns({ home, epoch, committee }: Header): boolean {
     return equalBytes(home, this.home) && epoch >= this.since && committee === this.element;
   }
 
-  /** Verifies a hand-over that closes this committee, and returns the next one. */
+  /** Verifies a hand-over that closes this committee, and returns the next committee. */
   successor(handOver: HandOver): Committee {
     const { header, signatures, members } = handOver;
     need(this.owns(header) && header.epoch > 0n, "a hand-over closes another committee");
@@ -158,9 +182,11 @@ export class Committee {
     const replaced = members.flatMap((record, seat) =>
       equalBytes(record, this.members[seat]!) ? [] : [seat],
     );
-    const isByOthers = size > 3 || signatures.every(({ replica }) => replica !== replaced[0]);
+    // In a triad, both signatures must come from the seats that keep their keys.
+    const isApprovedByOthers =
+      size > 3 || signatures.every(({ replica }) => replica !== replaced[0]);
     need(
-      replaced.length === 1 && isByOthers,
+      replaced.length === 1 && isApprovedByOthers,
       "a hand-over does not replace one seat by the others' will",
     );
     const isUnique = (at: number) =>
@@ -172,7 +198,7 @@ export class Committee {
   }
 }
 
-/** The committees of one shard that are known, from that of the genesis on. */
+/** The known committees of one shard in order, beginning with that of the genesis. */
 export class Succession {
   #committees: Committee[];
 
@@ -189,7 +215,11 @@ export class Succession {
     return this.#committees.flatMap(({ appointment }) => appointment ?? []);
   }
 
-  /** Verifies hand-overs from the genesis on, remembers the new ones, and returns the committees that they lead through. */
+  /**
+   * Verifies a chain of hand-overs that starts at the genesis, and remembers the committees that
+   * extend the known succession. Returns the committee of the genesis, followed by the committee
+   * that each hand-over appoints.
+   */
   follow(handOvers: HandOver[]): Committee[] {
     const chain = this.#committees.slice(0, 1);
     let agrees = true;
@@ -199,7 +229,7 @@ export class Succession {
         known && equalBytes(known.appointment!.bytes, handOver.bytes)
           ? known
           : chain.at(-1)!.successor(handOver);
-      // Leaked keys could sign a second succession. The one that was seen first stays.
+      // Leaked keys could sign a conflicting chain. Remember only the chain that was seen first.
       if (known) agrees = equalBytes(known.digest, next.digest);
       else if (agrees) this.#committees.push(next);
       chain.push(next);
@@ -207,12 +237,15 @@ export class Succession {
     return chain;
   }
 
-  /** The committee of an epoch, as far as is known. */
+  /** Returns the committee that serves in an epoch, according to the known hand-overs. */
   at(epoch: bigint): Committee {
     return this.#committees.findLast(({ since }) => since <= epoch)!;
   }
 
-  /** Checks that a header is certified. The keys of a closed committee may have leaked, so only its closing header counts. */
+  /**
+   * Throws unless a quorum of its epoch's committee has signed the header. The keys of a closed
+   * committee might have leaked, so only the header in its hand-over is accepted from it.
+   */
   certify(header: Header, signatures: Signed[]): void {
     const committee = this.at(header.epoch);
     const closing = this.#committees[this.#committees.indexOf(committee) + 1]?.appointment?.header;

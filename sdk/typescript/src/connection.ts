@@ -1,3 +1,9 @@
+// `Connection`, the entry point of this library. An application creates one for a network, and
+// passes it to its wallets and to the clients of its shared objects.
+//
+// The class mostly delegates. `Link` owns the WebSocket and fails over between endpoints, `Logins`
+// attaches logins to requests, `Subscriptions` keeps subscriptions alive, and `Calls` signs and
+// submits operations.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { type CallJournal, Calls, type FinishedCall, type OpenCall } from "./calls.js";
 import { type Plain } from "./cbor.js";
@@ -30,30 +36,37 @@ export type WebSocketClass = new (url: string) => { send(text: string): void; cl
 
 export interface ConnectionOptions {
   /**
-   * The network's genesis hash, in hex. Take it from a source that you trust, not from the endpoint. Without it the connection can read any
-   * network, but signs and verifies only for a development network.
+   * The network's genesis hash, in hex. Take it from a source that you trust, not from the
+   * endpoint. Without it the connection can read any network, but signs and verifies only for a
+   * development network.
    */
   genesis?: string | undefined;
   /** The genesis file, which saves fetching a long one. It is verified against `genesis`. */
   genesisFile?: Uint8Array | undefined;
-  /** A network that is verified already. It takes the place of `genesis` and `genesisFile`. @internal */
+  /** An already verified network, to use instead of `genesis` and `genesisFile`. @internal */
   network?: Network | undefined;
-  /** Stores each call before it is sent, so that `finishCalls` can learn its outcome after a restart. A `Journal` also keeps calls with money. */
+  /**
+   * Stores each call before it is sent, so that `finishCalls` can learn its outcome after a
+   * restart. If this is an instance of `Journal`, it also stores the calls that carry money.
+   */
   journal?: CallJournal | undefined;
-  /** Called when the connection is there or lost. */
+  /** Called whenever the connection is established or lost. */
   status?: ((connected: boolean) => void) | undefined;
-  /** For Node before 22, which has none of its own unless started with `--experimental-websocket`. */
+  /**
+   * The WebSocket class to use. Node before version 22 needs this option, unless it is started with
+   * `--experimental-websocket`.
+   */
   WebSocket?: WebSocketClass | undefined;
 }
 
-/** Reply of `smt_nodeInfo`, in part. All of it is the endpoint's word. */
+/** Some fields of the reply of `smt_nodeInfo`. None of them is verified. */
 export interface NodeInfo {
   network: number;
   genesis_hash: string;
   address_prefix: string;
-  /** Of the hierarchy: a network has `3 ** level` shards. */
+  /** The depth of the hierarchy of triangles. A network has `3 ** level` shards. */
   level: number;
-  /** Address of the built-in table. */
+  /** Address of the built-in table of strings, a shared object that every shard has. */
   object: string;
   /** Address of the registry of the node's shard. */
   registry: string;
@@ -69,11 +82,14 @@ export interface NodeInfo {
 let connectionsMade = 0;
 
 /**
- * One WebSocket for all calls and watches, to one of several endpoints of a network. If it is lost, if a request gets no answer for ten seconds,
- * or if the endpoint sends nonsense, the next endpoint is tried. A connection lives until `close`.
+ * A connection to a network. All requests and subscriptions share one WebSocket to one of the given
+ * endpoints.
+ *
+ * The connection moves to the next endpoint if the socket is lost, a request gets no answer for ten
+ * seconds, or the endpoint sends a malformed message. It keeps reconnecting until you call `close`.
  */
 export class Connection {
-  /** Tells connections apart in the keys of answers. @internal */
+  /** Identifies this connection in cache keys, such as `Answer.key`. @internal */
   readonly number = connectionsMade++;
   readonly #options: ConnectionOptions;
   readonly #genesis: string | undefined;
@@ -81,11 +97,14 @@ export class Connection {
   readonly #logins: Logins;
   readonly #subscriptions: Subscriptions;
   readonly #calls: Calls;
-  /** By the endpoint's place in the list. */
+  /** The download of the genesis file from each endpoint, by the endpoint's index. */
   readonly #downloads: GenesisDownload[] = [];
   #network: Network | undefined;
 
-  /** `endpoints`: URLs with `ws`, `wss`, `http` or `https`. It connects in the background. */
+  /**
+   * Starts connecting in the background. `endpoints` are URLs with the scheme `ws`, `wss`, `http`
+   * or `https`.
+   */
   constructor(endpoints: string | string[], options: ConnectionOptions = {}) {
     bindMethods(this);
     const urls = [...new Set([endpoints].flat().map(socketUrl))];
@@ -100,7 +119,8 @@ export class Connection {
     if (!Socket)
       throw new SmtError(
         "not_available",
-        "this Node has no WebSocket: start it with --experimental-websocket, or pass one in the options",
+        "this Node has no WebSocket: start it with --experimental-websocket, " +
+          "or pass one in the options",
       );
     this.#options = { ...options };
     this.#network = options.network instanceof Network ? options.network : undefined;
@@ -118,19 +138,22 @@ export class Connection {
       },
       notified: (params) => this.#subscriptions.notified(params),
       patched: (frame) => this.#subscriptions.patched(frame),
-      misled: (error) => this.#subscriptions.endAll(error),
+      wrongNetwork: (error) => this.#subscriptions.endAll(error),
     });
     this.#logins = new Logins(this, this.#link);
     this.#subscriptions = new Subscriptions(this.#link, this.#logins);
     this.#calls = new Calls(this, this.#link, options.journal);
   }
 
-  /** How many endpoints it has. */
+  /** The number of endpoints. */
   get endpoints(): number {
     return this.#link.endpoints;
   }
 
-  /** One attempt at one method of `docs/reference/rpc-methods.md`. It waits for ten seconds at most. The result is the endpoint's word. */
+  /**
+   * Calls an RPC method once, and waits at most ten seconds for the answer. The result is not
+   * verified. `docs/reference/rpc-methods.md` lists the methods.
+   */
   async call<T = any>(
     method: string,
     params: object = {},
@@ -142,14 +165,20 @@ export class Connection {
     return deadline
       .race(
         new Promise<T>(
-          (done, failed) =>
-            (withdraw = this.#logins.request(method, params, options, done, failed)),
+          (resolve, reject) =>
+            (withdraw = this.#logins.request(method, params, options, resolve, reject)),
         ),
       )
       .finally(withdraw);
   }
 
-  /** Repeats a method until its answer is definite. For methods that may be repeated: all but the faucet. It fails as `repeat` does. */
+  /**
+   * Calls an RPC method, and retries until it gets a result or an error that is not retryable.
+   * Every method except the faucet is safe to retry.
+   *
+   * At the deadline it fails with `unreachable` if no endpoint has answered, and otherwise with
+   * `timeout`.
+   */
   insist<T = any>(
     method: string,
     params: object = {},
@@ -159,46 +188,54 @@ export class Connection {
   }
 
   /**
-   * Calls a function until it throws no retryable error, and changes the endpoint if that may help. If it throws something else than an
-   * `SmtError`, it has tripped over a malformed reply, which counts as a failed endpoint.
+   * Calls `attempt` until it succeeds or throws an error that is not retryable. Switches to another
+   * endpoint when that might help. Any exception other than an `SmtError` is attributed to a
+   * malformed reply, and counts as a failure of the endpoint.
    *
-   * At the deadline it fails with `unreachable` if no endpoint has answered. Otherwise it fails with `timeout`, and `details.cause` is the kind
-   * of the last error. @internal
+   * At the deadline this fails with `unreachable` if no endpoint has answered. Otherwise it fails
+   * with `timeout`, and `details.cause` is the kind of the last error. @internal
    */
   async repeat<T>(attempt: () => Promise<T>, options?: WaitOptions): Promise<T> {
     return repeat(this.#link, attempt, new Deadline(options));
   }
 
-  /** The outcome of some work that is no request, such as a signer's. Fails if the wait is over or the connection is closed before. @internal */
+  /**
+   * Waits for work other than a request, such as signing. Fails early if the deadline passes, the
+   * caller cancels or the connection is closed. @internal
+   */
   until<T>(work: T | Promise<T>, deadline: Deadline): Promise<T> {
     return this.#link.until(work, deadline);
   }
 
-  /** What the present endpoint says about itself and its network. */
+  /** Returns what the current endpoint reports about itself and its network. */
   info(options?: WaitOptions): Promise<NodeInfo> {
     return this.insist("smt_nodeInfo", {}, options);
   }
 
   /**
-   * The network, read from its genesis file and verified against the option `genesis`. It is fetched once.
+   * Returns the network's parameters. The first call fetches the genesis file, and verifies it
+   * against the option `genesis`.
    *
-   * Fails with `wrong_network` if no endpoint has that genesis, and with `no_genesis` if the option is missing and this is no development network.
+   * Fails with `wrong_network` if no endpoint has that genesis. Fails with `no_genesis` if the
+   * option is missing and the network is not a development network.
    */
   async network(options?: WaitOptions): Promise<Network> {
     if (this.#link.isClosed) throw closed();
     if (this.#network) return this.#network;
-    let misfits = 0;
+    let unsuitableEndpoints = 0;
+    // `bad_reply` makes `repeat` switch endpoints, so each endpoint gets a try.
     const tryNext = (error: unknown) => {
       throw error instanceof SmtError &&
         error.is("wrong_network", "no_genesis") &&
-        ++misfits < this.endpoints
+        ++unsuitableEndpoints < this.endpoints
         ? badReply(error.message)
         : error;
     };
     const network = await this.repeat(() => this.#fetchNetwork().catch(tryNext), options);
     if (this.#genesis === undefined && !network.isDevelopment) {
       const advice =
-        "pass its genesis hash, from a source that you trust: new Connection(endpoints, { genesis })";
+        "pass its genesis hash, from a source that you trust: " +
+        "new Connection(endpoints, { genesis })";
       throw new SmtError("no_genesis", `this is no development network, so ${advice}`);
     }
     this.#network ??= network;
@@ -206,8 +243,10 @@ export class Connection {
     return this.#network;
   }
 
+  /** Makes one attempt to fetch and verify the genesis. Concurrent callers share the attempt. */
   readonly #fetchNetwork = shared(async () => {
-    // The endpoint must not choose the kind of an error here: `pay` passes it on, and it could be `paid`.
+    // `distrust` replaces the kind of an endpoint's error. `Wallet.pay` passes these errors on, so
+    // an endpoint could otherwise answer `paid` and make a payment seem final.
     const ask = (params: object) => this.call("smt_getGenesis", params).catch(distrust);
     const { genesisFile } = this.#options;
     const head = await ask({});
@@ -221,33 +260,47 @@ export class Connection {
     );
   });
 
-  /** Verifies a receipt (bytes or hex) against the genesis, and returns the payment that it proves. Fails with `bad_receipt`. */
+  /**
+   * Verifies a receipt (bytes or hex) against the genesis, and returns the payment that it proves.
+   * Fails with `bad_receipt`.
+   */
   async verifyReceipt(receipt: Uint8Array | string, options?: WaitOptions): Promise<FinalPayment> {
     return (await this.network(options)).verifyReceipt(receipt);
   }
 
-  /** An account's payments, newest first, as far as the endpoint keeps them. They are its word. Each page is fetched when it is needed. */
+  /**
+   * Yields an account's payments, newest first, as far back as the endpoint keeps them. They are
+   * not verified. Each page is fetched when it is needed.
+   */
   history(address: Address, options?: WaitOptions): AsyncGenerator<HistoryEntry, void> {
     return history(this, address, options);
   }
 
   /**
-   * The payments to an account, oldest first and without end, each with its receipt verified. It waits out failures and skips nothing, but
-   * an endpoint that lies can withhold a payment or show one twice, so remember the ids that you have handled. It includes the payments
-   * of objects, and leaves out their replies and collected fees.
+   * Yields the payments to an account, oldest first, and then waits for new payments. Each receipt
+   * is verified. Payments made by objects are included, but objects' replies and collected fees are
+   * not.
    *
-   * Leave the loop or use `signal` to end it. It fails with `pruned` if the nodes have deleted what comes next.
+   * After a failure it retries, and skips nothing. However, a lying endpoint can withhold a payment
+   * or deliver it twice, so remember the ids that you have handled.
+   *
+   * To stop, leave the loop or use `signal`. Fails with `pruned` if the nodes have deleted the next
+   * payments.
    */
   incoming(address: Address, options?: IncomingOptions): AsyncGenerator<IncomingPayment, void> {
     return incoming(this, address, options);
   }
 
   /**
-   * Follows a topic of `smt_subscribe` across lost connections. Returns what ends it.
+   * Subscribes to a topic of `smt_subscribe`, and resubscribes after a lost connection. Returns a
+   * function that unsubscribes.
    *
-   * `request` gives the parameters for each new start. If `event` throws, the event counts as malformed, and the subscription starts anew.
-   * `failed` gets the error that ends the subscription. It also gets a retryable error for each half minute in which no endpoint has a recent
-   * state; the subscription goes on then.
+   * - `request` returns the parameters each time the subscription starts.
+   * - `event` receives each event. If it throws, the event counts as malformed, and the
+   *   subscription restarts.
+   * - `failed` receives the error that ends the subscription. It also receives a retryable error
+   *   every half minute while no endpoint has a recent state. The subscription continues after such
+   *   an error.
    */
   subscribe(
     request: () => object,
@@ -258,27 +311,38 @@ export class Connection {
     return this.follow({ request, event, failed, login });
   }
 
-  /** @internal */
+  /**
+   * Subscribes as `subscribe` does, but also accepts the optional callbacks of a `Topic`. @internal
+   */
   follow(topic: Topic): () => void {
+    // Throw now if the signer is malformed, instead of later in the background.
     if (topic.login.signer) publicKeyOf(topic.login.signer);
     return this.#subscriptions.add(topic);
   }
 
   /**
-   * Publishes a program in the shard of the present endpoint, unless it is there already. Returns its hash in hex.
-   * `module`: the WebAssembly that `smt-node object build` makes. Fails with `no_gas` or `state_full` if the signer has to buy gas or
-   * storage first: see `Wallet.buyGas`.
+   * Publishes a program in the shard of the current endpoint, unless it is there already. Returns
+   * its hash in hex. `module` is the WebAssembly from `smt-node object build`.
+   *
+   * Fails with `no_gas` or `state_full` if the signer has to buy gas or storage first. See
+   * `Wallet.buyGas`.
    */
   publish(module: Uint8Array, signer: Signer, options?: WaitOptions): Promise<string> {
     return publish(this, module, signer, options);
   }
 
-  /** Creates an object of a published program, owned by the signer. Returns its address. It is a call, and fails as `SharedObject.change` does. */
+  /**
+   * Creates an object of a published program, owned by the signer, and returns its address. This
+   * calls the registry, so it has the same errors as `SharedObject.change`.
+   */
   create(program: string, signer: Signer, options?: CreateOptions): Promise<Address> {
     return this.createWith(program, signer, t.tuple(), [], options);
   }
 
-  /** Like `create`, with the arguments of the program's `init`. If that refuses, no object is made. */
+  /**
+   * Creates an object as `create` does, and passes `values`, encoded by `form`, to the program's
+   * `init`. If `init` refuses, no object is created.
+   */
   createWith<A extends unknown[]>(
     program: string,
     signer: Signer,
@@ -295,36 +359,47 @@ export class Connection {
     );
   }
 
-  /** Makes another key, or an object of the same family, the owner of an object. The signer must be its owner now. */
+  /**
+   * Transfers the ownership of an object. The signer must be its current owner. The new owner is a
+   * key, or an object of the same family (see `CreateOptions.near`).
+   */
   handOver(object: Address, owner: Address, signer: Signer, options?: WaitOptions): Promise<void> {
     return handOver(this, object, owner, signer, options);
   }
 
-  /** The gas of an object, or that of a key in the endpoint's shard. */
+  /** Returns the gas of an object, or the gas that a key has in the endpoint's shard. */
   async gas(address: Address, options?: WaitOptions): Promise<Gas> {
     addressBytes(address);
     return this.repeat(async () => readGas(await this.call("smt_getGas", { address })), options);
   }
 
-  /** Moves gas from the signer's balance in the shard of an object to that object. */
+  /** Gives gas to an object. The gas comes from the signer's balance in the object's shard. */
   giveGas(object: Address, gas: bigint, signer: Signer, options?: WaitOptions): Promise<void> {
     return giveGas(this, object, gas, signer, options);
   }
 
-  /** The calls in the journal whose outcome no caller has received, oldest first. Those that this connection is sending are left out. */
+  /**
+   * Returns the *open* calls, oldest first: the calls in the journal whose outcome no caller has
+   * received. Calls that this connection is currently sending are left out.
+   */
   openCalls(options?: WaitOptions): Promise<OpenCall[]> {
     return this.#calls.open(options);
   }
 
   /**
-   * Sends the open calls again as the same bytes, and returns their outcomes. A call that has run does not run again. One that gets no answer
-   * within the timeout (150 seconds by default) has the error `outcome_unknown`, and stays open.
+   * Resends the open calls as the same bytes, and returns their outcomes. A call that has run does
+   * not run again. A call that gets no answer within the timeout (150 seconds by default) has the
+   * error `outcome_unknown`, and stays open.
    */
   finishCalls(options?: WaitOptions): Promise<FinishedCall[]> {
     return this.#calls.finish(options);
   }
 
-  /** Where calls with money are stored. A journal of the user's own can keep only calls without. @internal */
+  /**
+   * Returns the journal for calls that carry money, which are payments. A custom `CallJournal`
+   * cannot store payments, so the default journal is used unless the option is a `Journal`.
+   * @internal
+   */
   paymentJournal(): Journal {
     return this.#options.journal instanceof Journal ? this.#options.journal : Journal.durable();
   }
@@ -339,20 +414,24 @@ export class Connection {
     return this.#calls;
   }
 
-  /** Makes all watches and requests fail with `closed`, now and later. Payments and calls that are signed already fail with `outcome_unknown`. */
+  /**
+   * Closes the connection. All pending and future requests and subscriptions fail with `closed`.
+   * Payments and calls that are already signed fail with `outcome_unknown`.
+   */
   close(): void {
     this.#link.close();
     this.#subscriptions.endAll(closed());
   }
 }
 
+/** Converts an endpoint's URL to a WebSocket URL. Throws `invalid_value` if it is invalid. */
 function socketUrl(endpoint: string): string {
   try {
     const url = new URL(endpoint);
     url.hash = "";
     if (/^(ws|http)s?:$/.test(url.protocol)) return url.href.replace(/^http/, "ws");
   } catch {
-    // Its error would repeat the text, which may be a secret.
+    // Drop the error of `URL`, because it quotes the text, which might contain a secret.
   }
   throw new SmtError(
     "invalid_value",

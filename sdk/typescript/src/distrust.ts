@@ -1,9 +1,10 @@
-// How the wallet treats an endpoint: nothing that it says is final, unless it comes with a proof.
+// Error handling for code that must not trust an endpoint, such as the wallet. An endpoint's error
+// comes without a proof, so it is only a reason to retry, and never a final outcome.
 import { badReply, isOfEndpoint, SmtError } from "./error.js";
 import type { Network } from "./network.js";
 import type { Deadline, WaitOptions } from "./wait.js";
 
-/** What the modules of the wallet need of a `Connection`. */
+/** The methods of `Connection` that the wallet's modules need. */
 export interface Endpoints {
   call(method: string, params: object, options: WaitOptions): Promise<any>;
   repeat<T>(attempt: () => Promise<T>, options: WaitOptions): Promise<T>;
@@ -11,16 +12,21 @@ export interface Endpoints {
   network(options?: WaitOptions): Promise<Network>;
 }
 
-/** Errors of this client that no other endpoint would mend. */
+/** The kinds of this client's own errors for which trying another endpoint does not help. */
 const FINAL = ["closed", "cancelled", "store", "wrong_network"];
 
-/** Whether an error is one of these of the node or this client. */
+/** Returns whether `error` is an `SmtError` of one of these kinds, and not a program's refusal. */
 export const isKind = (error: unknown, ...kinds: string[]): error is SmtError =>
   error instanceof SmtError && error.is(...kinds);
 
 /**
- * Throws an attempt's error so that `Connection.repeat` goes on. An endpoint whose proof is false is left at once. One that refuses, even
- * "permanently", may be honest, so it is left after it has had its chance.
+ * Rethrows the error of an attempt in a form that makes `Connection.repeat` retry.
+ *
+ * - An error that the endpoint has sent becomes `unproven`, even if it claims to be permanent. The
+ *   endpoint might be honest, so it gets a grace period before the connection moves on.
+ * - A failed check, such as a false proof, becomes `bad_reply`. The connection then moves to the
+ *   next endpoint immediately.
+ * - This client's own errors stay unchanged if they are retryable or listed in `FINAL`.
  */
 export function distrust(error: unknown): never {
   if (!(error instanceof SmtError)) throw error;

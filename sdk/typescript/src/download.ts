@@ -1,4 +1,5 @@
-// Fetches a long genesis file in parts, and continues after a lost connection or a timeout.
+// Downloads a large genesis file in parts, and resumes after a lost connection or a timeout.
+// `Connection` and the explorer use it.
 import { concatBytes } from "@noble/hashes/utils.js";
 import { bytesOf, verifying } from "./reader.js";
 
@@ -7,13 +8,20 @@ const FILE_BYTES_MAX = 512 * PART_BYTES;
 
 export type GenesisReply = Record<string, unknown>;
 
-/** Only a whole file can be verified, so use one of these for each endpoint. Otherwise an honest one would be blamed for a liar's part. */
+/**
+ * A download from one endpoint. Do not share it between endpoints: only the whole file can be
+ * verified, so an honest endpoint would be blamed for another endpoint's false part.
+ */
 export class GenesisDownload {
-  /** The hash and length that the parts belong to. */
+  /** Identifies the file that the parts belong to, by its genesis hash and length. */
   #name = "";
   #parts: Uint8Array[] = [];
 
-  /** A reply of `smt_getGenesis` with its unverified file. `ask` calls that method. */
+  /**
+   * Completes a reply of `smt_getGenesis` by downloading its `file`, which is not verified here.
+   * `ask` calls the same method to fetch one part. Returns the reply unchanged if it already has
+   * the file, or states no acceptable length.
+   */
   async finish(
     reply: GenesisReply,
     ask: (params: { offset: number }) => Promise<GenesisReply>,

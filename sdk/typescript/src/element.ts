@@ -1,13 +1,17 @@
-// Poseidon over the scalar field of BN254 with circomlib's parameters. Headers name committees by it, and it is the genesis hash.
+// The Poseidon hash over the scalar field of BN254, with circomlib's parameters. The client needs
+// it for the genesis hash, and for the hash by which a snapshot header identifies a committee.
 import { grainGenConstants, poseidon as permutation } from "@noble/curves/abstract/poseidon.js";
 import { babyjubjub } from "@noble/curves/misc.js";
 import { bytesToNumberBE } from "@noble/curves/utils.js";
 
-/** By the number of inputs, from one on. */
+/** The number of partial rounds for 1, 2, … 12 inputs. */
 const PARTIAL_ROUNDS = [56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65];
 const permutations = new Map<number, (state: bigint[]) => bigint[]>();
 
-/** The hash of 1 to 12 elements. The first one of each length takes some 100 ms, to draw the constants. */
+/**
+ * Hashes 1 to 12 field elements. The first call with each number of inputs takes about 100 ms,
+ * because it generates the round constants.
+ */
 export function poseidon(inputs: bigint[]): bigint {
   let permute = permutations.get(inputs.length);
   if (!permute) {
@@ -25,13 +29,17 @@ export function poseidon(inputs: bigint[]): bigint {
   return permute([0n, ...inputs])[0]!;
 }
 
-/** A digest as two elements. */
+/** Splits a 32-byte digest into two field elements, because it does not fit into one. */
 export const halves = (digest: Uint8Array): bigint[] => [
   bytesToNumberBE(digest.subarray(0, 16)),
   bytesToNumberBE(digest.subarray(16)),
 ];
 
-/** x and y of a packed BabyJubJub key. Its top bit says whether x is in the upper half, where the library expects x's parity. */
+/**
+ * Decompresses a BabyJubJub public key to `[x, y]`. In our format the key's top bit tells whether x
+ * is in the upper half of the field. The library reads that bit as the parity of x, so the sign of
+ * x is corrected here.
+ */
 function unpack(key: Uint8Array): bigint[] {
   const { Point } = babyjubjub;
   const { x, y } = Point.fromBytes(key, true).toAffine();
@@ -39,7 +47,11 @@ function unpack(key: Uint8Array): bigint[] {
   return [isUpper === wantsUpper ? x : Point.Fp.neg(x), y];
 }
 
-/** The element of the committee with this digest and these records of replicas. Throws if a key is no point. */
+/**
+ * Returns the field element that identifies a committee: a chained hash of the committee's digest
+ * and its members' BabyJubJub keys. `records` has the public keys of each member. Throws if a key
+ * is not a point on the curve.
+ */
 export function element(digest: Uint8Array, records: Uint8Array[]): bigint {
   const inputs = [
     ...halves(digest),

@@ -1,83 +1,110 @@
-/** Longer texts of an endpoint are cut off. */
+// `SmtError`, the error type of this library, and helpers that keep the failures of endpoints apart
+// from those of the user's own code.
+
+/** The length to which each string in an endpoint's error is truncated. */
 const TEXT_MAX = 2_000;
 const DETAILS_MAX = 16;
 
-const ofEndpoints = new WeakSet<SmtError>();
+/** The errors that were parsed from an endpoint's reply, other than programs' refusals. */
+const endpointErrors = new WeakSet<SmtError>();
 
-/** A call has failed. Act on `kind`; `message` is for people. */
+/** An error of this library. Branch on `kind` in code, and show `message` to people. */
 export class SmtError extends Error {
   override readonly name = "SmtError";
 
   constructor(
     /**
-     * The program's own word if `refused` is true. Otherwise a word of the node (`docs/reference/errors.md`) or of this client, such as
-     * `timeout`, `cancelled`, `closed`, `unreachable`, `no_genesis`, `invalid_value` or `outcome_unknown`.
+     * The error code. If `refused` is true, the program has chosen it. Otherwise it comes from the
+     * node (`docs/reference/errors.md`) or from this client, such as `timeout`, `cancelled`,
+     * `closed`, `unreachable`, `no_genesis`, `invalid_value` or `outcome_unknown`.
      */
     readonly kind: string,
     message: string,
-    /** The same call can succeed later. */
+    /** Whether the same call can succeed later. */
     readonly retryable = false,
     readonly details: Readonly<Record<string, string>> = {},
-    /** The stage that a payment has reached. */
+    /** If the error is about a payment, the stage that it has reached, such as `final`. */
     readonly stage?: string,
-    /** The program has refused the call. It may choose any word, also one that the node or this client uses. */
+    /**
+     * Whether the object's program has refused the call. A program can choose any `kind`, including
+     * the kinds that the node or this client uses.
+     */
     readonly refused = false,
   ) {
     super(message);
   }
 
-  /** Whether the node or this client reports one of these kinds. False for a program's refusal, whatever its word. */
+  /**
+   * Returns whether the node or this client reports one of these kinds. Always returns false for a
+   * program's refusal.
+   */
   is(...kinds: string[]): boolean {
     return !this.refused && kinds.includes(this.kind);
   }
 
-  /** Reads the `error` of a reply. A malformed one gives `bad_reply`. @internal */
+  /**
+   * Parses the `error` of a JSON-RPC reply, and limits its size. Returns `bad_reply` if the error
+   * is malformed. @internal
+   */
   static from(error: any): SmtError {
     const { kind, retryable, details: given, stage } = error?.data ?? {};
     if (typeof kind !== "string" || typeof error.message !== "string")
       return badReply("its error has no kind or no message");
-    const cut = (text: string) => text.slice(0, TEXT_MAX);
+    const truncate = (text: string) => text.slice(0, TEXT_MAX);
     const texts = Object.entries(given ?? {}).filter(
       (entry): entry is [string, string] => typeof entry[1] === "string",
     );
     const details = Object.fromEntries(
-      texts.slice(0, DETAILS_MAX).map(([name, text]) => [cut(name), cut(text)]),
+      texts.slice(0, DETAILS_MAX).map(([name, text]) => [truncate(name), truncate(text)]),
     );
     if (kind === "refused")
       return new SmtError(
         details.refusal ?? kind,
-        cut(error.message),
+        truncate(error.message),
         false,
         details,
         undefined,
         true,
       );
-    const said = new SmtError(
-      cut(kind),
-      cut(error.message),
+    const reported = new SmtError(
+      truncate(kind),
+      truncate(error.message),
       retryable === true,
       details,
-      typeof stage === "string" ? cut(stage) : undefined,
+      typeof stage === "string" ? truncate(stage) : undefined,
     );
-    ofEndpoints.add(said);
-    return said;
+    endpointErrors.add(reported);
+    return reported;
   }
 }
 
-/** Whether an error is an endpoint's word. An endpoint can use the kinds of this client too. */
-export const isOfEndpoint = (error: SmtError): boolean => error.refused || ofEndpoints.has(error);
+/**
+ * Returns whether an endpoint has sent this error. The kind does not show that, because an endpoint
+ * can also send the kinds that this client uses.
+ */
+export const isOfEndpoint = (error: SmtError): boolean =>
+  error.refused || endpointErrors.has(error);
 
-/** The endpoint has sent something that no honest node sends. `Connection.repeat` then tries the next one. */
+/**
+ * Creates the error for a reply that no honest node sends. It makes `Connection.repeat` try the
+ * next endpoint.
+ */
 export const badReply = (why: string): SmtError =>
   new SmtError("bad_reply", `the endpoint's reply is invalid: ${why}`, true);
 
-/** What a signer throws must not pass for a fault of the endpoint, or the user would be asked again and again. */
+/**
+ * Wraps a signer's exception in an error that is not retryable. The retry loop would otherwise
+ * blame the endpoint, and ask the user to sign again and again.
+ */
 export const signerError = (error: unknown): SmtError =>
   error instanceof SmtError
     ? error
     : new SmtError("signer_failed", `the signer has failed: ${error}`);
 
-/** Calls a function of the user. What it throws is reported as uncaught, but does not interrupt the library's own work. */
+/**
+ * Calls a user's callback. If the callback throws, the exception is reported as uncaught, but does
+ * not interrupt the library's own work.
+ */
 export function notify<T>(listener: ((value: T) => void) | undefined, value: T): void {
   try {
     listener?.(value);

@@ -1,26 +1,40 @@
-// A watch that knows the ordinal of its answer, and can be asked for a newer one.
+// Watches a getter's answer, and can find out whether that answer includes a given operation.
+// `LiveAnswer` and `Pager` need this, for example to know when to drop an optimistic update.
 //
-// A node sends nothing while an answer stays the same, so silence does not tell whether an operation is included. A change of another watch
-// of the object does. So does a second subscription, because it begins with an answer that is at least as new as everything that the
-// connection has seen, and that belongs to the same state as the other watches. A read would belong to a state of its own.
+// Each answer comes with the ordinal of the state that it was read from. But a node sends nothing
+// while the answer stays the same. So silence after an operation can mean that the operation has
+// not changed the answer, or that the new answer has yet to arrive. Two things resolve this:
+//
+// - Another watch of the same object gets a newer answer. An object's watches are updated together,
+//   so our answer still holds at that ordinal.
+// - The feed briefly opens a second subscription, the *probe*. Its first answer is at least as new
+//   as every ordinal that the connection has seen.
+//
+// A plain read cannot replace the probe, because it might see a different state than the object's
+// other watches do.
 import { type SmtError } from "./error.js";
 import { type Answer } from "./object.js";
 
-/** An operation that changes the answer usually shows within this time, which saves the second subscription. */
+/**
+ * The delay before a probe. If an operation changes the answer, the new answer usually arrives
+ * within this time, and no probe is needed.
+ */
 const GRACE_MS = 100;
 
-/** @internal */
+/** A subscription to one getter's answer. @internal */
 export class Feed<T> {
   readonly #answer: Answer<T>;
   readonly #show: (value: T, ordinal: bigint) => void;
   readonly #unsubscribe: () => void;
   /** The last answer, unless an error has followed it. */
   #last: { value: T; ordinal: bigint } | undefined;
+  /** The ordinal that the answer should reach. Starting a probe resets it. */
   #wanted = 0n;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** Ends the second subscription. */
+  /** Unsubscribes the probe, if one is running. */
   #endProbe: (() => void) | undefined;
 
+  /** Starts watching `answer`. `show` receives each value with its ordinal. */
   constructor(
     answer: Answer<T>,
     show: (value: T, ordinal: bigint) => void,
@@ -43,7 +57,10 @@ export class Feed<T> {
     );
   }
 
-  /** Makes sure that an answer comes which includes an ordinal that the connection has seen. */
+  /**
+   * Makes sure that `show` gets an answer at `ordinal` or later, by scheduling a probe if the last
+   * answer is older. The connection must already have seen that ordinal.
+   */
   catchUp(ordinal: bigint): void {
     if (ordinal > this.#wanted) this.#wanted = ordinal;
     if (this.#last && this.#last.ordinal < this.#wanted && !this.#endProbe)
@@ -51,18 +68,21 @@ export class Feed<T> {
     else this.#timer = void clearTimeout(this.#timer);
   }
 
+  /** Ends the subscription and any probe. */
   stop(): void {
     this.#timer = this.#last = void clearTimeout(this.#timer);
     this.#endProbe?.();
     this.#unsubscribe();
   }
 
+  /** Delivers an answer, and cancels the scheduled probe if the answer is new enough. */
   #receive(value: T, ordinal: bigint): void {
     this.#last = { value, ordinal };
     this.catchUp(this.#wanted);
     this.#show(value, ordinal);
   }
 
+  /** Opens a second subscription, delivers its first answer, and closes it again. */
   #probe(): void {
     this.#timer = undefined;
     this.#wanted = 0n;
@@ -71,7 +91,7 @@ export class Feed<T> {
       end();
       this.#receive(value, ordinal);
     };
-    // The first subscription reports the same errors.
+    // Do not report the probe's errors, because the main subscription gets the same errors.
     this.#endProbe = this.#answer.versions(received, (error) => error.retryable || end());
   }
 }

@@ -1,20 +1,31 @@
+// Converts between typed JavaScript values and the untyped CBOR values (`Plain`) that programs
+// accept and return. A *form* is the codec for one type.
+//
+// Generated clients compose their forms from `t`, as in `t.list(t.u32)`. Tools such as the
+// explorer, which learn a program's types at run time, use `formOf`.
 import { bytesToNumberBE, numberToBytesBE } from "@noble/curves/utils.js";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { addressBytes, addressText } from "./key.js";
 import { Float, type Plain } from "./cbor.js";
 import { SmtError } from "./error.js";
 
-/** An account or object: 32 bytes in bech32m. */
+/** The address of an account or object: 32 bytes, written in bech32m. */
 export type Address = string;
 
-/** Checks a value and turns it into what CBOR knows, and back. `prefix`: that of the network's addresses. */
+/**
+ * The codec for one type. `write` converts a value to its CBOR representation, and `read` converts
+ * it back. Both throw if the value does not fit the type. `prefix` is the network's address prefix.
+ */
 export interface Form<T> {
   write(value: T, prefix: string): Plain;
   read(plain: Plain, prefix: string): T;
 }
 
-/** Texts and whatever can hold one are not repeated: they may be a secret in the wrong place. */
-function shown(value: unknown): string {
+/**
+ * Describes a value for an error message. It never quotes strings or the contents of containers,
+ * because the user might have passed a secret by mistake.
+ */
+function describe(value: unknown): string {
   if (typeof value === "bigint") return `${value}n`;
   if (typeof value === "string") return "this text";
   if (Array.isArray(value)) return `a list of ${value.length}`;
@@ -22,11 +33,13 @@ function shown(value: unknown): string {
   return Object(value) === value ? "this object" : String(value);
 }
 
+/** Returns `value` as a `T` if `fits`, and otherwise throws. `what` names the expected type. */
 function need<T>(value: unknown, fits: boolean, what: string): T {
-  if (!fits) throw new SmtError("invalid_value", `${what} is needed, not ${shown(value)}`);
+  if (!fits) throw new SmtError("invalid_value", `${what} is needed, not ${describe(value)}`);
   return value as T;
 }
 
+/** Returns `value` if it is an array, with `length` items if that is given. Otherwise throws. */
 const array = (value: unknown, length?: number) =>
   need<any[]>(
     value,
@@ -34,8 +47,8 @@ const array = (value: unknown, length?: number) =>
     length === undefined ? "a list" : `a list of ${length}`,
   );
 
-/** Says where in a value the error is. */
-function within<T>(name: string | number, run: () => T): T {
+/** Calls `run`, and prefixes its error message with the name or index of the current field. */
+function withPath<T>(name: string | number, run: () => T): T {
   try {
     return run();
   } catch (error) {
@@ -45,11 +58,13 @@ function within<T>(name: string | number, run: () => T): T {
   }
 }
 
-const same = <T extends Plain>(type: string, what: string): Form<T> => {
+/** Returns the form of a type that needs no conversion, only a check with `typeof`. */
+const primitive = <T extends Plain>(type: string, what: string): Form<T> => {
   const check = (value: unknown) => need<T>(value, typeof value === type, what);
   return { write: check, read: check };
 };
 
+/** Returns the form of an integer from `min` to `max` that is represented as a `number`. */
 const number = (min: number, max: number): Form<number> => {
   const check = (value: unknown) =>
     need<number>(
@@ -60,6 +75,10 @@ const number = (min: number, max: number): Form<number> => {
   return { write: check, read: check };
 };
 
+/**
+ * Returns the form of an integer from `min` to `max` that is represented as a `bigint`. The CBOR
+ * decoder returns small integers as `number`, so reading converts them.
+ */
 const bigint = (min: bigint, max: bigint): Form<bigint> => {
   const check = (value: unknown) =>
     need<bigint>(
@@ -74,8 +93,11 @@ const bigint = (min: bigint, max: bigint): Form<bigint> => {
   };
 };
 
-/** An integer of 128 bits. Beyond CBOR's integers it is a string of 16 bytes, big-endian. */
-const wide = (min: bigint): Form<bigint> => {
+/**
+ * Returns the form of a 128-bit integer whose lowest value is `min`. CBOR's integers cover the
+ * signed range of 65 bits. A value outside that range is encoded as 16 bytes, big-endian.
+ */
+const integer128 = (min: bigint): Form<bigint> => {
   const { write, read } = bigint(min, min + 2n ** 128n - 1n);
   const wrap = min < 0n ? BigInt.asIntN : BigInt.asUintN;
   return {
@@ -90,6 +112,10 @@ const wide = (min: bigint): Form<bigint> => {
   };
 };
 
+/**
+ * Returns the form of a float. `round` rounds to the type's precision. Writing rejects a finite
+ * number that would round to infinity.
+ */
 const float = (round: (value: number) => number, what: string): Form<number> => ({
   write: (value) =>
     new Float(
@@ -104,12 +130,14 @@ const float = (round: (value: number) => number, what: string): Form<number> => 
   read: (plain) => need(plain, typeof plain === "number", "a number"),
 });
 
+/** Returns `value` if it is a single code point other than a surrogate. Otherwise throws. */
 const character = (value: unknown) =>
   need<string>(value, typeof value === "string" && /^\P{Cs}$/u.test(value), "one character");
 
+/** Converts an array of numbers, a hex string or a `Uint8Array` to bytes. */
 function bytesOf(value: unknown): Uint8Array {
   if (Array.isArray(value))
-    return Uint8Array.from(value, (byte, place) => within(place, () => t.u8.read(byte, "")));
+    return Uint8Array.from(value, (byte, place) => withPath(place, () => t.u8.read(byte, "")));
   if (typeof value !== "string") return need(value, value instanceof Uint8Array, "a Uint8Array");
   return hexToBytes(
     need(
@@ -120,6 +148,7 @@ function bytesOf(value: unknown): Uint8Array {
   );
 }
 
+/** Returns the form of a byte string, which must have `length` bytes if that is given. */
 const byteArray = (length?: number): Form<Uint8Array> => {
   const check = (bytes: Uint8Array) =>
     need<Uint8Array>(
@@ -136,7 +165,7 @@ const byteArray = (length?: number): Form<Uint8Array> => {
   };
 };
 
-/** A `Set` or a `Map` as the list of its entries. */
+/** Returns the form of a `Set` or a `Map`, which is encoded as the list of its entries. */
 const collection = <T, C extends Iterable<T>>(
   kind: new (entries: T[]) => C,
   entries: Form<T[]>,
@@ -152,7 +181,11 @@ const collection = <T, C extends Iterable<T>>(
 /** The forms of a variant's fields: by name, or in an array if they are unnamed. */
 type Fields = Form<any>[] | Record<string, Form<any>>;
 
-/** Between the `value` of a variant and the array of its fields. A single unnamed field is the value itself. */
+/**
+ * Returns the form of an enum variant's `value`, which is encoded as the array of its fields. In
+ * JavaScript, named fields are an object, several unnamed fields are an array, and a single unnamed
+ * field is the value itself.
+ */
 function payload(fields: Fields): Form<any> {
   if (!Array.isArray(fields)) return t.record(fields);
   const tuple = t.tuple(...fields);
@@ -166,16 +199,19 @@ function payload(fields: Fields): Form<any> {
   };
 }
 
-/** The place of a variant, and its fields. */
+/**
+ * Returns the index and the fields of an encoded variant. The encoding is `[index, ...fields]`, or
+ * just the index if the variant has no fields.
+ */
 function variantOf(plain: Plain): [number, Plain[]] {
   const [place = null, ...fields] = Array.isArray(plain) ? plain : [plain];
   return [t.u32.read(place, ""), fields];
 }
 
-/** The forms of all types that programs take and answer. */
+/** The forms of all types that programs accept and return. */
 export const t = {
-  bool: same<boolean>("boolean", "true or false"),
-  string: same<string>("string", "a text"),
+  bool: primitive<boolean>("boolean", "true or false"),
+  string: primitive<string>("string", "a text"),
   u8: number(0, 2 ** 8 - 1),
   u16: number(0, 2 ** 16 - 1),
   u32: number(0, 2 ** 32 - 1),
@@ -184,12 +220,12 @@ export const t = {
   i16: number(-(2 ** 15), 2 ** 15 - 1),
   i32: number(-(2 ** 31), 2 ** 31 - 1),
   i64: bigint(-(2n ** 63n), 2n ** 63n - 1n),
-  u128: wide(0n),
-  i128: wide(-(2n ** 127n)),
+  u128: integer128(0n),
+  i128: integer128(-(2n ** 127n)),
   f32: float(Math.fround, "a number in the range of f32"),
   f64: float(Number, "a number"),
   char: { write: character, read: character } as Form<string>,
-  /** Writing also takes an array of numbers, or hex digits. */
+  /** Bytes of any length. Writing also accepts an array of numbers, or a hex string. */
   bytes: byteArray(),
   /** Bytes of a fixed length. */
   byteArray,
@@ -210,7 +246,7 @@ export const t = {
   list: <T>(of: Form<T>, length?: number): Form<T[]> => ({
     write: (values, prefix) =>
       Array.from(array(values, length), (value, place) =>
-        within(place, () => of.write(value, prefix)),
+        withPath(place, () => of.write(value, prefix)),
       ),
     read: (plain, prefix) => array(plain, length).map((value) => of.read(value, prefix)),
   }),
@@ -220,39 +256,48 @@ export const t = {
   tuple: <T extends unknown[]>(...of: { [K in keyof T]: Form<T[K]> }): Form<T> => ({
     write: (values, prefix) => (
       array(values, of.length),
-      of.map((form, place) => within(place, () => form.write(values[place], prefix)))
+      of.map((form, place) => withPath(place, () => form.write(values[place], prefix)))
     ),
     read: (plain, prefix) => (
       array(plain, of.length),
       of.map((form, place) => form.read((plain as Plain[])[place]!, prefix)) as T
     ),
   }),
-  /** The array of its fields. Those that an older writer did not have are read as null; those of a newer one are passed over. */
+  /**
+   * Returns the form of a struct, which is encoded as the array of its fields. Fields that an older
+   * program omits are read as null, and extra fields of a newer program are ignored.
+   */
   record: <T extends object>(of: { [K in keyof T]: Form<T[K]> }): Form<T> => {
     const fields = Object.entries(of) as [keyof T & string, Form<unknown>][];
     return {
       write: (value, prefix) => {
         need(value, typeof value === "object" && value !== null, "a record");
-        return fields.map(([name, form]) => within(name, () => form.write(value[name], prefix)));
+        return fields.map(([name, form]) => withPath(name, () => form.write(value[name], prefix)));
       },
       read: (plain, prefix) => {
         // Filling a copy that has all keys is much faster than `Object.fromEntries`.
         const record: Record<string, unknown> = { ...of };
         fields.forEach(
           ([name, form], place) =>
-            (record[name] = within(name, () => form.read(array(plain)[place] ?? null, prefix))),
+            (record[name] = withPath(name, () => form.read(array(plain)[place] ?? null, prefix))),
         );
         return record as T;
       },
     };
   },
-  /** An enum without fields: one of several words, by its place. A variant of a newer writer is read as "unknown". */
+  /**
+   * Returns the form of an enum without fields. A value is one of the strings in `cases`, and is
+   * encoded as its index. A variant that a newer program has added is read as "unknown".
+   */
   choice: <T extends string>(...cases: T[]): Form<T | "unknown"> => ({
     write: (value) =>
       cases.indexOf(need(value, cases.includes(value as T), `one of ${cases.join(", ")}`)),
     read: (plain) => cases[variantOf(plain)[0]] ?? "unknown",
   }),
-  /** An enum with fields, as `{ tag, value }`. A variant of a newer writer is read as `{ tag: "unknown" }`. */
+  /**
+   * Returns the form of an enum with fields, whose values are `{ tag, value }`. A variant that a
+   * newer program has added is read as `{ tag: "unknown" }`.
+   */
   variants: <T extends { tag: string; value?: unknown }>(
     ...cases: [T["tag"], Fields][]
   ): Form<T> => {
@@ -267,8 +312,8 @@ export const t = {
           Object(variant) === variant,
           "an object with a tag",
         );
-        const place = within("tag", () => tags.write(tag, prefix)) as number;
-        const fields = within(tag, () => payloads[place]!.write(value, prefix)) as Plain[];
+        const place = withPath("tag", () => tags.write(tag, prefix)) as number;
+        const fields = withPath(tag, () => payloads[place]!.write(value, prefix)) as Plain[];
         return fields.length > 0 ? [place, ...fields] : place;
       },
       read: (plain, prefix) => {
@@ -282,7 +327,7 @@ export const t = {
 
 type Named = { name: string; type: Type };
 
-/** A type as a program's description has it. */
+/** A type, as it appears in the JSON description of a program's interface. */
 export type Type =
   | "unit"
   | "bool"
@@ -305,12 +350,13 @@ export type Type =
 
 const formsOf = (fields: Named[]) =>
   Object.fromEntries(fields.map(({ name, type }) => [name, formOf(type)]));
+/** Returns the forms of a variant's fields. Fields called "0", "1", … count as unnamed. */
 const fieldsOf = (fields: Named[]) =>
   fields.every(({ name }, place) => name === `${place}`)
     ? Object.values(formsOf(fields))
     : formsOf(fields);
 
-/** The form of a type that is known only when the program runs. */
+/** Returns the form of a type that is known only at run time. */
 export function formOf(type: Type): Form<any> {
   if (typeof type === "string") return t[type];
   if ("option" in type) return t.option(formOf(type.option));
@@ -329,11 +375,18 @@ export function formOf(type: Type): Form<any> {
   );
 }
 
-/** Line feeds, joiners, the Mongolian vowel separator, Arabic and Syriac number signs, and the flags of regions, which are made of tags. */
+/**
+ * The invisible characters that ordinary text needs: line feeds, joiners, the Mongolian vowel
+ * separator, Arabic and Syriac number signs, and the tag characters in regional flag emoji.
+ */
 const NEEDED =
   /[\n\u200c\u200d\u180e\u0600-\u0605\u06dd\u070f]|\u{1f3f4}[\u{e0030}-\u{e007a}]{3,7}\u{e007f}/u;
 const INVISIBLE = new RegExp(`(${NEEDED.source})|[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]`, "gu");
 
-/** What somebody else has written: without characters that change the order or the look of what follows. Those that texts need stay. */
+/**
+ * Makes untrusted text safe to display. Control and formatting characters, which could reorder or
+ * disguise the text that follows, become U+FFFD. Those that ordinary text needs, such as line feeds
+ * and joiners, are kept.
+ */
 export const foreign = (text: string): string =>
   text.replace(INVISIBLE, (_, needed) => needed ?? "\ufffd");

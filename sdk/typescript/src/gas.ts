@@ -1,31 +1,35 @@
-// A balance of gas, and what a call would cost: `docs/build/gas.md`.
+// Types and parsers for gas balances (`Connection.gas`) and for the cost of simulated calls
+// (`SharedObject.simulate`). `docs/build/gas.md` explains gas.
 import { type SmtError } from "./error.js";
 import { type Address } from "./form.js";
 import { textField, u64Field } from "./reply.js";
 
-/** The gas that a key or an object can use. It is the endpoint's word. */
+/** The gas that a key or an object can use, as reported by the endpoint without proof. */
 export interface Gas {
-  /** Whose gas it is: the address itself, or the object that has created it. */
+  /** The owner of the gas: the queried address itself, or the object that created that object. */
   sponsor: Address;
   balance: bigint;
   /** The part of the balance that guests cannot use. */
   kept: bigint;
-  /** How much gas a second the sponsor spends on each member. */
+  /** The gas per second that the sponsor allows each member. */
   memberRate: bigint;
-  /** How much it spends on all guests together. */
+  /** The gas per second that the sponsor allows all guests together. */
   guestsRate: bigint;
 }
 
 /** What a call would cost. */
 export interface Cost {
   fuel: bigint;
-  /** What it would cost on a network with prices. */
+  /** The gas that the call would use on a network with prices. */
   gas: bigint;
   /** The price of that gas in base units; 0 without prices. */
   price: bigint;
 }
 
-/** What a call would do if it ran now: its cost, and either `answer` or `error`. It is the endpoint's word. */
+/**
+ * What a call would do if it ran now: its cost, and either `answer` or `error`. The endpoint
+ * reports this without proof.
+ */
 export type Simulation<T> = Cost &
   ({ answer: T; error?: undefined } | { answer?: undefined; error: SmtError });
 

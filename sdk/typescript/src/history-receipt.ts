@@ -1,4 +1,10 @@
-// Verifies history receipts, by the steps of `docs/reference/formats.md`. They prove the payments and replies of objects, and archived payments.
+// Verifies history receipts, as specified in `docs/reference/formats.md`. The client uses them
+// where no ordinary receipt exists: for the payments and replies that objects send, and for
+// payments that only an archive still has.
+//
+// A history receipt has a certified header, the hand-overs that lead to its committee, a Merkle
+// path, and a *record*, which is a credit or a signed payment. The path leads from the header to
+// the trie of one epoch's transactions, and on to the record's leaf in that trie.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import {
@@ -15,12 +21,14 @@ import { readSlotProof, slotKey } from "./proof.js";
 import { need, Reader } from "./reader.js";
 import type { Authority, FinalPayment } from "./receipt.js";
 
+/** The bytes with which every history receipt begins. */
 const MARK = /* @__PURE__ */ utf8ToBytes("hist");
+/** The limits on the error code and the message with which an object refuses a payment. */
 const KIND_BYTES_MAX = 128;
 const TEXT_BYTES_MAX = 512;
-/** The value of a record's leaf in the transaction trie. */
+/** The value of a credit's leaf in the transaction trie. The leaf's key is the record's hash. */
 const RECORDED = 2;
-/** The tags of records. */
+/** The first byte of a record, which tells a credit from a signed payment. */
 const CREDIT = 0;
 const SIGNED = 2;
 
@@ -28,8 +36,12 @@ export const isHistoryReceipt = (receipt: Uint8Array): boolean =>
   equalBytes(receipt.subarray(0, MARK.length), MARK);
 
 /**
- * Throws unless a certified cut has the receipt's credit or payment. That cut must be of the shard of `account`, or else of the payer or the payee.
- * With `mustBeSigned`, only the payment of a key counts.
+ * Verifies a history receipt, and returns the credit or payment that it proves. Throws if the
+ * receipt is invalid.
+ *
+ * `authority` supplies the network's parameters and committees. The header must come from the shard
+ * of `account`, or without `account` from the payer's or the payee's shard. With `mustBeSigned`, a
+ * credit is rejected, and only a signed payment is accepted.
  */
 export function readHistoryReceipt(
   receipt: Uint8Array,
@@ -72,6 +84,7 @@ export function readHistoryReceipt(
     "its committee had closed before",
   );
   committee.checkQuorum(signatures, () => header.digest);
+  // The committee's last epoch, if a hand-over that closes it is known.
   const until = succession.handOvers[chain.length - 1]?.header.epoch;
 
   return {
@@ -90,13 +103,16 @@ export function readHistoryReceipt(
   };
 }
 
-/** What a record says. Its reader has checked its leaf in the transaction trie. */
+/** The fields of a record whose leaf in the transaction trie has been verified. */
 type Recorded = Record<"id" | "payer" | "payee", Uint8Array> &
   Pick<FinalPayment, "amount" | "seq"> &
   ReturnType<typeof readContent>;
-type Leaves = (key: Uint8Array) => Uint8Array | undefined;
+/** Verifies the receipt's path for a key of the transaction trie, and returns the key's value. */
+type LeafLookup = (key: Uint8Array) => Uint8Array | undefined;
 
-function readCredit(reader: Reader, valueOf: Leaves): Recorded {
+/** Parses a credit, and verifies that it is in the transaction trie. */
+function readCredit(reader: Reader, valueOf: LeafLookup): Recorded {
+  // The record's hash includes the tag, which the caller has already read.
   const start = reader.at - 1;
   const [payer, seq, id, payee, amount] = [
     reader.take(32),
@@ -111,7 +127,11 @@ function readCredit(reader: Reader, valueOf: Leaves): Recorded {
   return { id, payer, payee, amount, seq, ...content };
 }
 
-function readSigned(reader: Reader, valueOf: Leaves): Recorded {
+/**
+ * Parses a signed payment, and verifies its signature and its leaf in the transaction trie. The
+ * leaf for the payment's slot must hold a zero byte, followed by the payment's id.
+ */
+function readSigned(reader: Reader, valueOf: LeafLookup): Recorded {
   const { id, payerKey, signature, payee, amount, seq, memo } = readPayment(reader);
   const payer = accountOf(payerKey);
   const value = valueOf(slotKey(payer, seq));
@@ -123,6 +143,7 @@ function readSigned(reader: Reader, valueOf: Leaves): Recorded {
   return { id, payer, payee, amount, seq, memo };
 }
 
+/** Parses what a credit carries besides money: a memo, or an object's answer or refusal. */
 function readContent(reader: Reader): Partial<Pick<FinalPayment, "memo" | "answer" | "refusal">> {
   const tag = reader.number(1);
   if (tag === 0) return { memo: reader.sized(CALL_BYTES_MAX) };

@@ -1,4 +1,8 @@
-// An account's history, and the stream of payments to it.
+// Implements `Connection.history`, which lists an account's payments without verifying them, and
+// `Connection.incoming`, which streams verified payments to an account.
+//
+// Both page through `smt_getAccountHistory`. Here an *entry* is one item of that list, and a
+// *cursor* is a hex string that gives an entry's position. Later entries have greater cursors.
 import { distrust, type Endpoints, isKind } from "./distrust.js";
 import { SmtError } from "./error.js";
 import type { Address } from "./form.js";
@@ -10,57 +14,75 @@ import { type FinalPayment, readReceipt, type Refusal } from "./receipt.js";
 import { textField, u64Field } from "./reply.js";
 import { Deadline, sleep, type WaitOptions } from "./wait.js";
 
-/** A payment from or to an account. It is the endpoint's word: rely on `incoming` or a receipt before you deliver goods. */
+/**
+ * A payment from or to an account, as reported by the endpoint without proof. Before you deliver
+ * goods, rely on `incoming` or on a receipt instead.
+ */
 export interface HistoryEntry {
-  /** In hex. */
+  /** The payment's id, in hex. */
   id: string;
   direction: "in" | "out";
   counterparty: Address;
   amount: bigint;
-  /** What the account has paid beside the amount. */
+  /** The fee that the account has paid in addition to the amount. */
   fee: bigint;
   /** The payer's seq. */
   seq: bigint;
   memo: Uint8Array;
-  /** The memo as text. Bytes that are no UTF-8 become U+FFFD. */
+  /** The memo as text. Bytes that are not valid UTF-8 become U+FFFD. */
   memoText: string;
-  /** The stage on the account's side. */
+  /** How far the payment has progressed in this account's shard, such as `final`. */
   stage: string;
-  /** The epoch of the account's shard that has it. */
+  /** The epoch in which this account's shard included the payment. */
   epoch?: bigint;
-  /** It is an object's reply, which returns money. */
+  /** Whether this is an object's reply that returns money. */
   returned: boolean;
-  /** Why the object has returned it. */
+  /** Why the object has returned the money. */
   refusal?: Refusal;
-  /** It is no payment, but the fees that a fee account has collected in an epoch. */
+  /** Whether this entry is not a payment, but the fees that the account collected in an epoch. */
   collected: boolean;
-  /** Its place in the history, for `after` of `incoming`. */
+  /** The entry's position in the list. You can pass it to `incoming` as `after`. */
   cursor: string;
 }
 
 /** A payment to an account, with its receipt verified. */
 export interface IncomingPayment extends FinalPayment {
-  /** Store it once you have handled the payment, and pass it as `after` to continue. It is valid at every node. */
+  /**
+   * The position of this payment, which is valid at every node. Store it once you have handled the
+   * payment, and pass it as `after` to resume.
+   */
   cursor: string;
 }
 
-/** `timeout` is the longest wait for each payment; by default there is none. */
+/** The options of `incoming`. `timeout` applies to each payment, and is unlimited by default. */
 export interface IncomingOptions extends WaitOptions {
-  /** The cursor of the last payment that you have handled. By default the stream begins with the oldest one that the node has. */
+  /**
+   * The cursor of the last payment that you have handled. By default the stream begins with the
+   * oldest payment that the node has.
+   */
   after?: string | null;
 }
 
 const PAGE_ENTRIES_MAX = 100;
 const CURSOR_LENGTH_MAX = 256;
 const POLL_MS = 500;
-/** The receipt of an object's payment comes an epoch or two after its entry. After so many polls, the endpoint counts as failed. */
+/**
+ * How often to poll for the receipt of an object's payment before the endpoint counts as failed.
+ * That receipt normally becomes available an epoch or two after the entry appears.
+ */
 const UNCERTIFIED_POLLS_MAX = 20;
-/** So many attempts in a row must say that history is lost, or that a cursor is invalid. Enough for a few endpoints. */
+/**
+ * How many attempts in a row must report pruned history or an invalid cursor before the stream
+ * fails. This is enough to try a few endpoints.
+ */
 const REFUSALS_MAX = 8;
 
 const isCursor = (text: unknown): text is string => isHex(text) && text.length <= CURSOR_LENGTH_MAX;
 
-/** See `Connection.history`. @internal */
+/**
+ * Yields an account's entries, newest first. The timeout restarts after each page that has entries.
+ * @internal
+ */
 export async function* history(
   connection: Endpoints,
   address: Address,
@@ -75,6 +97,7 @@ export async function* history(
       const reply = await connection.call("smt_getAccountHistory", { address, before }, deadline);
       try {
         const entries = readEntries(reply, address);
+        // Cursors must descend, also across pages. "g" sorts after every hex string.
         need(
           entries.every(({ cursor }, at) => cursor < (entries[at - 1]?.cursor ?? oldest ?? "g")),
           "its entries are out of order",
@@ -95,7 +118,10 @@ export async function* history(
   } while (before !== undefined);
 }
 
-/** See `Connection.incoming`. @internal */
+/**
+ * Yields the payments to an account, oldest first, each with its receipt verified. At the end of
+ * the list it keeps polling for new payments. @internal
+ */
 export async function* incoming(
   connection: Endpoints,
   address: Address,
@@ -108,12 +134,18 @@ export async function* incoming(
   const network = await connection.network(new Deadline(options, Infinity));
   addressBytes(address, network.address_prefix);
   const payee = address.toLowerCase();
-  /** What is left of the page that follows `after`. A failure drops it, because a false entry would never get a receipt. */
+  /**
+   * The fetched entries that follow `after`. They are dropped after a failure, because the stream
+   * would otherwise wait forever for the receipt of an entry that an endpoint made up.
+   */
   let page: { entries: HistoryEntry[]; next: string } | undefined;
   let refusals = 0;
   let uncertified = 0;
 
-  /** The verified payment of an entry, or nothing if no certified cut has it yet. */
+  /**
+   * Fetches and verifies an entry's receipt. If the payer is an object, that is a history receipt,
+   * and the result is undefined while no certified cut includes the payment.
+   */
   async function prove(
     { id, counterparty }: HistoryEntry,
     deadline: Deadline,
@@ -132,7 +164,10 @@ export async function* incoming(
     }
   }
 
-  /** The next payment, or nothing if there is none yet. */
+  /**
+   * Returns the next verified incoming payment, and moves `after` past it. Returns undefined if
+   * there is none yet.
+   */
   async function advance(deadline: Deadline): Promise<IncomingPayment | undefined> {
     for (;;) {
       if (!page) {
@@ -170,6 +205,10 @@ export async function* incoming(
     }
   }
 
+  /**
+   * Rethrows the error of `advance` so that the attempt is retried, or throws a final error once
+   * `REFUSALS_MAX` is reached.
+   */
   function failed(error: unknown): never {
     page = undefined;
     refusals = isKind(error, "pruned", "invalid_params") ? refusals + 1 : 0;
@@ -180,7 +219,8 @@ export async function* incoming(
         "the nodes do not accept `after` as the cursor of a payment",
       );
     const advice =
-      "use a node that keeps its full history, or begin again without `after` and skip the ids that you know";
+      "use a node that keeps its full history, " +
+      "or begin again without `after` and skip the ids that you know";
     throw new SmtError(
       "pruned",
       `the nodes have deleted payments or receipts that this stream has not delivered; ${advice}`,
@@ -201,7 +241,7 @@ export async function* incoming(
   }
 }
 
-/** The entries in a reply of `smt_getAccountHistory` about this address. */
+/** Parses and validates the entries in a reply of `smt_getAccountHistory` for this address. */
 function readEntries({ entries }: { entries: any[] }, address: Address): HistoryEntry[] {
   need(Array.isArray(entries) && entries.length <= PAGE_ENTRIES_MAX, "its entries are malformed");
   return entries.map((entry) => {
@@ -217,13 +257,13 @@ function readEntries({ entries }: { entries: any[] }, address: Address): History
     const memo = bytesOf(entry.memo);
     bytesOf(id, 32);
     addressBytes(counterparty, addressPrefix(address));
-    const areFlags = typeof returned === "boolean" && typeof collected === "boolean";
-    const areWords =
+    const areFlagsValid = typeof returned === "boolean" && typeof collected === "boolean";
+    const areLabelsValid =
       (direction === "in" || direction === "out") &&
       typeof stage === "string" &&
       /^[a-z_]{1,32}$/.test(stage);
     need(
-      areFlags && areWords && isCursor(cursor) && memo.length <= CALL_BYTES_MAX,
+      areFlagsValid && areLabelsValid && isCursor(cursor) && memo.length <= CALL_BYTES_MAX,
       "an entry is malformed",
     );
     const optional = (name: string) =>

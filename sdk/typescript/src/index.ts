@@ -1,3 +1,6 @@
+// The public API of the package `smt-client`. Start with `Connection`, then use `Wallet` for
+// payments and `SharedObject` for calls. The React hooks are in `react.ts`.
+
 export { BrowserKey } from "./browser-key.js";
 export { type CallJournal, type FinishedCall, type OpenCall } from "./calls.js";
 export { decode, encode, type Plain } from "./cbor.js";

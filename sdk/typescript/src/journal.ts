@@ -1,3 +1,8 @@
+// The journal, in which wallets and connections store what they have signed before sending it.
+//
+// A journal consists of *shelves*. A shelf is a small key-value store with locks, kept in a folder,
+// in IndexedDB or in memory. Each network has a shelf for each payer, one for calls, and one for
+// hand-overs. This file chooses the storage and opens the shelves.
 import { SmtError } from "./error.js";
 import { bindMethods } from "./reactive.js";
 import { memoryShelf, type Shelf } from "./shelf.js";
@@ -6,36 +11,49 @@ import { defaultFolder, folderShelf, hasFolders, journalFolder } from "./shelf-f
 
 const DATABASE = "smt-journal";
 
-/** The locks that this process has or is trying to get, so that its own wallets need not ask the system. */
+/**
+ * The locks that this process holds or is trying to acquire. Wallets in the same process exclude
+ * each other through this set, without asking the operating system or the browser.
+ */
 const locked = new Set<string>();
-let memories = 0;
+let memoryJournalCount = 0;
 
 /**
- * Where signed payments are kept, and calls if a `Connection` is given one. It holds no secrets, and has separate parts for each network
- * and payer, so any number of wallets, tabs and processes can share it. When its storage fails, the error is `store`.
+ * The storage for signed payments, and also for signed calls if you pass it to a `Connection`.
+ *
+ * It holds no secrets. It has separate parts for each network and payer, so any number of wallets,
+ * tabs and processes can share it. When the storage fails, the error's kind is `store`.
  */
 export class Journal {
-  readonly #place: string;
+  /** Identifies the storage in error messages and in the names of locks. */
+  readonly #location: string;
   readonly #open: (scope: string) => Shelf;
   readonly #shelves = new Map<string, Shelf>();
 
-  private constructor(place: string, open: (scope: string) => Shelf) {
+  private constructor(location: string, open: (scope: string) => Shelf) {
     bindMethods(this);
-    this.#place = place;
+    this.#location = location;
     this.#open = open;
   }
 
-  /** The default: IndexedDB in a browser. In Node the folder `SMT_WALLET_DIR`, or else `smt/wallet` in the user's data directory. */
+  /**
+   * Opens the default journal. In a browser that is in IndexedDB. In Node it is in the folder
+   * `SMT_WALLET_DIR`, or else in `smt/wallet` in the user's data directory.
+   */
   static durable(): Journal {
     if (globalThis.indexedDB) return Journal.inBrowser();
     if (hasFolders()) return Journal.inFolder(defaultFolder());
     throw new SmtError(
       "store",
-      "there is neither IndexedDB nor a file system for the journal; `Journal.inMemory()` does without",
+      "there is neither IndexedDB nor a file system for the journal; " +
+        "`Journal.inMemory()` does without",
     );
   }
 
-  /** In Node, in a folder on a local disk. It is made with mode 0700 if it does not exist. */
+  /**
+   * Opens a journal in a folder on a local disk, for Node. A missing folder is created with mode
+   * 0700.
+   */
   static inFolder(folder: string): Journal {
     if (typeof folder !== "string" || folder === "")
       throw new SmtError("invalid_value", "a journal needs the path of a folder");
@@ -45,74 +63,83 @@ export class Journal {
     return new Journal(root, (scope) => folderShelf(root, scope));
   }
 
-  /** In a browser, in the origin's IndexedDB database of this name. */
+  /** Opens a journal in the origin's IndexedDB database of this name, for browsers. */
   static inBrowser(database: string = DATABASE): Journal {
     return new Journal(`IndexedDB (${database})`, (scope) => browserShelf(database, scope));
   }
 
-  /** For tests. It forgets open payments when the process ends, so a retry without an idempotency key then pays again. */
+  /**
+   * Creates a journal in memory, for tests. It forgets unfinished payments when the process exits,
+   * so a later retry without an idempotency key pays again.
+   */
   static inMemory(): Journal {
-    return new Journal(`memory (${++memories})`, memoryShelf);
+    return new Journal(`memory (${++memoryJournalCount})`, memoryShelf);
   }
 
-  /** Stores a signed call durably. All three are in hex. A `Connection` calls this and the next two. */
+  /** Stores a signed call durably, on behalf of a `Connection`. All arguments are in hex. */
   async putCall(genesis: string, id: string, operation: string): Promise<void> {
     await this.shelf(genesis, "calls").add(id, operation);
   }
 
-  /** Forgets a call whose caller has its outcome. */
+  /** Removes a call whose caller has received its outcome. */
   removeCall(genesis: string, id: string): Promise<void> {
     return this.shelf(genesis, "calls").remove(id);
   }
 
-  /** The stored calls of a network, in any order. */
+  /** Returns the stored calls of a network, in any order. */
   listCalls(genesis: string): Promise<string[]> {
     return this.shelf(genesis, "calls").list();
   }
 
-  /** One part of what is kept about a network. @internal */
+  /** Returns the shelf named `part` of the network with this genesis hash. @internal */
   shelf(genesis: string, part: string): Shelf {
     const scope = `${genesis}/${part}`;
-    const shelf = this.#shelves.get(scope) ?? guarded(this.#open(scope), this.#place, scope);
+    const shelf = this.#shelves.get(scope) ?? guarded(this.#open(scope), this.#location, scope);
     this.#shelves.set(scope, shelf);
     return shelf;
   }
 }
 
-/** The shelf with errors of this library, and with locks that also hold within this process. */
-function guarded(shelf: Shelf, place: string, scope: string): Shelf {
+/**
+ * Wraps a shelf so that its failures become `store` errors, its format version is checked before it
+ * is read or added to, and its locks also exclude callers within this process.
+ */
+function guarded(shelf: Shelf, location: string, scope: string): Shelf {
   const failed = (error: unknown): never => {
-    throw new SmtError("store", `the journal in ${place} has failed: ${(error as Error).message}`);
+    throw new SmtError(
+      "store",
+      `the journal in ${location} has failed: ${(error as Error).message}`,
+    );
   };
-  let isKnown = false;
-  /** Only later versions of the journal state their number. */
-  const known = async () => {
-    const version = isKnown ? undefined : await shelf.get("version");
+  let isVersionChecked = false;
+  /** Throws if the shelf has a newer format. Version 1 stores no `version`, but later ones do. */
+  const checkVersion = async () => {
+    const version = isVersionChecked ? undefined : await shelf.get("version");
     if (version !== undefined)
       throw new Error(`it has version ${version}, but this library reads 1: upgrade it`);
-    isKnown = true;
+    isVersionChecked = true;
   };
   return {
     get: (name) =>
-      known()
+      checkVersion()
         .then(() => shelf.get(name))
         .catch(failed),
     add: (name, text) =>
-      known()
+      checkVersion()
         .then(() => shelf.add(name, text))
         .catch(failed),
     addAll: (names, text) =>
-      known()
+      checkVersion()
         .then(() => shelf.addAll(names, text))
         .catch(failed),
     remove: (name) => shelf.remove(name).catch(failed),
     list: () =>
-      known()
+      checkVersion()
         .then(() => shelf.list())
         .catch(failed),
     sync: () => shelf.sync().catch(failed),
     async tryLock(name) {
-      const lock = `${place} ${scope} ${name}`;
+      const lock = `${location} ${scope} ${name}`;
       if (locked.has(lock)) return undefined;
       locked.add(lock);
       const release = await shelf.tryLock(name).catch((error) => {

@@ -1,3 +1,5 @@
+// Signing keys and addresses, and the helpers for hashing and encoding that the rest of the library
+// uses to build signed records.
 import { ed25519 } from "@noble/curves/ed25519.js";
 import { blake3 } from "@noble/hashes/blake3.js";
 import { bytesToHex, concatBytes, hexToBytes, isBytes, utf8ToBytes } from "@noble/hashes/utils.js";
@@ -6,21 +8,30 @@ import { SmtError } from "./error.js";
 import { nativeSigner } from "./native.js";
 import { bindMethods } from "./reactive.js";
 
-/** H(domain, bytes) of `docs/reference/formats.md`. */
+/**
+ * Hashes bytes with BLAKE3 in the domain `context`. This is H(domain, bytes) in
+ * `docs/reference/formats.md`.
+ */
 export const digest = (context: string, bytes: Uint8Array): Uint8Array =>
   blake3(bytes, { context: utf8ToBytes(context) });
 
-/** An unsigned number, little endian. */
+/** Encodes an unsigned integer in this number of bytes, little-endian. */
 export const little = (bytes: number, value: bigint | number): Uint8Array =>
   Uint8Array.from({ length: bytes }, (_, at) => Number((BigInt(value) >> BigInt(8 * at)) & 255n));
 
-/** Signs payments and calls. Implement it to keep the secret elsewhere, such as in a hardware wallet or a key service. */
+/**
+ * Signs payments and calls. Implement it to keep the secret elsewhere, such as in a hardware wallet
+ * or a key service.
+ */
 export interface Signer {
   /** An ed25519 public key: 32 bytes. */
   readonly publicKey: Uint8Array;
   /**
-   * The ed25519 signature (64 bytes) of the id (32 bytes) of a payment, call or login. The library verifies it before it stores or sends
-   * anything. It also passes what the id is the hash of (`docs/reference/formats.md`), so that a signer can check what it signs.
+   * Returns the ed25519 signature (64 bytes) of the id (32 bytes) of a payment, call or login. The
+   * library verifies the signature before it stores or sends anything.
+   *
+   * The id is the hash of `signed.record` in `signed.domain` (see `docs/reference/formats.md`), so
+   * a signer can check what it signs.
    */
   sign(
     id: Uint8Array,
@@ -28,7 +39,10 @@ export interface Signer {
   ): Uint8Array | Promise<Uint8Array>;
 }
 
-/** An ed25519 key in memory. Anyone who has its secret can pay and call in its name. It works on pages without TLS too, unlike `BrowserKey`. */
+/**
+ * An ed25519 key in memory. Anyone who has its secret can pay and call in its name. It works on
+ * pages without TLS too, unlike `BrowserKey`.
+ */
 export class Key implements Signer {
   readonly #secret: Uint8Array;
   #sign?: (id: Uint8Array) => Uint8Array;
@@ -40,22 +54,22 @@ export class Key implements Signer {
     this.publicKey = ed25519.getPublicKey(secret);
   }
 
-  /** A new random key. */
+  /** Generates a random key. */
   static make(): Key {
     return new Key(ed25519.utils.randomSecretKey());
   }
 
-  /** `secret`: 64 hex digits, with or without `0x`. */
+  /** Creates a key from its secret: 64 hex digits, with or without `0x`. */
   static import(secret: string): Key {
     return new Key(hex32(secret, "a secret key"));
   }
 
-  /** The secret, for `Key.import`. */
+  /** Returns the secret in hex, for `Key.import`. */
   export(): string {
     return bytesToHex(this.#secret);
   }
 
-  /** `prefix`: `address_prefix` of the network. */
+  /** Returns the address of this key's account. `prefix` is the network's `address_prefix`. */
   address(prefix: string): string {
     return addressOf(this.publicKey, prefix);
   }
@@ -66,14 +80,20 @@ export class Key implements Signer {
   }
 }
 
-/** Reads 64 hex digits, with or without `0x`. The error does not repeat the text, which may be a secret. */
+/**
+ * Parses 64 hex digits, with or without `0x`. The error calls the value `what` and does not quote
+ * the text, which might be a secret.
+ */
 export function hex32(text: string, what: string): Uint8Array {
   if (typeof text !== "string" || !/^(0x)?[0-9a-f]{64}$/i.test(text))
     throw new SmtError("invalid_value", `${what} has 64 hex digits`);
   return hexToBytes(text.slice(-64));
 }
 
-/** The public key of a signer that the user has passed. Throws `invalid_value` if it is no signer. */
+/**
+ * Returns a copy of the public key of a signer that the user has passed. Throws `invalid_value` if
+ * the argument does not implement `Signer`.
+ */
 export function publicKeyOf(signer: Signer): Uint8Array {
   if (
     isBytes(signer?.publicKey) &&
@@ -87,7 +107,11 @@ export function publicKeyOf(signer: Signer): Uint8Array {
   );
 }
 
-/** The record, followed by the signature of its id. Throws `bad_signature` unless a node would accept the signature. */
+/**
+ * Signs a record's id, which is its hash in the domain `context`, and returns the record followed
+ * by the signature. The signature of any signer other than our own `Key` is verified first, and
+ * causes `bad_signature` if it is invalid.
+ */
 export async function signRecord(
   signer: Signer,
   context: string,
@@ -107,31 +131,34 @@ export async function signRecord(
   return concatBytes(record, signature);
 }
 
-/** The address of the account that belongs to a public key. */
+/** Returns the address of the account that belongs to a public key. */
 export const addressOf = (publicKey: Uint8Array, prefix: string): string =>
   addressText(digest("smt 2026-11-20 account address", publicKey), prefix);
 
-/** What addresses begin with, in each kind of network. */
+/** The address prefix of each kind of network. `value` is a network with real money. */
 export const PREFIXES = { value: "smt", development: "smtdev", test: "smttest" };
 
-/** The text form of an address of 32 bytes: bech32m. */
+/** Encodes the 32 bytes of an address as bech32m. */
 export const addressText = (address: Uint8Array, prefix: string): string =>
   bech32m.encode(prefix, bech32m.toWords(address));
 
 /**
- * The 32 bytes of an address. Throws `bad_address` if it is mistyped, `wrong_prefix` if it belongs to another network.
- * Neither error repeats the text, which may be a secret in the wrong place.
+ * Decodes an address to its 32 bytes. Throws `bad_address` if it is mistyped, and `wrong_prefix` if
+ * `prefix` is given and the address has another. Neither error quotes the text, which might be a
+ * secret that was passed by mistake.
  */
 export function addressBytes(text: string, prefix?: string): Uint8Array {
   const decoded = typeof text === "string" ? bech32m.decodeUnsafe(text) : undefined;
   const bytes = decoded && bech32m.fromWordsUnsafe(decoded.words);
   if (!decoded || !bytes || bytes.length !== 32)
     throw new SmtError("bad_address", "this is no address: is it mistyped?");
-  // A viewing key has 32 bytes too, and must never reach an endpoint.
+  // A viewing key, which reveals private payments, is also 32 bytes in bech32m. It must never be
+  // sent to an endpoint as an address.
   if (!Object.values(PREFIXES).includes(decoded.prefix)) {
     throw new SmtError(
       "bad_address",
-      "this is no address, and may be a secret key: an address begins with smt1, smttest1 or smtdev1",
+      "this is no address, and may be a secret key: " +
+        "an address begins with smt1, smttest1 or smtdev1",
     );
   }
   if (prefix !== undefined && decoded.prefix !== prefix) {
@@ -143,6 +170,6 @@ export function addressBytes(text: string, prefix?: string): Uint8Array {
   return bytes;
 }
 
-/** What stands before the `1` of an address. */
+/** Returns an address's prefix, which is the part before bech32m's separator `1`. */
 export const addressPrefix = (text: string): string =>
   text.slice(0, Math.max(text.lastIndexOf("1"), 0)).toLowerCase();

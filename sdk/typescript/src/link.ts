@@ -1,20 +1,33 @@
-// The socket of a connection: it picks an endpoint of the right network, matches replies to requests, and replaces a socket that fails.
-// Nothing that an endpoint sends makes a handler throw. A message that no honest node sends counts as a lost socket.
+// The WebSocket transport under a `Connection`. It sends JSON-RPC requests, matches replies to
+// them, and passes notifications on.
+//
+// A link has one socket at a time. Each socket begins with a handshake: the link calls
+// `smt_nodeInfo`, and checks that the endpoint reports the right genesis hash. When a socket fails,
+// the link connects to the next endpoint in its list.
+//
+// No message from an endpoint makes an event handler throw. A message that no honest node would
+// send is treated like a failure of the socket.
 import { badReply, SmtError } from "./error.js";
 import { type Frame, readFrame } from "./patch.js";
 import { type Deadline } from "./wait.js";
 
-/** What a link reports. Each function is called at once, because a reply and its first notification can come in one turn of the event loop. */
+/**
+ * Receives the events of a link. The callbacks run synchronously to preserve their order, because
+ * the reply to a subscription and its first notification can arrive in the same turn of the event
+ * loop.
+ */
 export interface LinkListener {
   opened(): void;
   lost(): void;
-  /** `params` of `smt_subscription`. */
+  /** Receives the `params` of an `smt_subscription` notification. */
   notified(params: any): void;
+  /** Receives a binary notification, which contains a patch. */
   patched(frame: Frame): void;
-  /** No endpoint belongs to the network. The link keeps trying. */
-  misled(error: SmtError): void;
+  /** Called when every endpoint has reported another genesis. The link keeps trying. */
+  wrongNetwork(error: SmtError): void;
 }
 
+/** A request that is waiting to be sent or answered. */
 interface Request {
   text: string;
   isSent: boolean;
@@ -23,21 +36,33 @@ interface Request {
   failed: (error: SmtError) => void;
 }
 
+/** The time limit for opening a socket, including the handshake. */
 const OPEN_MS = 5_000;
+/** The time limit for a request, including the wait for a socket. */
 const ANSWER_MS = 10_000;
+/** How long a socket can be silent before the link probes it. */
 const SILENCE_MS = 15_000;
+/** The limit of the exponential backoff, before jitter. */
 export const PAUSE_MS_MAX = 2_000;
-/** An endpoint that is merely behind gets this long to catch up. */
-const CHANCE_MS = 2_000;
-/** Twice what a node sends at most. */
+/** How long after connecting an endpoint is kept despite errors, in case it is merely behind. */
+const GRACE_MS = 2_000;
+/** Twice the maximum size of a message from an honest node. */
 const MESSAGE_LENGTH_MAX = 16 << 20;
 
 export const closed = (): SmtError => new SmtError("closed", "the connection is closed");
 
+/** A WebSocket that reconnects, and rotates through the endpoints of one network. */
 export class Link {
-  /** Hash of the genesis that endpoints must report. Without one, the first endpoint sets it, because ordinals belong to one network. */
+  /**
+   * The genesis hash that endpoints must report. If none is given, the first endpoint sets it. The
+   * link must stay on one network, because the ordinals that the client has seen mean nothing on
+   * another.
+   */
   genesis: string | undefined;
-  /** Counts the sockets that were given up. While it stays the same, all replies come from one endpoint. */
+  /**
+   * The number of sockets dropped so far, which identifies the current socket. While it stays the
+   * same, all replies come from one endpoint.
+   */
   generation = 0;
   isClosed = false;
   /** Called when a socket has opened, and when the link is closed. */
@@ -46,15 +71,20 @@ export class Link {
   readonly #Socket: typeof WebSocket;
   readonly #listener: LinkListener;
   readonly #requests = new Map<number, Request>();
-  /** Ends each wait of `until`. */
+  /** The functions that reject the pending calls of `until` when the link is closed. */
   readonly #waits = new Set<(error: SmtError) => void>();
-  /** Endpoints that have reported another genesis since one has fitted. */
-  readonly #foreign = new Set<string>();
+  /** The endpoints that have reported another genesis since the last successful handshake. */
+  readonly #wrongNetworkUrls = new Set<string>();
   #socket: WebSocket | undefined;
+  /** When the current socket completed its handshake. Undefined until then. */
   #openedAt: number | undefined;
+  /** The number of sockets that have failed in a row, which determines the backoff. */
   #failures = 0;
   #requestsMade = 0;
-  /** For what comes next: opening a socket, giving up on one that does not open, or probing a silent one. */
+  /**
+   * The timer for the next step: opening a socket, giving up on a socket that does not open, or
+   * probing a silent socket.
+   */
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
@@ -78,19 +108,25 @@ export class Link {
     return this.#openedAt !== undefined;
   }
 
-  /** Of the present endpoint, as the user has named it. */
+  /** The host name of the current endpoint, from the URL that the user has given. */
   get host(): string {
     return new URL(this.#url).hostname;
   }
 
-  /** Throws unless this is still the generation. For what is meant for one socket only. */
+  /**
+   * Throws if the socket of this generation is gone. Call it before sending something that is valid
+   * on only one socket, such as a login.
+   */
   expect(generation: number): void {
     if (this.isClosed) throw closed();
     if (generation !== this.generation)
       throw new SmtError("disconnected", "the connection was lost", true);
   }
 
-  /** Sends a request as soon as a socket is open. Returns a function that withdraws it, unless it has been sent. */
+  /**
+   * Sends a request as soon as a socket is open. Returns a function that cancels the request if it
+   * has not been sent yet.
+   */
   request(
     method: string,
     params: object,
@@ -102,12 +138,12 @@ export class Link {
       failed(closed());
       return () => {};
     }
-    const [id, request] = this.#enter(method, params, done, failed, login);
+    const [id, request] = this.#register(method, params, done, failed, login);
     if (this.isOpen) this.#send(request);
     return () => void (request.isSent || this.#take(id));
   }
 
-  /** The outcome of `work`, unless the deadline passes or the link is closed before. */
+  /** Waits for `work`, but fails early if the deadline passes or the link is closed. */
   until<T>(work: T | Promise<T>, deadline: Deadline): Promise<T> {
     let end: (error: SmtError) => void;
     const raced = new Promise<T>((done, failed) => {
@@ -118,10 +154,10 @@ export class Link {
     return deadline.race(raced).finally(() => this.#waits.delete(end));
   }
 
-  /** Why there is no socket. */
+  /** Returns the error that explains why no socket is open. */
   unreachable(): SmtError {
-    if (this.#foreign.size > 0) return this.#wrongNetwork();
-    // The rest of a URL may hold a password.
+    if (this.#wrongNetworkUrls.size > 0) return this.#wrongNetwork();
+    // Show only each URL's origin, because the rest might contain a password.
     return new SmtError(
       "unreachable",
       `no node answers at ${this.#urls.map((url) => new URL(url).origin).join(", ")}`,
@@ -129,18 +165,23 @@ export class Link {
     );
   }
 
-  /** Goes on to the next endpoint because of an error, if there is another and this one has had its chance. */
+  /**
+   * Switches to the next endpoint because of an error, if there are several endpoints. During the
+   * first `GRACE_MS` of a socket, only `bad_reply` causes a switch.
+   */
   leave(cause: SmtError): void {
     if (this.#openedAt === undefined || this.#urls.length === 1) return;
-    if (cause.is("bad_reply") || Date.now() - this.#openedAt > CHANCE_MS) this.#lose(cause.message);
+    if (cause.is("bad_reply") || Date.now() - this.#openedAt > GRACE_MS)
+      this.#dropSocket(cause.message);
   }
 
+  /** Closes the link for good, and fails all pending requests and waits with `closed`. */
   close(): void {
     this.isClosed = true;
     clearTimeout(this.#timer);
-    this.#fail(closed(), () => true);
+    this.#failRequests(closed(), () => true);
     for (const end of this.#waits) end(closed());
-    this.#lose("it was closed");
+    this.#dropSocket("it was closed");
     for (const observer of this.observers) observer();
   }
 
@@ -148,11 +189,16 @@ export class Link {
     return this.#urls[this.generation % this.#urls.length]!;
   }
 
-  #after(ms: number, work: () => void): void {
+  /** Schedules `work`, replacing whatever was scheduled before. */
+  #schedule(ms: number, work: () => void): void {
     clearTimeout(this.#timer);
     if (!this.isClosed) this.#timer = setTimeout(work, ms);
   }
 
+  /**
+   * Opens a socket to the current endpoint, and starts the handshake. The socket's events are
+   * ignored once it has been replaced.
+   */
   #open(): void {
     let socket: WebSocket;
     try {
@@ -166,78 +212,102 @@ export class Link {
     const ifCurrent = (work: (event: any) => void) => (event: unknown) =>
       socket === this.#socket && work(event);
     const lose = ifCurrent((cause) =>
-      this.#lose(cause instanceof SmtError ? cause.message : "the socket has failed"),
+      this.#dropSocket(cause instanceof SmtError ? cause.message : "the socket has failed"),
     );
-    this.#after(OPEN_MS, () => lose(undefined));
+    this.#schedule(OPEN_MS, () => lose(undefined));
     socket.onopen = ifCurrent(() =>
-      this.#send(this.#enter("smt_nodeInfo", {}, (info) => this.#greeted(info), lose)[1]),
+      this.#send(
+        this.#register("smt_nodeInfo", {}, (info) => this.#finishHandshake(info), lose)[1],
+      ),
     );
     socket.onmessage = ifCurrent(({ data }) => this.#receive(data));
     socket.onerror = socket.onclose = lose;
   }
 
+  /** Moves to the next endpoint, and connects to it after an exponential backoff with jitter. */
   #openNext(): void {
     this.generation++;
     const pause = Math.min(20 * 2 ** this.#failures++, PAUSE_MS_MAX);
-    this.#after(pause * (0.5 + Math.random()), () => this.#open());
+    this.#schedule(pause * (0.5 + Math.random()), () => this.#open());
   }
 
-  /** The hash is only the endpoint's word. It keeps honest nodes of other networks out; signatures rest on the verified genesis file. */
-  #greeted({ genesis_hash }: { genesis_hash?: unknown }): void {
+  /**
+   * Handles the reply to the handshake. If the genesis hash matches, marks the link as open and
+   * sends the queued requests.
+   *
+   * An endpoint can lie about the hash, so this check only keeps out honest nodes of other
+   * networks. Signing and verifying rely on the verified genesis file instead.
+   */
+  #finishHandshake({ genesis_hash }: { genesis_hash?: unknown }): void {
     if (typeof genesis_hash !== "string" || !/^[0-9a-f]{64}$/.test(genesis_hash))
-      return this.#lose("it names no genesis");
-    if (genesis_hash !== (this.genesis ??= genesis_hash)) return this.#leaveForeign();
-    this.#foreign.clear();
+      return this.#dropSocket("it names no genesis");
+    if (genesis_hash !== (this.genesis ??= genesis_hash)) return this.#leaveWrongNetwork();
+    this.#wrongNetworkUrls.clear();
     this.#openedAt = Date.now();
-    this.#listen();
+    this.#resetIdleTimer();
     for (const request of this.#requests.values()) this.#send(request);
     this.#listener.opened();
     for (const observer of this.observers) observer();
   }
 
-  #leaveForeign(): void {
-    this.#foreign.add(this.#url);
-    this.#lose("it belongs to another network");
-    if (this.#foreign.size < this.#urls.length) return;
-    this.#foreign.clear();
-    this.#fail(this.#wrongNetwork(), () => true);
-    this.#listener.misled(this.#wrongNetwork());
+  /**
+   * Drops an endpoint that has another genesis. Once that has happened to every endpoint, fails all
+   * requests and tells the listener.
+   */
+  #leaveWrongNetwork(): void {
+    this.#wrongNetworkUrls.add(this.#url);
+    this.#dropSocket("it belongs to another network");
+    if (this.#wrongNetworkUrls.size < this.#urls.length) return;
+    this.#wrongNetworkUrls.clear();
+    this.#failRequests(this.#wrongNetwork(), () => true);
+    this.#listener.wrongNetwork(this.#wrongNetwork());
   }
 
   #wrongNetwork(): SmtError {
     return new SmtError(
       "wrong_network",
-      "no endpoint has this connection's genesis; if the network was replaced, make a new connection",
+      "no endpoint has this connection's genesis; if the network was replaced, " +
+        "make a new connection",
     );
   }
 
-  /** Gives the socket up, whatever state it is in, and opens the next one. */
-  #lose(why: string): void {
+  /**
+   * Closes the socket in any state, and schedules the next. Requests that were sent on the socket
+   * fail, while unsent requests wait for the next socket.
+   */
+  #dropSocket(why: string): void {
     const [socket, wasOpen] = [this.#socket, this.isOpen];
     if (!socket) return;
     this.#socket = this.#openedAt = undefined;
     socket.close();
     this.#openNext();
-    this.#fail(
+    this.#failRequests(
       new SmtError("disconnected", `the connection was lost before the answer: ${why}`, true),
       ({ isSent }) => isSent,
     );
     if (wasOpen) this.#listener.lost();
   }
 
-  #fail(error: SmtError, isAffected: (request: Request) => boolean): void {
+  #failRequests(error: SmtError, isAffected: (request: Request) => boolean): void {
     for (const [id, request] of [...this.#requests])
       if (isAffected(request)) this.#take(id)?.failed(error);
   }
 
-  /** A peer that has died without a word is noticed by asking it something. */
-  #listen(): void {
+  /**
+   * Schedules a probe request in case the socket stays silent. If the endpoint has died without
+   * closing the socket, the probe times out, which drops the socket.
+   */
+  #resetIdleTimer(): void {
     const ignore = () => {};
     if (this.isOpen)
-      this.#after(SILENCE_MS, () => this.request("smt_nodeInfo", {}, ignore, ignore));
+      this.#schedule(SILENCE_MS, () => this.request("smt_nodeInfo", {}, ignore, ignore));
   }
 
-  #enter(
+  /**
+   * Registers a request and starts its timeout, without sending it. Returns its id and the request.
+   * If a sent request times out, the socket is dropped.
+   */
+  #register(
     method: string,
     params: object,
     done: Request["done"],
@@ -248,7 +318,7 @@ export class Link {
     const text = stringify({ jsonrpc: "2.0", id, method, params, login });
     const timer = setTimeout(() => {
       if (!this.#take(id)!.isSent) return failed(this.unreachable());
-      this.#lose(`${method} got no answer`);
+      this.#dropSocket(`${method} got no answer`);
       failed(new SmtError("no_answer", `${method} got no answer`, true));
     }, ANSWER_MS);
     const request = { text, isSent: false, timer, done, failed };
@@ -261,6 +331,7 @@ export class Link {
     this.#socket!.send(request.text);
   }
 
+  /** Removes and returns a pending request, and cancels its timeout. */
   #take(id: number): Request | undefined {
     const request = this.#requests.get(id);
     this.#requests.delete(id);
@@ -268,17 +339,19 @@ export class Link {
     return request;
   }
 
+  /** Dispatches a patch, a notification or a reply. Any other message drops the socket. */
   #receive(data: unknown): void {
     const message = parse(data);
-    this.#listen();
+    this.#resetIdleTimer();
     const frame = isObject(data) && readFrame(new Uint8Array(data as ArrayBuffer));
     if (frame) return this.#listener.patched(frame);
     if (message?.method === "smt_subscription" && isObject(message.params))
       return this.#listener.notified(message.params);
     if (!this.#requests.get(message?.id)?.isSent)
-      return this.#lose("it has sent something that answers no request");
+      return this.#dropSocket("it has sent something that answers no request");
     const { done, failed } = this.#take(message.id)!;
-    // The greeting does not count, or an endpoint that fails after it would be retried without a pause.
+    // The handshake's reply does not reset the backoff. Otherwise an endpoint that always fails
+    // right after the handshake would be retried in a tight loop.
     if (this.isOpen) this.#failures = 0;
     if (message.error !== undefined) failed(SmtError.from(message.error));
     else if (isObject(message.result)) done(message.result);
@@ -288,6 +361,7 @@ export class Link {
 
 const isObject = (value: unknown) => typeof value === "object" && value !== null;
 
+/** Serialises a request. Throws `invalid_value` if JSON cannot represent its parameters. */
 function stringify(request: object): string {
   try {
     return JSON.stringify(request);
@@ -296,6 +370,7 @@ function stringify(request: object): string {
   }
 }
 
+/** Parses a JSON message. Returns undefined if the message is binary, too long or malformed. */
 function parse(data: unknown): any {
   try {
     return typeof data === "string" && data.length <= MESSAGE_LENGTH_MAX

@@ -1,3 +1,5 @@
+// Exposes a getter's answer as observable state for a user interface. The React hooks build on it,
+// and other frameworks can use it directly.
 import { type SmtError } from "./error.js";
 import { Feed } from "./feed.js";
 import { type Answer } from "./object.js";
@@ -5,24 +7,33 @@ import { Overlay } from "./overlay.js";
 import { bindMethods } from "./reactive.js";
 import { Store } from "./store.js";
 
-/** What a user interface shows of an answer. */
+/** The state of a watched answer, for rendering. */
 export interface AnswerState<T> {
-  /** With optimistic updates. Undefined before the first answer, and after an error that is not retryable. */
+  /**
+   * The answer with optimistic updates applied. It is undefined before the first answer, and after
+   * an error that is not retryable.
+   */
   value: T | undefined;
-  /** It is gone with the next answer. */
+  /** The last error. The next answer clears it. */
   error: SmtError | undefined;
   isLoading: boolean;
 }
 
 const LOADING: AnswerState<never> = { value: undefined, error: undefined, isLoading: true };
 
-/** The answers that have listeners, by key. @internal */
+/**
+ * The answers that have listeners, by `Answer.key`. `optimistic` looks its target up here.
+ * @internal
+ */
 export const watchedAnswers = new Map<
   string,
   { store: Store<AnswerState<any>>; overlay: Overlay<any> }
 >();
 
-/** An answer as the state of a user interface. It is watched while it has listeners, and all answers with the same key share one watch. */
+/**
+ * A getter's answer that stays up to date while it has listeners. All instances whose answers have
+ * the same `key` share one subscription.
+ */
 export class LiveAnswer<T> {
   readonly #answer: Answer<T>;
   readonly #key: string;
@@ -33,20 +44,25 @@ export class LiveAnswer<T> {
     this.#key = answer.key;
   }
 
-  /** The same object until something changes. */
+  /** The current state. It keeps its object identity until something changes. */
   get state(): AnswerState<T> {
     return watchedAnswers.get(this.#key)?.store.state ?? LOADING;
   }
 
-  /** Calls `listener` after each change of `state`. Returns what ends that. */
+  /** Calls `listener` after each change of `state`. Returns a function that unsubscribes. */
   subscribe(listener: (state: AnswerState<T>) => void): () => void {
-    return (watchedAnswers.get(this.#key)?.store ?? storeOf(this.#answer, this.#key)).subscribe(
+    return (watchedAnswers.get(this.#key)?.store ?? createStore(this.#answer, this.#key)).subscribe(
       listener,
     );
   }
 }
 
-function storeOf<T>(answer: Answer<T>, key: string): Store<AnswerState<T>> {
+/**
+ * Creates the shared state of an answer. While the store has listeners, a `Feed` receives answers
+ * from the node, an `Overlay` applies the pending optimistic updates to them, and the store
+ * publishes the result.
+ */
+function createStore<T>(answer: Answer<T>, key: string): Store<AnswerState<T>> {
   const store = new Store<AnswerState<T>>(LOADING, () => {
     const show = (error: SmtError | undefined) =>
       store.set({ value: overlay.value, error, isLoading: !overlay.hasValue && !error });

@@ -1,3 +1,8 @@
+// Exposes a paginated getter as one observable list for a user interface. The React hook `usePages`
+// builds on it, and other frameworks can use it directly.
+//
+// A `Pager` loads and watches the pages, an `Overlay` applies pending optimistic updates to their
+// rows (the items of the list), and a `Store` notifies the listeners.
 import { type AnswerState } from "./live-answer.js";
 import { Overlay } from "./overlay.js";
 import { type PagedQuery, queryKey } from "./page.js";
@@ -5,9 +10,12 @@ import { type Listing, Pager, type PagesOptions } from "./pager.js";
 import { bindMethods } from "./reactive.js";
 import { Store } from "./store.js";
 
-/** What a user interface shows of a list. `isLoading` is true while the first or a further page is awaited. */
+/** The state of a list, for rendering. `isLoading` is true while a new page is being loaded. */
 export interface PagesState<T> extends AnswerState<T[]> {
-  /** All rows loaded so far, in the query's order and with optimistic updates. They stay after an error. */
+  /**
+   * All rows loaded so far, in the query's order and with optimistic updates. They stay after an
+   * error.
+   */
   value: T[];
   hasMore: boolean;
 }
@@ -19,26 +27,32 @@ const FIRST_PAGE: PagesState<never> = {
   isLoading: true,
 };
 
-/** The lists that have listeners, each with the key of its query. @internal */
+/**
+ * The lists that have listeners, each with its `queryKey`. `optimistic` looks its targets up here.
+ * @internal
+ */
 export const watchedLists = new Map<Overlay<Listing<any>>, string>();
 
-/** A list that is loaded page by page and stays up to date. It starts with its first listener, and forgets its rows with the last. */
+/**
+ * A list that is loaded page by page and stays up to date. It starts loading when the first
+ * listener subscribes, and drops its rows when the last listener unsubscribes.
+ */
 export class LivePages<T> {
   readonly #pager: Pager<T>;
   readonly #overlay: Overlay<Listing<T>>;
   readonly #store: Store<PagesState<T>>;
-  /** How many loads have been asked for. */
+  /** The number of pages requested so far, including the first. */
   #loads = 1;
 
   constructor(query: PagedQuery<T>, options: PagesOptions<T> = {}) {
     bindMethods(this);
     this.#overlay = new Overlay(
-      () => this.#show(),
+      () => this.#publish(),
       (ordinal) => this.#pager.catchUp(ordinal),
     );
     this.#pager = new Pager(query, options, (version) => {
       if (version) this.#overlay.receive(version);
-      this.#show();
+      this.#publish();
     });
     this.#store = new Store<PagesState<T>>(FIRST_PAGE, () => {
       watchedLists.set(this.#overlay, queryKey(query));
@@ -47,30 +61,37 @@ export class LivePages<T> {
     });
   }
 
-  /** The same object until something changes. */
+  /** The current state. It keeps its object identity until something changes. */
   get state(): PagesState<T> {
     return this.#store.state;
   }
 
-  /** Calls `listener` after each change of `state`. Returns what ends that. */
+  /** Calls `listener` after each change of `state`. Returns a function that unsubscribes. */
   subscribe(listener: (state: PagesState<T>) => void): () => void {
     return this.#store.subscribe(listener);
   }
 
-  /** Loads one more page, and moves the focus there. Does nothing at the end of the list, or while a page is awaited. */
+  /**
+   * Loads one more page, and moves the `focus` there. Does nothing at the end of the list, or while
+   * a page is being loaded.
+   */
   more(): void {
     if (!this.state.hasMore || this.#overlay.value?.loads !== this.#loads) return;
     this.#loads++;
     this.#pager.load();
-    this.#show();
+    this.#publish();
   }
 
-  /** Names the index of a row that the user sees. The pages around it are watched; distant ones keep the rows that they had. */
+  /**
+   * Sets the index of the row that the user is looking at. The pages around that row are kept up to
+   * date, while distant pages keep the rows that they last had.
+   */
   focus(row: number): void {
     this.#pager.focus(row);
   }
 
-  #show(): void {
+  /** Publishes the current rows and the pager's error to the listeners. */
+  #publish(): void {
     const [{ items = FIRST_PAGE.value, hasMore = false, loads = 0 } = {}, { error }] = [
       this.#overlay.value,
       this.#pager,
@@ -78,11 +99,12 @@ export class LivePages<T> {
     this.#store.set({ value: items, hasMore, error, isLoading: loads < this.#loads && !error });
   }
 
+  /** Ends the subscriptions and resets the list, after the last listener has unsubscribed. */
   #stop(): void {
     watchedLists.delete(this.#overlay);
     this.#pager.clear();
     this.#overlay.clear();
     this.#loads = 1;
-    this.#show();
+    this.#publish();
   }
 }

@@ -1,7 +1,11 @@
-// Tells an endpoint who is reading.
+// Attaches logins to a connection's requests, so that the endpoint knows which key is reading.
 //
-// A key logs in when the endpoint first asks for it, and the login then goes with that key's requests on the same socket. It has its own
-// signature domain and names the host that was dialled, so an endpoint can use it neither as anything else nor anywhere else.
+// A key logs in when the endpoint first requires it. The login is then sent with that key's
+// requests for as long as the socket lasts.
+//
+// An endpoint cannot misuse a login. The signature has its own domain, so it is not valid for a
+// payment or call. It also covers the host name that the client has dialled, so it is not valid at
+// other hosts.
 import { bytesToHex, concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { type Connection } from "./connection.js";
 import { badReply, signerError, type SmtError } from "./error.js";
@@ -10,26 +14,28 @@ import { type Link } from "./link.js";
 import { bytesField } from "./reply.js";
 import { Deadline } from "./wait.js";
 
-/** In whose name a request is made. */
+/** Says on whose behalf a request is made. */
 export interface LoginOptions {
-  /** Logs in if the endpoint asks for that. */
+  /** The key that logs in if the endpoint requires a login. */
   signer?: Signer | undefined;
-  /** Do not wait to be asked. @internal */
+  /** Whether to log in before the first attempt, without being asked. @internal */
   needsLogin?: boolean;
 }
 
+/** The login of one key on one socket. */
 interface Login {
-  /** Of the socket that it is for. */
+  /** The `Link.generation` that identifies the socket. */
   generation: number;
-  made: Promise<string>;
-  /** The result of `made`. */
+  /** Resolves to the signed login in hex. Concurrent requests share this promise. */
+  signing: Promise<string>;
+  /** The result of `signing`, once it has resolved. */
   hex?: string;
 }
 
 const DOMAIN = "smt 2026-12-28 login";
 const CHALLENGE_BYTES = 72;
 
-/** @internal */
+/** Creates and caches the logins of one connection. @internal */
 export class Logins {
   readonly #connection: Connection;
   readonly #link: Link;
@@ -40,7 +46,12 @@ export class Logins {
     this.#link = link;
   }
 
-  /** Like `Link.request`. If the endpoint wants a login or a newer one, it sends the request once more. */
+  /**
+   * Sends a request, with the signer's cached login if there is one. If the endpoint requires a
+   * login or rejects the cached login, this logs in and sends the request once more.
+   *
+   * Returns a function that cancels the first attempt while it is waiting for a socket.
+   */
   request(
     method: string,
     params: object,
@@ -61,11 +72,11 @@ export class Logins {
     const logIn = async () => {
       const login = this.#current(key) ?? {
         generation: this.#link.generation,
-        made: this.#sign(signer),
+        signing: this.#sign(signer),
       };
       this.#byKey.set(key, login);
       try {
-        login.hex = await login.made;
+        login.hex = await login.signing;
         this.#link.expect(login.generation);
         send(login, failed);
       } catch (error) {
@@ -80,15 +91,21 @@ export class Logins {
     return () => {};
   }
 
+  /** Returns the login of a public key (in hex), unless it belongs to an earlier socket. */
   #current(key: string): Login | undefined {
     const login = this.#byKey.get(key);
     return login?.generation === this.#link.generation ? login : undefined;
   }
 
+  /** Removes a login from the cache, unless another request has already replaced it. */
   #forget(key: string, login: Login | undefined): void {
     if (this.#byKey.get(key) === login) this.#byKey.delete(key);
   }
 
+  /**
+   * Fetches a challenge from the current endpoint, and returns the signed login in hex. The
+   * challenge must begin with this network's genesis hash.
+   */
   async #sign(signer: Signer): Promise<string> {
     const [{ generation }, host] = [this.#link, utf8ToBytes(this.#link.host)];
     const { hash } = await this.#connection.network();

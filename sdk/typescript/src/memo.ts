@@ -1,6 +1,9 @@
+// A small cache that speeds up the verification of receipts. The receipts of one batch share their
+// signatures and most of their Merkle paths, which then need to be checked only once.
+
 /**
- * Remembers the recent results of a pure function of a few short byte strings. The receipts of one batch share their signatures and most of
- * their paths, so these are verified once.
+ * Wraps a pure function of a few short byte strings, so that its results are cached. The cache is
+ * emptied whenever it is full, at `resultsMax` results.
  */
 export function memoized<T>(
   resultsMax: number,

@@ -1,16 +1,17 @@
 /// <reference types="node" />
-// Node's own ed25519, which signs twenty times as fast as JavaScript, with the same result.
+// Lets `Key` use Node's built-in ed25519, which produces the same signatures as the JavaScript
+// implementation and is twenty times as fast.
 import { concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 
 /** What precedes an ed25519 secret in PKCS #8 (RFC 8410). */
 const PKCS8_HEAD = "302e020100300506032b657004220420";
 
-/** A function that signs with this secret, unless the platform has none. */
+/** Returns a function that signs with this secret, or undefined if `node:crypto` is unusable. */
 export function nativeSigner(
   secret: Uint8Array,
 ): ((message: Uint8Array) => Uint8Array) | undefined {
   try {
-    // No import, because the same module has to load in browsers.
+    // Avoid an import, because this module must also load in browsers.
     const { createPrivateKey, sign } = process.getBuiltinModule("node:crypto");
     const key = createPrivateKey({
       key: Buffer.from(concatBytes(hexToBytes(PKCS8_HEAD), secret).buffer),

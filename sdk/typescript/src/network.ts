@@ -1,4 +1,6 @@
-// A network as its genesis file defines it, verified against the genesis hash.
+// Parses a network's genesis file, and verifies it against the genesis hash. The resulting
+// `Network` is the client's root of trust: it has the parameters for signing, and the first
+// committees, from which all receipts and proofs are verified.
 import { bytesToNumberBE, numberToBytesBE } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes, isBytes } from "@noble/hashes/utils.js";
 import { Committee, RECORD_BYTES, REPLICAS_MAX, shardOf, Succession } from "./committee.js";
@@ -10,13 +12,13 @@ import { bindMethods } from "./reactive.js";
 import { bytesOf, need, Reader, verifying } from "./reader.js";
 import { type FinalPayment, readReceipt } from "./receipt.js";
 
-/** What payments and storage cost, in base units. */
+/** What payments and storage cost, in base units (the smallest unit of money). */
 export interface Prices {
-  /** Of each payment, beside its amount. */
+  /** The fee for each payment, in addition to its amount. */
   fee: bigint;
   /** The deposit for a unit of storage in an empty shard. */
   unitPrice: bigint;
-  /** Units of storage in a shard. */
+  /** The maximum number of storage units in a shard. */
   unitsMax: number;
 }
 
@@ -26,6 +28,7 @@ export interface Currency {
   decimals: number;
 }
 
+/** Parses and validates the currency in a genesis file. */
 function readCurrency(reader: Reader): Currency {
   const [name, decimals] = [
     String.fromCharCode(...reader.list(12, () => reader.number(1))),
@@ -35,20 +38,28 @@ function readCurrency(reader: Reader): Currency {
   return { name, decimals };
 }
 
-const DEVELOPMENT_NUMBERS = 2 ** 31;
+/** Network numbers from this value up are reserved for development networks. */
+const DEVELOPMENT_NUMBER_MIN = 2 ** 31;
 const VERIFYING_KEY_BYTES = 296;
 const LEVEL_MAX = 9;
 const ANCESTORS_MAX = 1024;
 const ACCOUNTS_MAX = 2 ** 22;
-/** By the genesis file's purpose. */
+/**
+ * The kind of network for each value of the genesis file's `purpose` byte. Both 0 and 2 have real
+ * money, but only 2 has recursive proofs.
+ */
 const KINDS = ["value", "development", "value", "test"] as const;
 
-/** A network whose genesis has been verified: see `Connection.network` and `verifyGenesis`. Nothing in it is an endpoint's word. */
+/**
+ * A network whose genesis has been verified, so none of its fields relies on trusting an endpoint.
+ * Get it from `Connection.network` or `verifyGenesis`.
+ */
 export class Network {
   /** The genesis hash, in hex. */
   readonly hash: string;
-  /** The number that signatures name. */
+  /** The network's number, which is part of every signed payment and call. */
   readonly network: number;
+  /** `value` means a network with real money. */
   readonly kind: "value" | "development" | "test";
   readonly address_prefix: string;
   /** A network has `3 ** level` shards. */
@@ -57,9 +68,12 @@ export class Network {
   readonly prices?: Prices;
   /** Absent if the genesis gives money no name. Amounts in this library are always base units. */
   readonly currency?: Currency;
-  /** What each payment costs beside its amount. */
+  /** The fee for each payment, in addition to its amount. */
   readonly fee: bigint;
-  /** Whether nothing that is signed for it can be valid in a test network or a network of value. */
+  /**
+   * Whether this is a development network with a number reserved for development. If so, nothing
+   * that is signed for it can be valid on a test network or on a network with real money.
+   */
   readonly isDevelopment: boolean;
   /** Whether only an object's owner sees its state, log and events. */
   readonly isClosed: boolean;
@@ -67,15 +81,25 @@ export class Network {
   readonly epochMs: number;
   /** Whether the genesis names keys for recursive proofs. */
   readonly hasProofs: boolean;
-  /** The key of the circuit Step, then that of Join if the network needs it. Development networks have built-in keys instead. */
+  /**
+   * The verifying key of the circuit `Step`, followed by that of `Join` if the network needs it.
+   * Development networks have built-in keys instead.
+   */
   readonly verifyingKey?: { bytes: Uint8Array; hash: Uint8Array };
-  /** The genesis hashes of the networks that this one continues, in hexadecimal. */
+  /** The genesis hashes, in hex, of the stopped networks from whose state this one restarted. */
   readonly ancestors: string[] = [];
+  /** For each shard, the public keys of each replica in its first committee. */
   readonly #members: Uint8Array[][];
   readonly #successions = new Map<number, Succession>();
   readonly #registries = new Map<number, Uint8Array>();
 
-  /** `root` and `keyHash`: the two inputs of the genesis hash that are not read from the file. @internal */
+  /**
+   * Parses a genesis file and computes the genesis hash, which the caller must check.
+   *
+   * The hash has two inputs that are not read from the file: `root`, which commits to the shards'
+   * initial state, and `keyHash`, the hash of the verifying keys (zeros if there are none).
+   * @internal
+   */
   constructor(file: Uint8Array, root: Uint8Array, keyHash: Uint8Array) {
     bindMethods(this);
     const reader = new Reader(file);
@@ -92,7 +116,7 @@ export class Network {
     this.hasProofs = keyHash.some((byte) => byte !== 0);
     this.kind = KINDS[purpose]!;
     this.address_prefix = PREFIXES[this.kind];
-    this.isDevelopment = this.kind === "development" && this.network >= DEVELOPMENT_NUMBERS;
+    this.isDevelopment = this.kind === "development" && this.network >= DEVELOPMENT_NUMBER_MIN;
 
     this.level = reader.number(1);
     need(this.level <= LEVEL_MAX, "it has too many shards");
@@ -116,13 +140,15 @@ export class Network {
       this.prices = { fee: reader.u64(), unitPrice: reader.u64(), unitsMax: reader.number(4) };
     this.fee = this.prices?.fee ?? 0n;
     skipAddresses();
+    // Optional sections follow in the order of their tags: 1 marks a closed network, 2 is the
+    // currency, 3 is the shielded pool, and 4 describes a restart.
     const nextTag = () => (reader.isAtEnd ? undefined : reader.number(1));
     const first = nextTag();
     this.isClosed = first === 1;
     const second = this.isClosed ? nextTag() : first;
     if (second === 2) this.currency = readCurrency(reader);
     const third = second === 2 ? nextTag() : second;
-    // Only the wallet needs the program and the keys of the shielded pool.
+    // Skip the pool's program and keys, because this library makes no private payments.
     if (third === 3) reader.take(32 + 576 + 32);
     const fourth = third === 3 ? nextTag() : third;
     need(fourth === undefined || fourth === 4, "it has more than it should");
@@ -130,10 +156,12 @@ export class Network {
       this.ancestors = reader.list(ANCESTORS_MAX, () =>
         bytesToHex(reader.take(4 + 32).subarray(4)),
       );
-      // Each shard's start state has the root of its accounts, their sum, the root of its objects, and its log's position.
+      // Each shard's start state has the root of its accounts, the sum of their balances, the root
+      // of its objects, and its log's position. Only the sum is needed, for the total supply.
       for (const start of reader.list(shards, () => new Reader(reader.take(80).subarray(32))))
         balances.push(start.u64());
-      // The old shards' last headers, the hash of the report, and the origin of the pool follow.
+      // Skip the old shards' last headers, the hash of the restart's report, and the section about
+      // the pool.
       reader.list(shards, () => reader.take(41));
       reader.take(32);
       reader.take(45 * reader.number(1));
@@ -141,10 +169,10 @@ export class Network {
     reader.end();
 
     const supply = balances.reduce((sum, balance) => sum + balance, 0n);
-    const named = halves(digest("smt 2026-11-20 genesis file", file));
+    const fileDigest = halves(digest("smt 2026-11-20 genesis file", file));
     const hash = poseidon([
       BigInt(this.network),
-      ...named,
+      ...fileDigest,
       bytesToNumberBE(root),
       supply,
       bytesToNumberBE(keyHash),
@@ -153,9 +181,13 @@ export class Network {
   }
 
   /**
-   * Verifies a receipt (bytes or hex) without any node, and returns the payment that it proves. Check its payee, amount and memo yourself.
-   * It also takes the history receipt of an object's payment, or of its reply, which has `answer` or `refusal`.
-   * Throws `bad_receipt`. Cost: some 10 ms; with hand-overs some 100 ms once, and 20 ms for each new one.
+   * Verifies a receipt (bytes or hex) offline, and returns the payment that it proves. Check the
+   * payee, amount and memo yourself. Throws `bad_receipt` if the receipt is invalid.
+   *
+   * It also accepts the history receipt of a payment or reply that an object has sent. For a reply,
+   * the result has `answer` or `refusal`.
+   *
+   * A call takes about 10 ms. Hand-overs add about 100 ms once, plus 20 ms for each new hand-over.
    */
   verifyReceipt(receipt: Uint8Array | string): FinalPayment {
     return verifying("bad_receipt", "the receipt proves nothing", () => {
@@ -164,14 +196,17 @@ export class Network {
     });
   }
 
-  /** The address of the registry of the shard with this index. @internal */
+  /** Returns the address of the registry of the shard with this index. @internal */
   registry(shard: number): Uint8Array {
     const address = this.#registries.get(shard) ?? registryAddress(this.level, shard);
     this.#registries.set(shard, address);
     return address;
   }
 
-  /** The known committees of the shard with this index. @internal */
+  /**
+   * Returns the known committees of the shard with this index. At first that is only the committee
+   * of the genesis. Callers add to the result as they verify hand-overs. @internal
+   */
   succession(shard: number): Succession {
     let succession = this.#successions.get(shard);
     if (!succession) {
@@ -184,8 +219,11 @@ export class Network {
 }
 
 /**
- * The network in a reply of `smt_getGenesis`. Its hash is computed from the file in the reply, and must be `expected` (hex) if that is
- * given. Throws `wrong_network`. Cost: some 100 ms at first, then a millisecond.
+ * Returns the network that a reply of `smt_getGenesis` describes. The genesis hash is computed from
+ * the file in the reply. Throws `wrong_network` if the file is malformed, or if `expected` (hex) is
+ * given and the hash differs.
+ *
+ * The first call takes about 100 ms, and later calls about a millisecond.
  */
 export function verifyGenesis(reply: unknown, expected?: string): Network {
   const network = verifying("wrong_network", "the endpoint's genesis cannot be verified", () => {
@@ -204,7 +242,13 @@ export function verifyGenesis(reply: unknown, expected?: string): Network {
   );
 }
 
-/** A shard's built-in objects have the first two candidates that lie in it. The second is the registry. */
+/**
+ * Derives the address of a shard's registry.
+ *
+ * Candidate addresses come from hashing a counter. As in every object's address, the second half is
+ * the complement of the first. The first two candidates that fall into the shard belong to its two
+ * built-in objects, and the second of them is the registry.
+ */
 function registryAddress(level: number, shard: number): Uint8Array {
   for (let [number, found] = [0, 0]; ; number++) {
     const half = digest(

@@ -1,3 +1,14 @@
+// `SharedObject`, the client of one shared object. It calls mutators, reads and watches getters,
+// and streams operations and events. The client that is generated for a program extends this class
+// with a typed method for each method of the program.
+//
+// Most functions here take the same parameters: `method` is the method's number, `values` are its
+// arguments, `form` encodes the arguments, and `returns` decodes the answer.
+//
+// Reads never go back in time. The connection records the highest ordinal that it has seen for each
+// object, and accepts no answer from an older state. If an endpoint has reported an ordinal that is
+// too high, all replicas seem to be behind. A *confirmed* read (see `Answer.confirmed`) repairs
+// that, because its ordinal replaces the recorded ordinal.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { type Unsigned } from "./calls.js";
@@ -19,27 +30,45 @@ import { type Source, type Stream, streamOf } from "./stream.js";
 import { shared, type WaitOptions } from "./wait.js";
 import { Wallet } from "./wallet.js";
 
-/** The answer of a method that only reads. Each `await` reads it anew. As a stream, it gives the answer now and whenever it changes. */
+/**
+ * The answer of a getter. Each `await` reads it again. As a stream, it yields the current answer
+ * and then each change.
+ */
 export interface Answer<T> extends Promise<T>, Stream<T> {
-  /** The answer after everything that was answered to anybody before. Costs as much as an operation. */
+  /**
+   * Reads the answer from a state that includes every operation whose outcome any client has
+   * received before. This costs as much as an operation.
+   */
   confirmed(options?: WaitOptions): Promise<T>;
-  /** The same for the same connection, object, signer, method and arguments. */
+  /** A cache key, equal for the same connection, object, signer, method and arguments. */
   readonly key: string;
-  /** Like `watch`, with the ordinal of each answer. `confirmed` gets ordinals at which the last one still holds. @internal */
+  /**
+   * Watches the answer as `watch` does, but also passes the ordinal of each answer. `confirmed`
+   * receives later ordinals at which the last answer is known to be unchanged. @internal
+   */
   versions(
     show: (value: T, ordinal: bigint) => void,
     failed: (error: SmtError) => void,
     confirmed?: (ordinal: bigint) => void,
   ): () => void;
-  /** Waits for a call to succeed, and tells which ordinals of this answer include it. @internal */
+  /**
+   * Waits for a call to succeed, and returns bounds on the ordinal from which this answer includes
+   * the call. Optimistic updates use this. @internal
+   */
   boundsOf(call: Promise<unknown>): Promise<Bounds>;
 }
 
-/** The options of a payable method. With money, `timeout` is 30 seconds by default. */
+/**
+ * The options of a method that accepts money. If the call carries money, `timeout` is 30 seconds by
+ * default.
+ */
 export interface PayingOptions extends WaitOptions {
   /** The money that the call carries. Without it, or with 0, the call is an ordinary one. */
   pay?: bigint | undefined;
-  /** As in `Wallet.pay`. A call without money cannot honour one, so it fails with `amount_zero`. */
+  /**
+   * As in `Wallet.pay`. Only a call with money supports an idempotency key, so a call that has a
+   * key but no money fails with `amount_zero`.
+   */
   idempotencyKey?: string | undefined;
   /** As in `Wallet.pay`. */
   idempotencyPeriod?: number | undefined;
@@ -47,56 +76,74 @@ export interface PayingOptions extends WaitOptions {
 
 /** The options of an object's client. */
 export interface ClientOptions {
-  /** The signer's own gas pays for its calls. By default the object pays. Calls with different payers may overtake each other. */
+  /**
+   * Whether the signer's own gas pays for the calls. By default the object pays. Calls with
+   * different payers can overtake each other.
+   */
   ownGas?: boolean | undefined;
 }
 
-/** What a client is made of. It has no such members, because their names would be lost to programs. @internal */
+/**
+ * The internals of a `SharedObject`, which other modules get from `partsOf`. They are not ordinary
+ * properties, because their names could clash with the methods of a generated client. @internal
+ */
 export interface Parts {
   connection: Connection;
   address: Address;
   signer: Signer | undefined;
   payer: Unsigned["payer"];
+  /** Returns a cache key that identifies the four fields above. */
   key(): string;
 }
 
 /** An event with its declared type. */
 export interface ObjectEvent<T> {
   value: T;
-  /** Of the operation that has emitted it. The events of one operation share it. */
+  /** The ordinal of the operation that emitted the event. An operation can emit several events. */
   ordinal: bigint;
-  /** Of that operation. */
+  /** The caller of that operation. */
   caller: Address;
 }
 
-/** `Proof` of `docs/reference/rpc-types.md`. Bytes are in hex. */
+/**
+ * A proof of one value in an object's state. Bytes are in hex. See `Proof` in
+ * `docs/reference/rpc-types.md`.
+ */
 export interface ObjectProof {
   epoch: string;
   header: string;
   signatures: object[];
-  /** The path from the signed header. */
+  /** The Merkle path from the signed header to the value. */
   proof: string;
-  /** The newest global proof with its path, if the node has one: a file for `smt-node light verify`. */
+  /**
+   * The newest global proof with its path, if the node has one: a file for `smt-node light verify`.
+   */
   light?: string;
 }
 
 const ARGUMENT_BYTES_MAX = 64 << 10;
-/** A call gets no more than this, whatever it asks for. */
+/** The fuel limit that calls request. A node grants no more, even if a call asks for more. */
 const FUEL_MAX = 10_000_000;
-/** After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that they lack may be false. */
+/**
+ * After this many attempts at a read have found the endpoint behind, the next attempt is a
+ * confirmed read, because the ordinal that the client requires might be false.
+ */
 const BEHIND_MAX = 2;
 
 const PARTS = Symbol();
-/** By the promise that `change` has returned. */
+/** The object and ordinal of each successful call, by the promise that `change` returned. */
 const succeeded = new WeakMap<Promise<unknown>, { object: Address; ordinal: bigint }>();
 
-/** What generated clients extend. */
+/** The client of one shared object, and the base class of generated clients. */
 export class SharedObject {
   readonly #connection: Connection;
   readonly #address: Address;
   readonly #login: LoginOptions;
 
-  /** Without a signer it can only read. With one, it logs in when a getter or a closed network asks who is reading. */
+  /**
+   * Creates a client. Without a signer it can only read. With a signer it can also call mutators,
+   * and it logs in when a getter or the network requires the reader's identity.
+   */
   constructor(
     connection: Connection,
     address: Address,
@@ -110,7 +157,8 @@ export class SharedObject {
     this.#login = { signer };
     const payer = ownGas ? "caller" : undefined;
     const key = () =>
-      `${connection.number} ${this.#address} ${signer ? bytesToHex(publicKeyOf(signer)) : ""}${payer ?? ""}`;
+      `${connection.number} ${this.#address} ` +
+      `${signer ? bytesToHex(publicKeyOf(signer)) : ""}${payer ?? ""}`;
     Object.defineProperty(this, PARTS, {
       value: (): Parts => ({ connection, address: this.#address, signer, payer, key }),
     });
@@ -121,11 +169,16 @@ export class SharedObject {
   }
 
   /**
-   * Calls a method that may change the object. It takes effect at most once, however often connections and nodes fail meanwhile.
+   * Calls a mutator. The call takes effect at most once, however often connections and nodes fail
+   * meanwhile. By default it waits 30 seconds for an endpoint, and 150 seconds for the outcome.
    *
-   * `timeout`, `unreachable`, `cancelled` and `closed` mean that nothing was sent. Once the call is signed, it fails with `outcome_unknown`
-   * instead. If it cannot run within two minutes, it fails with `operation_expired`, without effect. By default it waits 30 seconds for an
-   * endpoint, and 150 seconds for the outcome. If nobody pays for it, it fails with `no_gas`, or with `rate_used_up` unless waiting helps.
+   * Its errors include:
+   *
+   * - `timeout`, `unreachable`, `cancelled` and `closed`: nothing was sent.
+   * - `outcome_unknown`, which replaces those four errors once the call is signed.
+   * - `operation_expired`: the call could not run within two minutes, and has had no effect.
+   * - `no_gas`: nobody pays for the call.
+   * - `rate_used_up`: the sponsor's rate is exhausted, and does not recover before the timeout.
    */
   change<A extends unknown[], T>(
     method: number,
@@ -147,8 +200,11 @@ export class SharedObject {
   }
 
   /**
-   * Calls a payable method. With money the call is a payment of the signer, so it follows the rules of `Wallet.pay`, and its answer or refusal
-   * is verified. It is stored in the connection's `Journal`, or else in the default one.
+   * Calls a mutator that accepts money. Without money this is the same as `change`.
+   *
+   * With money, the call is a payment from the signer. So it follows the rules of `Wallet.pay`, and
+   * the object's answer or refusal is verified. The payment is stored in the connection's
+   * `Journal`, or else in the default journal.
    */
   changePaying<A extends unknown[], T>(
     method: number,
@@ -165,7 +221,8 @@ export class SharedObject {
       if (args.length > SENT_BYTES_MAX) {
         throw new SmtError(
           "invalid_value",
-          `the arguments have ${args.length} bytes; a call with money has at most ${SENT_BYTES_MAX}`,
+          `the arguments have ${args.length} bytes; ` +
+            `a call with money has at most ${SENT_BYTES_MAX}`,
         );
       }
       const wallet = new Wallet(
@@ -185,7 +242,10 @@ export class SharedObject {
     return make();
   }
 
-  /** Tries a mutator of a generated client, as in `chat.simulate("post", "hello")`. See `simulateChange`. */
+  /**
+   * Simulates a mutator of a generated client by name, as in `chat.simulate("post", "hello")`. See
+   * `simulateChange`.
+   */
   async simulate<C extends Record<K, (...values: any[]) => Promise<unknown>>, K extends string>(
     this: C,
     name: K,
@@ -197,7 +257,8 @@ export class SharedObject {
         "`simulate` takes the name of a mutator of the generated client",
       );
     };
-    // The method runs on a stand-in that can do nothing but simulate.
+    // A generated mutator only calls `this.change` or `this.changePaying`. Run it on a proxy that
+    // redirects both to `simulateChange`, and throws on any other access.
     const { simulateChange } = this as unknown as SharedObject;
     const standIn = new Proxy(
       {},
@@ -210,7 +271,10 @@ export class SharedObject {
     return typeof method === "function" ? method.apply(standIn, values) : refuse();
   }
 
-  /** Tries a call of `change` as the client's signer, which logs in for it. This changes nothing and costs nothing. */
+  /**
+   * Returns what `change` would answer and cost if it ran now. The client's signer logs in to act
+   * as the caller. A simulation changes nothing and is free.
+   */
   async simulateChange<A extends unknown[], T>(
     method: number,
     form: Form<A>,
@@ -225,17 +289,22 @@ export class SharedObject {
       method,
       arguments: bytesToHex(this.#encode(method, form, values).arguments),
     };
-    const tried = await this.#connection.repeat(async () => {
+    const simulated = await this.#connection.repeat(async () => {
       const reply = await this.#connection.call("smt_simulate", params, {
         ...this.#login,
         needsLogin: true,
       });
       return { ...readOutcome(reply), ...readCost(reply) };
     }, options);
-    return "error" in tried ? tried : { ...tried, answer: this.#decode(returns, tried.answer) };
+    return "error" in simulated
+      ? simulated
+      : { ...simulated, answer: this.#decode(returns, simulated.answer) };
   }
 
-  /** Calls a method that only reads. `options` apply to reading it once. */
+  /**
+   * Returns the `Answer` of a getter. Nothing is requested until you await or watch it. `options`
+   * apply to each `await`, but not to watching.
+   */
   ask<A extends unknown[], T>(
     method: number,
     form: Form<A>,
@@ -260,7 +329,7 @@ export class SharedObject {
         try {
           return `${key()} ${method} ${request().arguments}`;
         } catch (error) {
-          // Watching it reports the error.
+          // The arguments are invalid. Do not throw here, because watching reports the same error.
           return String(error);
         }
       },
@@ -277,7 +346,10 @@ export class SharedObject {
     };
   }
 
-  /** Proves the value under a key of the object's state, or that there is none. The proof is not checked here. */
+  /**
+   * Fetches a proof of the value under a key of the object's state, or of the key's absence. The
+   * proof is not verified here.
+   */
   async proofOf(key: Uint8Array | string, options?: WaitOptions): Promise<ObjectProof> {
     const params = {
       object: this.#address,
@@ -290,21 +362,26 @@ export class SharedObject {
     }, options);
   }
 
-  /** The operations on this object in order, without omissions. `from`: the first ordinal wanted; without it, those from now on. */
+  /**
+   * Streams the operations on this object, in order and without gaps. The stream begins at the
+   * ordinal `from`, or by default with the next operation.
+   */
   operations(from?: bigint): Stream<Operation> {
     return streamOf(() => this.#operations(from));
   }
 
   /**
-   * The events of one name that this object emits in its operations, in order, without omissions. `from`: the first ordinal wanted; without it,
-   * those from now on. An event of another type is reported as `unexpected_answer`, with `details.ordinal`.
+   * Streams this object's events with the given name, in order and without gaps. The stream begins
+   * at the ordinal `from`, or by default with the next operation. An event that `form` cannot
+   * decode is reported as `unexpected_answer`, with `details.ordinal`.
    */
   events<T>(name: string, form: Form<T>, from?: bigint): Stream<ObjectEvent<T>> {
     return streamOf(() => {
       const operations = this.#operations(from);
       return (show, failed) => {
         const showEvents = ({ events, ordinal, caller }: Operation) => {
-          // An object that this one calls can emit events of any name.
+          // An operation also lists the events of the objects that this object has called. Those
+          // objects can use any event name, so check the emitter too.
           for (const { bytes } of events.filter(
             (event) => event.name === name && event.object === this.#address,
           )) {
@@ -322,19 +399,25 @@ export class SharedObject {
     });
   }
 
+  /**
+   * Waits for `call` to succeed, and returns bounds on its ordinal. `confirm` makes a confirmed
+   * read of this object.
+   */
   async #boundsOf(call: Promise<unknown>, confirm: () => Promise<unknown>): Promise<Bounds> {
     await call;
     const known = succeeded.get(call);
     if (known?.object !== this.#address) {
-      // It has called another object, or is a promise of the user's own.
+      // The call went to another object, or the promise did not come from `change`, so the exact
+      // ordinal is unknown. A confirmed read includes the call, and so gives an upper bound.
       await confirm();
       return { last: this.#connection.calls().newest(this.#address) };
     }
-    // It may have used another connection.
-    this.#connection.calls().saw(known.object, known.ordinal);
+    // Record the ordinal here too, because the call might have used another connection.
+    this.#connection.calls().recordOrdinal(known.object, known.ordinal);
     return { first: known.ordinal, last: known.ordinal };
   }
 
+  /** Reads a getter's answer in CBOR, with retries. See `BEHIND_MAX` for replicas that lag. */
   #read(
     request: object,
     isConfirmed: boolean,
@@ -342,55 +425,65 @@ export class SharedObject {
   ): Promise<Uint8Array> {
     let behind = 0;
     return this.#connection.repeat(() => {
-      const isDoubted = behind === BEHIND_MAX;
-      if (isDoubted) behind = 0;
-      return this.#readOnce(request, isConfirmed || isDoubted).catch((error) => {
+      const shouldConfirm = behind === BEHIND_MAX;
+      if (shouldConfirm) behind = 0;
+      return this.#readOnce(request, isConfirmed || shouldConfirm).catch((error) => {
         if (isKind(error, ...OUT_OF_DATE)) behind++;
         throw error;
       });
     }, options);
   }
 
+  /**
+   * Makes one attempt to read a getter's answer in CBOR, and records the reply's ordinal. An
+   * ordinary read asks for a state that is at least as new as the highest ordinal seen.
+   */
   async #readOnce(request: object, isConfirmed: boolean): Promise<Uint8Array> {
     const [calls, object] = [this.#connection.calls(), this.#address];
-    const saw = isConfirmed
-      ? calls.doubt(object)
-      : (seen: bigint | SmtError) => calls.saw(object, seen);
+    const recordOrdinal = isConfirmed
+      ? calls.beginConfirmedRead(object)
+      : (seen: bigint | SmtError) => calls.recordOrdinal(object, seen);
     const age = isConfirmed ? { read: "confirmed" } : { after: String(calls.newest(object)) };
     const reply = await this.#connection
       .call("smt_readObject", { ...request, object, ...age }, this.#login)
       .catch((error) => {
-        saw(error);
+        recordOrdinal(error);
         throw error;
       });
     const answer = bytesField(reply, "answer");
-    saw(u64Field(reply, "ordinal"));
+    recordOrdinal(u64Field(reply, "ordinal"));
     return answer;
   }
 
+  /**
+   * Returns a function that subscribes to a getter's answer. The subscription skips repeated
+   * answers, and restarts if an answer is older than what the connection had seen at its start.
+   */
   #answers<T>(request: object, form: Form<T>): Answer<T>["versions"] {
     const [calls, address] = [this.#connection.calls(), this.#address];
     return (show, failed, confirmed) => {
       let last: string | Uint8Array | undefined;
       let oldest = 0n;
-      // If this fails, the watch stays behind and tries again.
-      const doubt = shared(() => this.#readOnce(request, true).catch(() => {}));
+      // A confirmed read corrects the recorded ordinal, in case that is false. Its errors can be
+      // ignored, because the next stale answer triggers another read.
+      const recheckOrdinal = shared(() => this.#readOnce(request, true).catch(() => {}));
       const start = () => {
         oldest = calls.newest(address);
         return { topic: "answer", address, ...request, patches: true };
       };
       const check = (event: unknown) => {
         const [ordinal, outcome] = [u64Field(event, "ordinal"), readOutcome(event)];
-        // Merely waiting for this replica's next event is not enough: if the answer has changed and changed back since, none comes.
+        // Throwing restarts the subscription. Waiting for the replica to catch up is not enough: if
+        // the answer has changed and then changed back, the replica sends no further event.
         if (ordinal < oldest) {
-          void doubt();
+          void recheckOrdinal();
           throw new SmtError("behind", "this replica is behind what the connection has seen", true);
         }
         return { ordinal, outcome };
       };
       const event = (event: unknown) => {
         const { ordinal, outcome } = check(event);
-        calls.saw(address, ordinal);
+        calls.recordOrdinal(address, ordinal);
         const now =
           "error" in outcome ? `${outcome.error.kind}: ${outcome.error.message}` : outcome.answer;
         if (
@@ -402,7 +495,7 @@ export class SharedObject {
         else this.#deliver(form, outcome.answer, ordinal, (value) => show(value, ordinal), failed);
       };
       const interrupted = (error: SmtError) => {
-        // The same answer is shown again when it is back.
+        // Deliver the next answer even if it is unchanged, to signal that the error is over.
         last = undefined;
         failed(error);
       };
@@ -417,7 +510,13 @@ export class SharedObject {
     };
   }
 
+  /**
+   * Returns a function that subscribes to this object's operations, beginning at the ordinal `from`
+   * or else at the current end of the log. Each resubscription resumes after the last operation
+   * that was delivered.
+   */
   #operations(from: bigint | undefined): Source<Operation> {
+    // Encoding checks that `from` is a valid u64.
     if (from !== undefined) t.u64.write(from, "");
     let next = from;
     return (show, failed) => {
@@ -425,7 +524,7 @@ export class SharedObject {
         const operation = readOperation(event);
         if (operation.ordinal < next!) return;
         next = operation.ordinal + 1n;
-        this.#connection.calls().saw(this.#address, operation.ordinal);
+        this.#connection.calls().recordOrdinal(this.#address, operation.ordinal);
         show(operation);
       };
       const start = () => ({ topic: "object", address: this.#address, from: String(next) });
@@ -437,7 +536,7 @@ export class SharedObject {
         next = end;
         if (!stopping.signal.aborted) stopping.signal.onabort = follow();
       };
-      this.#end({ signal: stopping.signal, timeout: Infinity }).then(
+      this.#nextOrdinal({ signal: stopping.signal, timeout: Infinity }).then(
         found,
         (error) => stopping.signal.aborted || failed(error),
       );
@@ -445,8 +544,11 @@ export class SharedObject {
     };
   }
 
-  /** The ordinal that comes next. A lost connection before the first event would otherwise leave a gap. */
-  #end(options: WaitOptions): Promise<bigint> {
+  /**
+   * Fetches the next ordinal of the log, by asking for operations beyond its end. A stream needs
+   * this fixed starting point, or a connection lost before the first event would leave a gap.
+   */
+  #nextOrdinal(options: WaitOptions): Promise<bigint> {
     const last = { object: this.#address, from: String(2n ** 64n - 1n), limit: 1 };
     return this.#connection.repeat(
       async () =>
@@ -455,21 +557,25 @@ export class SharedObject {
     );
   }
 
+  /** Validates a method's number and arguments, and encodes them as an unsigned call. */
   #encode<A>(method: number, form: Form<A>, values: A): Unsigned {
     t.u32.write(method, "");
     return unsigned(this.#address, method, form.write(values, addressPrefix(this.#address)));
   }
 
+  /** Decodes CBOR with `form`. Throws `unexpected_answer` with `details` if it does not fit. */
   #decode<T>(form: Form<T>, bytes: Uint8Array, details = {}): T {
     try {
       return form.read(decode(bytes), addressPrefix(this.#address));
     } catch (error) {
-      const message = `the value is of another type; is this client that of the program? ${(error as Error).message}`;
+      const message =
+        "the value is of another type; " +
+        `is this client that of the program? ${(error as Error).message}`;
       throw new SmtError("unexpected_answer", message, false, details);
     }
   }
 
-  /** Hands a value of a stream to `show`, or to `failed` if it has another type. */
+  /** Decodes a value of a stream and passes it to `show`, or passes the error to `failed`. */
   #deliver<T>(
     form: Form<T>,
     bytes: Uint8Array,
@@ -487,16 +593,16 @@ export class SharedObject {
   }
 }
 
-/** @internal */
+/** Returns the internals of an object's client. @internal */
 export const partsOf = (object: SharedObject): Parts => Reflect.get(object, PARTS)();
 
-/** @internal */
+/** Returns a client's signer. Throws `no_key` if it has none. @internal */
 export function signerOf({ signer }: Parts): Signer {
   if (!signer) throw new SmtError("no_key", "changing an object needs a key or another signer");
   return signer;
 }
 
-/** Throws `invalid_value` if the arguments are too long. @internal */
+/** Builds an unsigned call. Throws `invalid_value` if the arguments are too long. @internal */
 export function unsigned(object: Address, method: number, values: Plain): Unsigned {
   const args = encode(values);
   if (args.length > ARGUMENT_BYTES_MAX) {

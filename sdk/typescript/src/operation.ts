@@ -1,53 +1,64 @@
+// Types and parsers for the operations that an endpoint reports from a shard's log. `SharedObject`
+// and the explorer use them. The parsers throw `bad_reply` on malformed input.
 import { decode, type Plain } from "./cbor.js";
 import { badReply, SmtError } from "./error.js";
 import { type Address } from "./form.js";
 import { bytesField, listField, textField, u32Field, u64Field } from "./reply.js";
 
-/** An operation that has run, with its answer or error: `OperationRecord` of `docs/reference/rpc-types.md`. It is the endpoint's word. */
+/**
+ * An operation that has run, with its answer or error. The endpoint reports it without proof. See
+ * `OperationRecord` in `docs/reference/rpc-types.md`.
+ */
 export interface Operation {
   id: string;
   ordinal: bigint;
   /**
-   * What has caused it. `message` is a call by an object, or a key's call with money. `reply` answers a message of this object. `call` is
-   * an operation of another object that has called this one: it has only this object's events, and neither arguments nor an answer.
+   * What caused the operation. The less obvious values are:
+   *
+   * - `message`: a message from an object, or a key's call that carries money.
+   * - `reply`: the reply to a message that this object has sent.
+   * - `call`: an operation of another object, which has called this object directly. The record has
+   *   only this object's events, and neither arguments nor an answer.
    */
   origin: "signed" | "payment" | "message" | "reply" | "call" | "schedule";
-  /** The signer, the payer or the sender of the message. For a scheduled call, the object itself. */
+  /**
+   * The signer, the payer or the sender of the message. For a scheduled call, the object itself.
+   */
   caller: Address;
-  /** Its number in its lane, or in the object's queue if nobody has signed it. */
+  /** The operation's number in its lane, or in the object's queue if it is not signed. */
   seq: bigint;
   method: number;
-  /** CBOR, as is `answer`. */
+  /** The arguments, encoded as CBOR like `answer`. */
   arguments: Uint8Array;
   /** Milliseconds since 1970. */
   time: number;
-  /** The money that came with it, or 0. */
+  /** The money that came with the operation, or 0. */
   amount: bigint;
   answer?: Uint8Array;
   error?: SmtError;
-  /** What the program has emitted, in order, declared or not. */
+  /** The emitted events in order, including events that the program's interface does not list. */
   events: Emitted[];
   /** The lines that the program has logged. */
   log: string[];
   sent: Sent[];
-  /** The gas that it has cost. Absent without prices. */
+  /** The gas that the operation has cost. Absent on a network without prices. */
   gas?: bigint;
   /** Present if the caller's own gas has paid for it. */
   payer?: "caller";
 }
 
-/** An event of an operation, without its type. */
+/** An event of an operation, decoded without knowledge of its type. */
 export interface Emitted {
-  /** The operation's object, or one that it has called. */
+  /** The emitter: the operation's object, or an object that it has called. */
   object: Address;
   name: string;
-  /** Records are arrays of their fields here. Undefined if `bytes` are no CBOR. */
+  /** The decoded value, with structs as arrays. Undefined if `bytes` are not valid CBOR. */
   value: Plain | undefined;
   /** The value as the program has emitted it. */
   bytes: Uint8Array;
 }
 
-/** A payment, message or reply of an object. */
+/** A payment, message or reply that an object has sent. */
 export interface Sent {
   /** Its id in account histories. */
   id: string;
@@ -57,13 +68,13 @@ export interface Sent {
   amount: bigint;
   /** The method that a message calls. */
   method?: number;
-  /** It answers a payment or message that the object has received. */
+  /** Whether this is the reply to a payment or message that the object has received. */
   reply: boolean;
 }
 
 const ORIGINS = ["signed", "payment", "message", "reply", "call", "schedule"];
 
-/** Throws `bad_reply` if the record is malformed. */
+/** Parses an operation from an endpoint's JSON. */
 export function readOperation(record: any): Operation {
   const [origin, log] = [textField(record, "origin"), listField(record, "log")];
   if (!ORIGINS.includes(origin) || log.some((line) => typeof line !== "string"))
@@ -87,7 +98,7 @@ export function readOperation(record: any): Operation {
   };
 }
 
-/** The answer or the error of an operation or of a watched getter. */
+/** Parses the answer or the error of an operation, a simulation or a watched getter. */
 export function readOutcome(record: any): { answer: Uint8Array } | { error: SmtError } {
   if (record.error === undefined) return { answer: bytesField(record, "answer") };
   const error = SmtError.from(record.error);
@@ -95,6 +106,7 @@ export function readOutcome(record: any): { answer: Uint8Array } | { error: SmtE
   return { error };
 }
 
+/** Parses an event. A program can emit any bytes, so invalid CBOR is not an error. */
 function readEmitted(event: unknown): Emitted {
   const emitted = {
     object: textField(event, "object"),
@@ -108,6 +120,7 @@ function readEmitted(event: unknown): Emitted {
   }
 }
 
+/** Parses one item of an operation's `sent` list. */
 function readSent(sent: any): Sent {
   return {
     id: textField(sent, "id"),

@@ -1,4 +1,6 @@
-// The outcome of a payment to an object. The object sends exactly one reply, and the history receipt of that reply is the proof.
+// Finds out for the wallet whether an object has accepted or refused a payment. The object sends
+// exactly one reply to each payment, and the history receipt of that reply proves the outcome. A
+// reply is a credit from the object to the payer, so it is represented as a `FinalPayment` too.
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { distrust, type Endpoints } from "./distrust.js";
 import { SmtError } from "./error.js";
@@ -9,10 +11,13 @@ import { bytesOf, need } from "./reader.js";
 import type { FinalPayment } from "./receipt.js";
 import type { Deadline } from "./wait.js";
 
-/** The node waits so long in one request. It is less than the time after which a connection gives up on a request. */
+/**
+ * How long the node waits for the outcome in one request. This is shorter than the connection's
+ * time limit for a request.
+ */
 const WAIT_MS = 8_000;
 
-/** The id of the reply to a payment, both in hex. */
+/** Derives the id of the object's reply from the id of the payment. Both are in hex. */
 export const replyId = (id: string): string =>
   bytesToHex(digest("smt 2026-12-22 object payment", hexToBytes(id)));
 
@@ -24,7 +29,7 @@ export function fetchReply(
   deadline: Deadline,
 ): Promise<FinalPayment> {
   const params = { id: payment.id, object: payment.payee, timeout_ms: WAIT_MS };
-  // The reply's other fields repeat what the receipt has, without proof.
+  // Use only the receipt. The other fields of the RPC result repeat its contents without proof.
   const attempt = async () =>
     verifyReply(
       network,
@@ -34,7 +39,7 @@ export function fetchReply(
   return connection.repeat(() => attempt().catch(distrust), deadline);
 }
 
-/** Throws unless the receipt (in hex) is that of the object's reply to this payment. */
+/** Verifies that a receipt (in hex) proves the reply to this payment, and returns the reply. */
 export function verifyReply(
   network: Network,
   { id, payer, payee }: Pick<FinalPayment, "id" | "payer" | "payee">,
@@ -46,7 +51,10 @@ export function verifyReply(
   return reply;
 }
 
-/** The payment with the object's answer, or the refusal as an error. */
+/**
+ * Returns the payment with the answer from the object's reply. If the object has refused the
+ * payment, returns an error with `refused` set instead.
+ */
 export function withReply<T extends FinalPayment & { idempotencyKey?: string }>(
   payment: T,
   { answer, refusal, receipt }: FinalPayment,

@@ -1,7 +1,13 @@
-// Loads the pages of a query, and keeps some of them up to date.
+// Loads the pages of a paginated getter (a *query*) for `LivePages`, and joins their items (*rows*)
+// into one list. To limit the number of subscriptions, only some pages are *live*, which means
+// watched for changes: the first, the last, and those near the row that the user is looking at.
 //
-// Each page covers the cursors (after, until], and begins where the one before it ends. So each row belongs to exactly one page, whatever is
-// inserted or removed. A page that outgrows its limit keeps its old rows until all the pieces that replace it are loaded.
+// A *cursor* is a position in the query's order. Each page covers the cursors (after, until], and
+// begins where the previous page ends. So each row belongs to exactly one page, no matter which
+// rows are inserted or removed.
+//
+// A page that outgrows its limit is split. It keeps its old rows until all the pieces that replace
+// it are loaded.
 import { SmtError } from "./error.js";
 import { Feed } from "./feed.js";
 import { type Version } from "./overlay.js";
@@ -12,61 +18,75 @@ import {
   type PagedQuery,
   type PageRange,
   pageSize,
-  stuck,
+  noProgressError,
 } from "./page.js";
 
 /** How a list is loaded. */
 export interface PagesOptions<T> {
-  /** The most rows that one page asks for; 100 by default. */
+  /** The maximum number of rows that one page requests. The default is 100. */
   size?: number | undefined;
-  /** How many pages are watched: the first, the last, and those around the focus. 16 by default, and at least 3. */
+  /**
+   * How many pages are kept up to date: the first, the last, and those around the row given to
+   * `focus`. The default is 16, and the minimum is 3.
+   */
   livePages?: number | undefined;
-  /** Identifies a row. Pass it if rows can change their place in the order, so that one which moves to another page is shown once. */
+  /**
+   * Returns a row's identity. Pass it if rows can change their position in the order, so that a row
+   * that moves to another page is shown only once.
+   */
   key?: ((row: T) => string | number | bigint) | undefined;
 }
 
-/** @internal */
+/** The rows of all loaded pages. @internal */
 export interface Listing<T> {
   items: T[];
   hasMore: boolean;
-  /** How many calls of `load` it includes. */
+  /** The number of calls of `Pager.load` whose pages are included. */
   loads: number;
 }
 
-/** Something that watches a range. */
+/** The subscription to a range of rows, if there is one, and its last error. */
 interface Watcher<T> {
   feed?: Feed<Page<T>> | undefined;
   error?: SmtError | undefined;
 }
 
-interface Loaded<T> extends Watcher<T> {
+/** A page with its range, its rows, and the ordinal of the state that they were read from. */
+interface LoadedPage<T> extends Watcher<T> {
   after: Cursor | null;
   until: Cursor | null;
   items: T[];
   ordinal: bigint;
 }
 
-/** How long a row that has left its page is looked for in the others. */
+/** How long to wait for a row that has left its page to appear in another page. */
 const SEARCH_MS = 1_000;
 
-/** @internal */
+/** The loaded pages of one query. @internal */
 export class Pager<T> {
   readonly #query: PagedQuery<T>;
   readonly #options: PagesOptions<T> & { size: number; livePages: number };
   readonly #changed: (version?: Version<Listing<T>>) => void;
-  readonly #pages: Loaded<T>[] = [];
+  readonly #pages: LoadedPage<T>[] = [];
+  /** Fetches the page that `load` is about to append. */
   readonly #loader: Watcher<T> = {};
-  /** With the option `key`: the page of each row. */
-  readonly #homes = new Map<unknown, Loaded<T>>();
+  /** The page that contains each row, by the row's key. Empty without the option `key`. */
+  readonly #pageOfRow = new Map<unknown, LoadedPage<T>>();
   #loads = 0;
   /** The highest ordinal of any page so far. */
   #newest = 0n;
-  /** Index of a row. */
+  /** The index of the row that the user is looking at. */
   #focus = 0;
-  /** No version is reported until all live pages have reached this ordinal. */
+  /**
+   * Set while a row is missing. The list is not reported until all live pages have reached this
+   * ordinal, or the timer fires. See `#startSearch`.
+   */
   #search: { ordinal: bigint; timer: ReturnType<typeof setTimeout> } | undefined;
 
-  /** `changed` gets no version if only `error` may have changed. */
+  /**
+   * Creates a pager without pages. `changed` receives each new version of the list. It is called
+   * without an argument if only `error` might have changed.
+   */
   constructor(
     query: PagedQuery<T>,
     { size, livePages = 16, key }: PagesOptions<T>,
@@ -82,17 +102,17 @@ export class Pager<T> {
     return this.#loader.error ?? this.#pages.find(({ error }) => error)?.error;
   }
 
-  /** Appends a page, and moves the focus there. */
+  /** Loads and appends the next page, and moves the focus to its first row. */
   load(): void {
     const after = this.#pages.at(-1)?.until ?? null;
     this.#watch(
       this.#loader,
       { after, until: null, limit: this.#options.size },
       ({ items, next }, ordinal) => {
-        release(this.#loader);
+        stopWatching(this.#loader);
         this.#focus = this.#pages.reduce((count, { items }) => count + items.length, 0);
         this.#pages.push({ after, until: next, items, ordinal });
-        this.#track([], this.#pages.slice(-1));
+        this.#trackMovedRows([], this.#pages.slice(-1));
         this.#loads++;
         this.#report();
       },
@@ -101,21 +121,26 @@ export class Pager<T> {
 
   focus(row: number): void {
     this.#focus = row;
-    this.#arrange();
+    this.#updateWatches();
   }
 
+  /** Asks every live page for an answer at this ordinal or later. */
   catchUp(ordinal: bigint): void {
     for (const { feed } of this.#pages) feed?.catchUp(ordinal);
   }
 
   /** Ends all watches and forgets all pages. */
   clear(): void {
-    [this.#loader, ...this.#pages.splice(0)].forEach(release);
+    [this.#loader, ...this.#pages.splice(0)].forEach(stopWatching);
     this.#endSearch();
-    this.#homes.clear();
+    this.#pageOfRow.clear();
     this.#loads = 0;
   }
 
+  /**
+   * Subscribes `watcher` to a range, replacing its previous subscription. `show` receives each
+   * answer, in which `next` is null if the answer covers the whole range.
+   */
   #watch(
     watcher: Watcher<T>,
     range: PageRange,
@@ -126,17 +151,17 @@ export class Pager<T> {
       this.#changed();
     };
     const received = ({ items, next }: Page<T>, ordinal: bigint) => {
-      if (isSameCursor(next, range.after)) return failed(stuck());
+      if (isSameCursor(next, range.after)) return failed(noProgressError());
       watcher.error = undefined;
       if (ordinal > this.#newest) this.#newest = ordinal;
       show({ items, next: isSameCursor(next, range.until) ? null : next }, ordinal);
     };
-    release(watcher);
+    stopWatching(watcher);
     watcher.feed = new Feed(this.#query(range), received, failed);
   }
 
   /** Watches the pages that should be live, and no others. */
-  #arrange(): void {
+  #updateWatches(): void {
     const [last, width] = [
       this.#pages.length - 1,
       Math.min(this.#options.livePages - 2, this.#pages.length),
@@ -147,13 +172,14 @@ export class Pager<T> {
     );
     const first = Math.max(Math.min(focused - Math.floor(width / 2), last - width), 1);
     const isLive = (at: number) => at === 0 || at === last || (first <= at && at < first + width);
-    this.#pages.filter((_, at) => !isLive(at)).forEach(release);
+    this.#pages.filter((_, at) => !isLive(at)).forEach(stopWatching);
     for (const page of this.#pages.filter(({ feed }, at) => isLive(at) && !feed)) {
       this.#watch(
         page,
         { after: page.after, until: page.until, limit: this.#options.size },
         ({ items, next }, ordinal) => {
-          // Half a page leaves room to grow. The program may allow fewer rows than `size`.
+          // If the range no longer fits into one answer, split it in half to leave room for growth.
+          // Halve the rows received and not `size`, because the program can have a lower limit.
           if (next !== null) this.#split(page, [], Math.ceil(items.length / 2) || 1);
           else this.#update(page, items, ordinal);
         },
@@ -161,50 +187,63 @@ export class Pager<T> {
     }
   }
 
-  #update(page: Loaded<T>, items: T[], ordinal: bigint): void {
+  /** Replaces a page's rows with a new answer, and reports the list. */
+  #update(page: LoadedPage<T>, items: T[], ordinal: bigint): void {
     const at = this.#pages.indexOf(page);
     const following = this.#pages[at + 1];
     const before = page.items;
-    this.#track(before, [Object.assign(page, { items, ordinal })]);
-    // The emptied pages of a queue would otherwise take up all watches.
+    this.#trackMovedRows(before, [Object.assign(page, { items, ordinal })]);
+    // Merge a page that has become empty into the next page. In a list that is consumed like a
+    // queue, empty pages would otherwise use up all subscriptions.
     if (following && items.length === 0 && before.length > 0) {
-      [page, following].forEach(release);
+      [page, following].forEach(stopWatching);
       following.after = page.after;
       this.#pages.splice(at, 1);
     }
     this.#report();
   }
 
-  /** Loads the next piece of a page that has grown. */
-  #split(page: Loaded<T>, pieces: Loaded<T>[], limit: number): void {
+  /**
+   * Splits a page that has outgrown its limit. Each call loads one more piece of at most `limit`
+   * rows into `pieces`. Once the pieces cover the page's range, they replace the page.
+   */
+  #split(page: LoadedPage<T>, pieces: LoadedPage<T>[], limit: number): void {
     const after = pieces.at(-1)?.until ?? page.after;
     this.#watch(page, { after, until: page.until, limit }, ({ items, next }, ordinal) => {
       pieces.push({ after, until: next ?? page.until, items, ordinal });
       if (next !== null) return this.#split(page, pieces, this.#options.size);
-      release(page);
+      stopWatching(page);
       this.#pages.splice(this.#pages.indexOf(page), 1, ...pieces);
-      this.#track(page.items, pieces);
+      this.#trackMovedRows(page.items, pieces);
       this.#report();
     });
   }
 
-  /** Follows rows that move. `pages` have just replaced the rows `before`. */
-  #track(before: T[], pages: Loaded<T>[]): void {
+  /**
+   * Handles rows that have moved between pages, after the rows of `pages` have replaced the rows
+   * `before`. A row that is now in two pages stays only in the page with the newer answer. If a row
+   * is now in no page, a search begins.
+   */
+  #trackMovedRows(before: T[], pages: LoadedPage<T>[]): void {
     const { key } = this.#options;
     if (!key) return;
-    for (const row of before) this.#homes.delete(key(row));
+    for (const row of before) this.#pageOfRow.delete(key(row));
     for (const page of pages) {
       for (const id of page.items.map((row) => key(row))) {
-        const other = this.#homes.get(id) ?? page;
+        const other = this.#pageOfRow.get(id) ?? page;
         const [older, newer] = other.ordinal > page.ordinal ? [page, other] : [other, page];
         if (older !== newer) older.items = older.items.filter((row) => key(row) !== id);
-        this.#homes.set(id, newer);
+        this.#pageOfRow.set(id, newer);
       }
     }
-    if (before.some((row) => !this.#homes.has(key(row)))) this.#startSearch(this.#newest);
+    if (before.some((row) => !this.#pageOfRow.has(key(row)))) this.#startSearch(this.#newest);
   }
 
-  /** A row that has left its page may be in another one, whose answer is still under way. */
+  /**
+   * Holds back the list until all live pages have reached `ordinal`, for at most `SEARCH_MS`. A row
+   * that has left its page might have moved to a page whose new answer has yet to arrive, and
+   * should not disappear in the meantime.
+   */
   #startSearch(ordinal: bigint): void {
     this.catchUp(ordinal);
     const giveUp = () => {
@@ -219,8 +258,12 @@ export class Pager<T> {
     this.#search = undefined;
   }
 
+  /**
+   * Passes the joined rows to `changed`, unless a search is holding the list back. The version's
+   * `from` is the lowest ordinal of the working live pages, and `to` is the highest ordinal seen.
+   */
   #report(): void {
-    this.#arrange();
+    this.#updateWatches();
     const to = this.#newest;
     const from = this.#pages.reduce(
       (from, { feed, error, ordinal }) => (feed && !error && ordinal < from ? ordinal : from),
@@ -237,7 +280,7 @@ export class Pager<T> {
   }
 }
 
-function release<T>(watcher: Watcher<T>): void {
+function stopWatching<T>(watcher: Watcher<T>): void {
   watcher.feed?.stop();
   watcher.feed = watcher.error = undefined;
 }

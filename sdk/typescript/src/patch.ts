@@ -1,23 +1,30 @@
-// The binary messages of topic `answer`. docs/reference/rpc-methods.md describes their bytes.
+// Parses and applies the patches that a subscription to a getter's answer receives as binary
+// WebSocket messages. `docs/reference/rpc-methods.md` specifies the bytes.
+//
+// A patch is a list of steps that build the new answer. `COPY offset length` appends bytes of the
+// old answer, and `INSERT length bytes` appends new bytes.
 
 const [COPY, INSERT] = [0, 1];
+/** A message begins with the subscription's id and the ordinal, each a big-endian u64. */
 const HEAD_BYTES = 16;
+/** The top bit of the id's field, which holds `Frame.more`. */
 const MORE = 1n << 63n;
 const ANSWER_BYTES_MAX = 256 << 10;
 /** No patch is longer than one that inserts the longest answer. */
 const PATCH_BYTES_MAX = ANSWER_BYTES_MAX + 5;
 
+/** A parsed binary message. */
 export interface Frame {
   subscription: string;
   ordinal: string;
   patch: Uint8Array;
-  /** The next notification belongs to the same change. */
+  /** Whether another notification follows for the same change of the object's state. */
   more: boolean;
 }
 
 const viewOf = (bytes: Uint8Array) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 
-/** Undefined if the message is too short or too long. */
+/** Parses a binary message. Returns undefined if it is too short or too long. */
 export function readFrame(message: Uint8Array): Frame | undefined {
   if (message.length < HEAD_BYTES || message.length > HEAD_BYTES + PATCH_BYTES_MAX)
     return undefined;
@@ -31,7 +38,10 @@ export function readFrame(message: Uint8Array): Frame | undefined {
   };
 }
 
-/** The answer that `patch` makes of `old`. Throws if the patch is malformed, or the answer would be longer than any getter's. */
+/**
+ * Applies a patch to the old answer, and returns the new answer. Throws if the patch is malformed,
+ * or if the result would exceed the maximum size of an answer.
+ */
 export function applyPatch(old: Uint8Array, patch: Uint8Array): Uint8Array {
   const [view, parts] = [viewOf(patch), [] as [Uint8Array, number][]];
   let total = 0;

@@ -1,21 +1,38 @@
-// One payer's payments in a journal, as a log that only grows. Its records are *runs*: payments with consecutive seqs that were signed together.
+// Stores one payer's signed payments in the wallet's journal, as an append-only log. Several
+// processes or browser tabs can share the log. It lives in a `Shelf`, a key-value store that can
+// atomically add a text under a name that is still free.
+//
+// Terms in this file:
+//
+// - A *run* is a group of payments with consecutive seqs that were signed together.
+// - An *entry* is one payment in a run, and its *place* is its index there.
+// - A *key* is an idempotency key.
+// - An entry's *outcome* is its verified receipt, or `void` if a proof shows that its seq was
+//   consumed without it.
+// - An entry is *open* until its outcome is *reported*, which means returned to the application.
 //
 // | name | text |
 // | --- | --- |
-// | `payment-N` | the signed payments with their idempotency keys, and the numbers of the earlier runs that were open then |
-// | `key-HASH` | the number of the run with this idempotency key; stored before the next run. If that payment is void, the next is in `key-HASH-1`, and so on |
-// | `outcome-N` | a payment's verified receipt, or `void` if a seq proof shows that something else took its seq |
-// | `reported-N` | which function has given the outcome to its caller |
-// | `reply-N`, `reply-N-PLACE` | if a payment is to an object: the verified history receipt of the reply |
-// | `searched` | what searches for idempotency keys have proven about the account's seqs; the only text that is replaced |
+// | `payment-N` | run N: its payments and keys, and the numbers of earlier runs still open then |
+// | `key-HASH` | the number of the run that has this key; stored before the next run is added |
+// | `outcome-N` | the outcomes of run N |
+// | `reported-N` | which method of the wallet has reported those outcomes |
+// | `reply-N`, `reply-N-PLACE` | for a payment to an object, the history receipt of the reply |
+// | `searched` | the cache of `search.ts`, which is the only text that is ever replaced |
 //
-// For a run of several, `outcome-N` and `reported-N` list places in the run with such texts, and continue in `outcome-N-1` and so on.
+// More information goes under further names, because texts do not change. If a key's payment is
+// void, the key's next payment is indexed under `key-HASH-1`, and so on. For a run of several
+// payments, `outcome-N` and `reported-N` hold lists of `[place, text]`, which continue in further
+// *pages*: `outcome-N-1`, and so on.
 //
-// Runs are numbered from 0 without gaps, and their seqs ascend. A writer reads the last run, decides, and adds the next one if that
-// is absent. So it has seen every earlier seq and key, whether or not it has a lock. Runs named by seq would not give that: two
-// processes with different account proofs could store one key at two seqs. Locks only spare work and tell who is alive.
+// Safety does not depend on locks. Runs are numbered from 0 without gaps, and their seqs ascend. A
+// writer reads the last run, decides what to sign, and adds its run under the next number. That
+// fails if another writer was faster, so a successful writer has seen every earlier seq and key.
+// Naming runs by seq would not ensure this: two processes that disagree about the next seq could
+// store one key at two seqs. Locks only avoid wasted work, and show whether a sender is alive.
 //
-// Payments that another device has made with a key are outside this order: their run has a negative number, and only their keys lead to it.
+// The log also records payments that another device has made with a key. Their runs have negative
+// numbers, so they are outside the order above, and can be found only by key.
 import { blake3 } from "@noble/hashes/blake3.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { readPayment, type SignedPayment } from "./payment.js";
@@ -24,6 +41,7 @@ import type { Release, Shelf } from "./shelf.js";
 import { sleep } from "./wait.js";
 
 export const VOID = "void";
+/** The method of `Wallet` that has returned an outcome to the application. */
 export type Reporter = "pay" | "finishPayments";
 
 /** A signed payment and its idempotency key. */
@@ -32,29 +50,33 @@ export interface Keyed {
   key?: string;
 }
 
+/** A payment in the log. */
 export interface Entry extends Keyed {
-  /** The number of its run, its place there, and the length of that run. */
+  /** The number of the entry's run. */
   number: number;
+  /** The entry's index in the run. */
   place: number;
+  /** The number of entries in the run. */
   count: number;
 }
 
+/** Payments that are stored together in one record. */
 export interface Run {
   number: number;
-  /** At least one. */
+  /** The payments, of which there is at least one. */
   entries: Entry[];
-  /** Numbers of the earlier runs that were not reported in full when this one was added. */
+  /** The numbers of the earlier runs that had open entries when this run was added. */
   open: number[];
 }
 
-/** Where an idempotency key is or would be stored. */
-interface Place {
+/** The `key-…` name under which a key is or would be indexed, and the entry that it leads to. */
+interface KeyRecord {
   name: string;
   isFree?: boolean;
   entry?: Entry;
 }
 
-/** What is noted once about each entry. */
+/** A *note* is a fact that is written once for each entry: its outcome, or its `Reporter`. */
 type Note = "outcome" | "reported";
 
 const LOCK_PAUSE_MS = 10;
@@ -63,6 +85,7 @@ const keyName = (key: string) => `key-${bytesToHex(blake3(utf8ToBytes(key)))}`;
 
 const numbered = (name: string, number: number) => (number === 0 ? name : `${name}-${number}`);
 
+/** Builds a run in memory from its payments. */
 export const runOf = (number: number, payments: Keyed[], open: number[]): Run => ({
   number,
   entries: payments.map(({ payment, key }, place) => ({
@@ -75,7 +98,7 @@ export const runOf = (number: number, payments: Keyed[], open: number[]): Run =>
   open,
 });
 
-/** The entries of each run. */
+/** Groups entries by their run. */
 function byRun(entries: Iterable<Entry>): Iterable<Entry[]> {
   const groups = new Map<number, Entry[]>();
   for (const entry of entries)
@@ -83,141 +106,174 @@ function byRun(entries: Iterable<Entry>): Iterable<Entry[]> {
   return groups.values();
 }
 
+/** The log of one payer on one network. */
 export class PaymentLog {
   readonly #shelf: Shelf;
-  /** The run that was read or written last, because parsing a long one takes time. */
+  /** A cache of the run that was last read or written, because parsing a long run is slow. */
   #parsed?: { text: string; run: Run };
-  /** So many runs are known to exist. */
+  /** The number of runs that are known to exist. */
   #count = 0;
 
   constructor(shelf: Shelf) {
     this.#shelf = shelf;
   }
 
-  /** The last run. Cost: two reads; after n runs by others, 2 log n more. */
+  /**
+   * Returns the last run, which it finds by exponential search from the last known count. The
+   * search takes two reads, and about 2 log n more if n runs have been added since.
+   */
   async last(): Promise<Run | undefined> {
     const reaches = async (count: number) =>
       (await this.#shelf.get(`payment-${count - 1}`)) !== undefined;
-    // A browser's user can clear the journal under an open page.
+    // Check the known count too, because a user can clear the browser's data while a page is open.
     let count = this.#count > 0 && (await reaches(this.#count)) ? this.#count : 0;
     let step = 1;
     for (; await reaches(count + step); step *= 2) count += step;
     for (step /= 2; step >= 1; step /= 2) if (await reaches(count + step)) count += step;
     this.#count = count;
-    return count === 0 ? undefined : this.#run(count - 1);
+    return count === 0 ? undefined : this.#readRun(count - 1);
   }
 
-  /** The entries with these idempotency keys that are not void, among the runs up to `last`. */
+  /**
+   * Returns the entries that have these keys and are not void. `last` is the log's last run, which
+   * is searched directly because its keys are not indexed yet.
+   */
   async withKeys(keys: string[], last: Run | undefined): Promise<Entry[]> {
     const wanted = new Set(keys);
     const newest = last?.entries.filter(({ key }) => wanted.has(key!)) ?? [];
     const outcomes = await this.outcomes(newest);
     const found = newest.filter((entry) => outcomes.get(entry) !== VOID);
     for (const { key } of found) wanted.delete(key!);
-    return [...found, ...(await this.#placesOf(wanted)).flatMap(({ entry }) => entry ?? [])];
+    return [...found, ...(await this.#lookUpKeys(wanted)).flatMap(({ entry }) => entry ?? [])];
   }
 
-  /** The last run that begins at this seq or below, among those up to `last`. Cost: one read for the run before `last`, otherwise log n. */
+  /**
+   * Returns the last run that begins at `seq` or below, among the runs up to `last`. The binary
+   * search tries the run before `last` first, so finding that run takes only one read.
+   */
   async runAt(seq: bigint, last: Run | undefined): Promise<Run | undefined> {
     const reaches = (run: Run) => run.entries[0]!.payment.seq <= seq;
     if (!last || reaches(last)) return last;
     let [low, high, found] = [0, last.number, undefined as Run | undefined];
     for (let number = high - 1; low < high; number = Math.floor((low + high) / 2)) {
-      const run = await this.#run(number);
+      const run = await this.#readRun(number);
       if (reaches(run)) [found, low] = [run, number + 1];
       else high = number;
     }
     return found;
   }
 
-  /** The entry with this seq. */
+  /** Returns the entry with this seq, if the log has one. */
   async at(seq: bigint): Promise<Entry | undefined> {
     return (await this.runAt(seq, await this.last()))?.entries.find(
       ({ payment }) => payment.seq === seq,
     );
   }
 
-  /** Whether the payment with this seq has a receipt. */
+  /** Returns whether the log has a receipt for a payment with this seq. */
   async isPaid(seq: bigint): Promise<boolean> {
     const entry = await this.at(seq);
     return entry !== undefined && ((await this.outcomes([entry])).get(entry) ?? VOID) !== VOID;
   }
 
-  /** The entries of the last run that follow the last one with an outcome. Only they can be waiting for their seqs. */
+  /**
+   * Returns the entries of the last run that come after its last entry with an outcome. Seqs are
+   * consumed in order, so only these entries can have seqs that are still unused.
+   */
   async unsettled(last: Run | undefined): Promise<Entry[]> {
     const [entries, outcomes] = [last?.entries ?? [], await this.outcomes(last?.entries ?? [])];
     return entries.slice(entries.findLastIndex((entry) => outcomes.has(entry)) + 1);
   }
 
-  /** Stores payments that other devices have made with their keys, and their verified receipts. */
+  /**
+   * Stores payments that other devices have made, with their keys and verified receipts, as a run
+   * with an unused negative number. Returns its entries.
+   */
   async adopt(found: (Keyed & { receipt: string })[]): Promise<Entry[]> {
     let run = runOf(-1 - Number(found[0]!.payment.seq), found, []);
-    while (!(await this.#add(run))) run = runOf(run.number - 1, found, []);
-    await this.conclude(new Map(run.entries.map((entry) => [entry, found[entry.place]!.receipt])));
-    await this.#addKeys(run);
+    while (!(await this.#addRun(run))) run = runOf(run.number - 1, found, []);
+    await this.storeOutcomes(
+      new Map(run.entries.map((entry) => [entry, found[entry.place]!.receipt])),
+    );
+    await this.#indexKeys(run);
     return run.entries;
   }
 
+  /** Returns the cached results of earlier searches for other devices' payments. */
   searched(): Promise<string | undefined> {
     return this.#shelf.get("searched");
   }
 
-  /** Any writer's text is true, and losing it only costs a longer search. */
-  async keepSearched(text: string): Promise<void> {
+  /**
+   * Replaces the cached search results. This need not be atomic: every writer stores only proven
+   * facts, and losing them only makes the next search longer.
+   */
+  async storeSearched(text: string): Promise<void> {
     await this.#shelf.remove("searched");
     await this.#shelf.add("searched", text);
   }
 
-  /** The entries up to `last` whose outcome no caller has received, by seq. */
+  /** Returns the open entries of the runs up to `last`, ordered by seq. */
   async open(last: Run | undefined): Promise<Entry[]> {
     const entries = [];
-    for (const number of last?.open ?? []) entries.push(...(await this.#run(number)).entries);
+    for (const number of last?.open ?? []) entries.push(...(await this.#readRun(number)).entries);
     entries.push(...(last?.entries ?? []));
-    const reported = await this.#read("reported", entries);
+    const reported = await this.#readNotes("reported", entries);
     return entries.filter((entry) => !reported.has(entry));
   }
 
-  /** Stores the run after `last` durably. Returns `false` if another writer has been faster. */
+  /**
+   * Indexes the keys of `last`, and then durably stores `run` as the next run. Returns false if
+   * another writer has added a run first.
+   */
   async append(last: Run | undefined, run: Run): Promise<boolean> {
-    if (last) await this.#addKeys(last);
-    return this.#add(run);
+    if (last) await this.#indexKeys(last);
+    return this.#addRun(run);
   }
 
-  /** To be called before an entry of another writer leaves the process. */
+  /**
+   * Makes everything that was read durable. Call it before sending a payment that another writer
+   * has stored, because that writer might have died before syncing.
+   */
   sync(): Promise<void> {
     return this.#shelf.sync();
   }
 
-  /** For the entries that have one: a receipt in hex, or `VOID`. */
+  /** Returns the stored outcome of each entry that has one: a receipt in hex, or `VOID`. */
   outcomes(entries: Entry[]): Promise<Map<Entry, string>> {
-    return this.#read("outcome", entries);
+    return this.#readNotes("outcome", entries);
   }
 
   /** Stores outcomes that the caller has verified. */
-  async conclude(outcomes: Map<Entry, string>): Promise<void> {
-    await this.#write("outcome", outcomes);
+  async storeOutcomes(outcomes: Map<Entry, string>): Promise<void> {
+    await this.#writeNotes("outcome", outcomes);
   }
 
-  /** The history receipt of the object's reply in hex, or nothing yet. */
+  /** Returns the history receipt (in hex) of the object's reply to a payment, if it is stored. */
   reply({ number, place }: Entry): Promise<string | undefined> {
     return this.#shelf.get(numbered(`reply-${number}`, place));
   }
 
   /** Stores a reply that the caller has verified, because nodes delete it after a while. */
-  async keepReply({ number, place }: Entry, receipt: string): Promise<void> {
+  async storeReply({ number, place }: Entry, receipt: string): Promise<void> {
     await this.#shelf.add(numbered(`reply-${number}`, place), receipt);
   }
 
+  /** Returns which method has reported an entry, or undefined if the entry is open. */
   async reporter(entry: Entry): Promise<Reporter | undefined> {
-    return (await this.#read("reported", [entry])).get(entry) as Reporter | undefined;
+    return (await this.#readNotes("reported", [entry])).get(entry) as Reporter | undefined;
   }
 
-  /** Notes that a caller gets the outcomes. Returns the entries for which it is the first. */
+  /** Marks entries as reported. Returns the entries that had not been reported before. */
   report(entries: Entry[], by: Reporter): Promise<Set<Entry>> {
-    return this.#write("reported", new Map(entries.map((entry) => [entry, by])));
+    return this.#writeNotes("reported", new Map(entries.map((entry) => [entry, by])));
   }
 
-  /** Makes the caller the one that will report an entry without a key, unless a living one is or somebody has. Claim only during a turn. */
+  /**
+   * Locks an entry without a key, so that only the caller sends and reports it. Returns a function
+   * that releases the lock. Returns undefined if another caller holds the lock, or if the entry is
+   * already reported. Call this only inside `inTurn`.
+   */
   async claim(entry: Entry): Promise<Release | undefined> {
     const release = await this.#shelf.tryLock(`sending-${entry.number}`);
     let isOpen = false;
@@ -229,7 +285,10 @@ export class PaymentLog {
     }
   }
 
-  /** Runs `work` while no other caller has its turn. `until` waits for a pause, and throws if the caller gives up. */
+  /**
+   * Runs `work` while holding the lock on the whole log, for which it polls. `until` waits for the
+   * pause between two attempts, and throws if the caller gives up.
+   */
   async inTurn<T>(
     until: (pause: Promise<void>) => Promise<void>,
     work: () => Promise<T>,
@@ -241,7 +300,8 @@ export class PaymentLog {
     }
   }
 
-  async #add(run: Run): Promise<boolean> {
+  /** Stores a run as JSON under its number. Returns false if that number is taken. */
+  async #addRun(run: Run): Promise<boolean> {
     const payments = run.entries.map(({ payment, key }) => ({
       payment: bytesToHex(payment.bytes),
       id: bytesToHex(payment.id),
@@ -255,7 +315,11 @@ export class PaymentLog {
     return this.#shelf.add(`payment-${run.number}`, text);
   }
 
-  async #run(number: number): Promise<Run> {
+  /**
+   * Reads a run, and checks each payment against its stored id. Throws `store` if the run is
+   * missing or damaged.
+   */
+  async #readRun(number: number): Promise<Run> {
     const text = await this.#shelf.get(`payment-${number}`);
     if (this.#parsed?.run.number === number && this.#parsed.text === text) return this.#parsed.run;
     return verifying("store", `entry ${number} of the journal is damaged`, () => {
@@ -276,9 +340,9 @@ export class PaymentLog {
     });
   }
 
-  /** Makes a run durable, and lets its idempotency keys lead to it. */
-  async #addKeys({ number, entries }: Run): Promise<void> {
-    const places = await this.#placesOf(
+  /** Adds the missing `key-…` records that point to a run, and makes sure the run is durable. */
+  async #indexKeys({ number, entries }: Run): Promise<void> {
+    const places = await this.#lookUpKeys(
       entries.flatMap(({ key }) => key ?? []),
       number,
     );
@@ -286,10 +350,14 @@ export class PaymentLog {
     await (names.length > 0 ? this.#shelf.addAll(names, String(number)) : this.sync());
   }
 
-  /** For each idempotency key its first name that is free, has the number `own`, or has an entry that is not void. */
-  async #placesOf(keys: Iterable<string>, own?: number): Promise<Place[]> {
+  /**
+   * Looks up each key under `key-HASH`, `key-HASH-1` and so on, skipping void payments. Returns for
+   * each key the first name that is free, points to the run with the number `own`, or leads to an
+   * entry that is not void.
+   */
+  async #lookUpKeys(keys: Iterable<string>, own?: number): Promise<KeyRecord[]> {
     const runs = new Map<number, Map<string | undefined, Entry | undefined>>();
-    const found: Place[] = [];
+    const found: KeyRecord[] = [];
     for (const key of keys) {
       for (let [first, voids] = [keyName(key), 0]; ; voids++) {
         const name = numbered(first, voids);
@@ -311,32 +379,35 @@ export class PaymentLog {
     return found;
   }
 
-  /** The entries of a run by their keys. The key of a void one has none. */
+  /** Returns the entries of a run by their keys. The key of a void entry maps to undefined. */
   async #byKey(number: number): Promise<Map<string | undefined, Entry | undefined>> {
-    const { entries } = await this.#run(number);
+    const { entries } = await this.#readRun(number);
     const outcomes = await this.outcomes(entries);
     return new Map(
       entries.map((entry) => [entry.key, outcomes.get(entry) === VOID ? undefined : entry]),
     );
   }
 
-  /** The notes of those entries that have one. */
-  async #read(note: Note, entries: Entry[]): Promise<Map<Entry, string>> {
+  /** Returns the note of this kind for each entry that has one. */
+  async #readNotes(note: Note, entries: Entry[]): Promise<Map<Entry, string>> {
     const found = new Map<Entry, string>();
     for (const group of byRun(entries)) {
-      const { texts } = await this.#pages(note, group[0]!);
+      const { texts } = await this.#readPages(note, group[0]!);
       for (const entry of group)
         if (texts.has(entry.place)) found.set(entry, texts.get(entry.place)!);
     }
     return found;
   }
 
-  /** Stores the notes of those entries that have none, and returns these entries. */
-  async #write(note: Note, notes: Map<Entry, string>): Promise<Set<Entry>> {
+  /**
+   * Stores the notes of the entries that have no note of this kind yet, and returns those entries.
+   * Each run gets one new page. If another writer adds that page first, this reads it and retries.
+   */
+  async #writeNotes(note: Note, notes: Map<Entry, string>): Promise<Set<Entry>> {
     const written = new Set<Entry>();
     for (let group of byRun(notes.keys())) {
       for (let isStored = false; !isStored;) {
-        const { texts, next } = await this.#pages(note, group[0]!);
+        const { texts, next } = await this.#readPages(note, group[0]!);
         group = group.filter(({ place }) => !texts.has(place));
         if (group.length === 0) break;
         const page =
@@ -350,8 +421,11 @@ export class PaymentLog {
     return written;
   }
 
-  /** The notes about an entry's run by their places, and the name of the page that would continue them. */
-  async #pages(
+  /**
+   * Reads all notes of one kind for an entry's run. Returns them by place, together with the name
+   * for the next page.
+   */
+  async #readPages(
     note: Note,
     { number, count }: Entry,
   ): Promise<{ texts: Map<number, string>; next: string }> {
@@ -361,8 +435,12 @@ export class PaymentLog {
       const text = texts.size < count ? await this.#shelf.get(next) : undefined;
       if (text === undefined) return { texts, next };
       const parse = () => new Map<number, string>(count === 1 ? [[0, text]] : JSON.parse(text));
-      for (const [place, said] of verifying("store", `${next} of the journal is damaged`, parse))
-        texts.set(place, said);
+      for (const [place, noteText] of verifying(
+        "store",
+        `${next} of the journal is damaged`,
+        parse,
+      ))
+        texts.set(place, noteText);
     }
   }
 }

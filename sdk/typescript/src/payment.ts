@@ -1,23 +1,29 @@
-// The bytes of a payment, as in `docs/reference/formats.md`.
+// Encodes and parses payments, for the wallet and for the verification of receipts.
+// `docs/reference/formats.md` specifies the bytes.
 import { concatBytes, randomBytes } from "@noble/hashes/utils.js";
 import { digest, little } from "./key.js";
 import type { Reader } from "./reader.js";
 
+/** The hash domain of a payment's id. */
 export const PAYMENT_CONTEXT = "smt 2026-11-20 payment";
 export const MEMO_BYTES_MAX = 64;
-/** The limit of the arguments of a call with money, and of its answer. */
+/** The maximum size of the arguments of a call that carries money, and of its answer. */
 export const SENT_BYTES_MAX = 1024;
-/** A memo that is a call has this first byte, which begins no text, then the method and the arguments. */
+/**
+ * The first byte of a memo that calls a method of the payee. The method's number and the arguments
+ * follow. No UTF-8 text begins with this byte.
+ */
 const CALL = 0xff;
 export const CALL_BYTES_MAX = 5 + SENT_BYTES_MAX;
 
-/** What a payer chooses. */
+/** The fields of a payment that the user chooses. */
 export interface Terms {
   payee: Uint8Array;
   amount: bigint;
   memo: Uint8Array;
 }
 
+/** A parsed payment with its signature. */
 export interface SignedPayment extends Terms {
   id: Uint8Array;
   network: number;
@@ -26,31 +32,34 @@ export interface SignedPayment extends Terms {
   seq: bigint;
   nonce: Uint8Array;
   signature: Uint8Array;
-  /** All of it, with the signature. */
+  /** The whole encoded payment, including the signature. */
   bytes: Uint8Array;
 }
 
-/** The 32 bytes of a public key's address. */
+/** Returns the address of a public key's account, as 32 bytes. */
 export const accountOf = (publicKey: Uint8Array): Uint8Array =>
   digest("smt 2026-11-20 account address", publicKey);
 
-/** The second half of an object's address is the complement of the first. */
+/** Returns whether an address is an object's: its second half is the complement of the first. */
 export const isObject = (address: Uint8Array): boolean =>
   address.every((byte, at) => byte + address[at ^ 16]! === 255);
 
-/** The memo with which a payment calls a method. `args` is a CBOR array. */
+/** Builds the memo with which a payment calls a method. `args` is a CBOR array. */
 export const callMemo = (method: number, args: Uint8Array): Uint8Array =>
   concatBytes(Uint8Array.of(CALL), little(4, method), args);
 
-/** How long this memo may be in a payment to this payee. */
+/** Returns the size limit for this memo, which is higher if the memo calls an object's method. */
 export const memoBytesMax = (payee: Uint8Array, memo: Uint8Array): number =>
   memo[0] === CALL && isObject(payee) ? CALL_BYTES_MAX : MEMO_BYTES_MAX;
 
-/** A memo as text. Bytes that are no UTF-8 become U+FFFD. */
+/** Decodes a memo as UTF-8. Invalid bytes become U+FFFD. */
 export const memoTextOf = (memo: Uint8Array): string =>
   new TextDecoder("utf-8", { ignoreBOM: true }).decode(memo);
 
-/** A payment without its signature. By default the nonce is random, so that the receipt of an earlier equal payment never fits. */
+/**
+ * Encodes a payment without its signature. By default the nonce is random, so that an endpoint
+ * cannot pass off the receipt of an earlier, otherwise identical payment as this payment's.
+ */
 export function paymentRecord(
   network: number,
   payerKey: Uint8Array,

@@ -1,7 +1,14 @@
-// Keeps a user present in an object.
+// Lets an application show its user as online in a shared object, together with a value such as a
+// name or a pointer position.
 //
-// A session belongs to one socket. Before it joins, its signed `leave` is deposited there as a will, which the node submits when the socket
-// closes. A timer renews lease and will, and the next socket gets a new session.
+// The client calls the object's `JOIN` method with a random session number and the value. That
+// gives the session a lease of one minute. Calling `JOIN` again renews the lease and updates the
+// value, and calling `LEAVE` ends the session.
+//
+// A client can disappear without leaving. So before it joins, it gives the node a *will*: a signed
+// `LEAVE` call, which the node submits when the socket closes. Signed calls expire, so a timer
+// renews the will along with the lease. A will belongs to one socket, so each new socket gets a new
+// session.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { encode, type Plain } from "./cbor.js";
 import { notify, signerError, SmtError } from "./error.js";
@@ -11,31 +18,38 @@ import { type Parts, partsOf, type SharedObject, signerOf, unsigned } from "./ob
 import { bindMethods } from "./reactive.js";
 import { overall, type WaitOptions } from "./wait.js";
 
-/** `timeout` and `signal` apply to joining for the first time. */
+/** The options of `Presence.join`. `timeout` and `signal` apply only to the initial join. */
 export interface JoinOptions extends WaitOptions {
-  /** Called after each update and renewal, with its error if it has failed. The session keeps trying. */
+  /**
+   * Called after each update and renewal, with its error if it has failed. The session keeps
+   * trying.
+   */
   status?: ((error: SmtError | undefined) => void) | undefined;
 }
 
-/** A user's presence. It lasts, across lost connections, until you leave or close the connection. */
+/**
+ * A user's presence. It lasts, across lost connections, until you leave or close the connection.
+ */
 export interface PresenceSession<T> {
   /**
-   * Changes the value. Call it as often as you like: one call is under way at a time, the next takes the newest value, and an unchanged one
-   * is not sent. After a refusal, the session goes on with the value before.
+   * Changes the value. You can call this as often as you like: only one call is in flight at a
+   * time, the next call sends the newest value, and an unchanged value is not sent. If the object
+   * refuses a value, the session continues with the last accepted value.
    */
   update(value: T): Promise<void>;
-  /** Ends the session, and waits until the object knows. */
+  /** Ends the session, and waits until the object has recorded that. */
   leave(options?: WaitOptions): Promise<void>;
 }
 
+/** The method numbers that are reserved for presence. */
 const [JOIN, LEAVE] = [0xffff_ff01, 0xffff_ff02];
-/** A third of the lease. */
+/** The interval between renewals, which is a third of the lease. */
 const RENEWAL_MS = 20_000;
 const RETRY_MS = 5_000;
 
 const ignore = () => {};
 
-/** The presence field of an object. */
+/** The client for the part of an object's state that lists who is online, each with a `T`. */
 export class Presence<T> {
   readonly #parts: Parts;
   readonly #form: Form<T>;
@@ -46,39 +60,46 @@ export class Presence<T> {
     this.#form = form;
   }
 
-  /** The same for the same connection, object and signer. */
+  /** A cache key, equal for the same connection, object and signer. */
   get key(): string {
     return this.#parts.key();
   }
 
-  /** Makes the client's key present with this value. It fails as `SharedObject.change` does. */
+  /** Joins as the client's signer with this value. Has the errors of `SharedObject.change`. */
   async join(value: T, options: JoinOptions = {}): Promise<PresenceSession<T>> {
     const write = (value: T) => this.#form.write(value, addressPrefix(this.#parts.address));
-    const member = new Member(this.#parts, write(value), options.status);
-    await member.start(overall(options));
+    const keeper = new SessionKeeper(this.#parts, write(value), options.status);
+    await keeper.start(overall(options));
     return {
-      update: async (value) => member.update(write(value)),
-      leave: (options) => member.leave(overall(options)),
+      update: async (value) => keeper.update(write(value)),
+      leave: (options) => keeper.leave(overall(options)),
     };
   }
 }
 
-class Member {
+/** Implements a `PresenceSession`: sends updates, renews the lease, and rejoins on new sockets. */
+class SessionKeeper {
   readonly #parts: Parts;
   readonly #signer: Signer;
   readonly #status: JoinOptions["status"];
-  /** The newest one, unless the object has refused it. */
+  /** The value to send: the user's newest value, or `#accepted` if the object has refused that. */
   #value: Plain;
+  /** The last value that the object has accepted. */
   #accepted: Plain;
-  /** The newest value in hex, so that it is not sent twice. */
+  /** The user's newest value in hex, to detect updates that change nothing. */
   #offered: string;
-  /** Of that value. */
+  /** The error with which the `#offered` value was refused, if it was. */
   #refusal: SmtError | undefined;
+  /** The will that was last deposited. `generation` identifies its socket. */
   #will: { session: bigint; generation: number; signedAt: number } | undefined;
-  /** A session of an earlier socket. Its node may have died with the will. */
+  /**
+   * The session of an earlier socket. The client ends it explicitly, because that socket's node
+   * might have crashed without submitting the will.
+   */
   #abandoned: bigint | undefined;
-  /** The last round of joining, and whether it still waits for its turn. */
-  #round = Promise.resolve();
+  /** The most recently queued `JOIN` call. */
+  #lastJoin = Promise.resolve();
+  /** Whether `#lastJoin` is still waiting for the call before it. */
   #isQueued = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #leaving: Promise<void> | undefined;
@@ -95,11 +116,15 @@ class Member {
     return this.#parts.connection.link();
   }
 
+  /**
+   * Joins for the first time. Then arranges to renew periodically and whenever a socket opens, or
+   * immediately if the socket has already changed.
+   */
   async start(options: WaitOptions): Promise<void> {
     try {
       await this.#join(options);
     } catch (error) {
-      // It may have joined all the same.
+      // The call might have run despite the error.
       this.leave({}).catch(ignore);
       throw error;
     }
@@ -107,45 +132,57 @@ class Member {
     this.#renewIn(this.#will?.generation === this.#link.generation ? RENEWAL_MS : 0);
   }
 
+  /** Queues a new value. For an unchanged value, returns its refusal or the last call's result. */
   update(value: Plain): Promise<void> {
     if (this.#leaving) throw new SmtError("closed", "the session has left: join again");
     const offered = bytesToHex(encode(value));
     if (offered === this.#offered)
-      return this.#refusal ? Promise.reject(this.#refusal) : this.#round;
+      return this.#refusal ? Promise.reject(this.#refusal) : this.#lastJoin;
     [this.#value, this.#offered, this.#refusal] = [value, offered, undefined];
-    return this.#queue();
+    return this.#queueJoin();
   }
 
+  /**
+   * Stops renewing, waits for any pending `JOIN`, and then ends the session and withdraws its will.
+   * Repeated calls return the same promise.
+   */
   leave(options: WaitOptions): Promise<void> {
     clearTimeout(this.#timer);
     this.#link.observers.delete(this.#renew);
-    return (this.#leaving ??= this.#round.catch(ignore).then(async () => {
+    return (this.#leaving ??= this.#lastJoin.catch(ignore).then(async () => {
       try {
         await this.#endAbandoned(options);
         if (this.#will) await this.#call(LEAVE, [this.#will.session], options);
       } catch (error) {
-        // Closing the connection has made the node submit the will.
+        // If the connection was closed, the node submits the will, so the session ends anyway.
         if (!this.#link.isClosed) throw error;
       } finally {
-        this.#withdraw();
+        this.#withdrawWill();
       }
     }));
   }
 
-  readonly #renew = () => void this.#queue().catch(ignore);
+  readonly #renew = () => void this.#queueJoin().catch(ignore);
 
   /**
-   * In a hidden tab, browsers run an interval or a chain of timers only once a minute, which would lose the lease. This timer is set by the
-   * reply to a call, so it is part of no chain.
+   * Schedules the next renewal.
+   *
+   * In a hidden tab, browsers run an interval or a chain of nested timers only once a minute, which
+   * would let the lease expire. This timer is set when the reply to a call arrives, so it is not
+   * throttled in that way.
    */
   #renewIn(ms: number): void {
     if (!this.#leaving && !this.#link.isClosed) this.#timer = setTimeout(this.#renew, ms);
   }
 
-  #queue(): Promise<void> {
-    if (this.#isQueued) return this.#round;
+  /**
+   * Queues a `JOIN` with the newest value behind the call in flight, unless one is already queued.
+   * Afterwards it reverts a refused value, schedules the next renewal and reports the status.
+   */
+  #queueJoin(): Promise<void> {
+    if (this.#isQueued) return this.#lastJoin;
     this.#isQueued = true;
-    return (this.#round = this.#round.catch(ignore).then(async () => {
+    return (this.#lastJoin = this.#lastJoin.catch(ignore).then(async () => {
       this.#isQueued = false;
       clearTimeout(this.#timer);
       if (this.#leaving) return;
@@ -161,24 +198,31 @@ class Member {
     }));
   }
 
+  /**
+   * Deposits a will and calls `JOIN`. If the object has already ended the session, retries once
+   * with a new session. Finally ends the session of an earlier socket.
+   */
   async #join(options: WaitOptions): Promise<void> {
     const value = this.#value;
     const once = async () =>
       this.#call(
         JOIN,
-        [await this.#parts.connection.repeat(() => this.#deposit(options), options), value],
+        [await this.#parts.connection.repeat(() => this.#depositWill(options), options), value],
         options,
       );
     await once().catch((error) => {
       if (error?.kind !== "session_ended") throw error;
-      this.#withdraw();
+      this.#withdrawWill();
       return once();
     });
     await this.#endAbandoned(options);
   }
 
-  /** Makes sure that the present socket has a recent will. Returns its session. */
-  async #deposit(options: WaitOptions): Promise<bigint> {
+  /**
+   * Makes sure that the current socket has a recently signed will, and returns its session number.
+   * Begins a new session if the socket has no will yet.
+   */
+  async #depositWill(options: WaitOptions): Promise<bigint> {
     const [{ connection, address, payer }, { generation }, signedAt] = [
       this.#parts,
       this.#link,
@@ -201,19 +245,27 @@ class Member {
     return session;
   }
 
+  /** Tries to end the session of an earlier socket. If that fails, its lease expires anyway. */
   async #endAbandoned(options: WaitOptions): Promise<void> {
     if (this.#abandoned !== undefined)
       await this.#call(LEAVE, [this.#abandoned], options).catch(ignore);
     this.#abandoned = undefined;
   }
 
-  /** A will that stays only ends a session that is over already. */
-  #withdraw(): void {
+  /**
+   * Asks the node to drop the will, and forgets the session. Errors are ignored, because a leftover
+   * will only ends a session that is already over.
+   */
+  #withdrawWill(): void {
     if (this.#will?.generation === this.#link.generation)
       this.#link.request("smt_setWill", { name: String(this.#will.session) }, ignore, ignore);
     this.#will = undefined;
   }
 
+  /**
+   * Calls a method of the object. The call bypasses the journal, because it must not be resent
+   * after the application restarts.
+   */
   async #call(method: number, values: Plain[], options: WaitOptions): Promise<void> {
     const { connection, address, payer } = this.#parts;
     await connection

@@ -1,4 +1,13 @@
-// Account proofs, object proofs and seq proofs, as in `docs/reference/formats.md`. The caller has certified the header, for the account's shard.
+// Verifies Merkle proofs against a shard's snapshot header, for the wallet and the explorer.
+// `docs/reference/formats.md` specifies the three kinds:
+//
+// - An account proof shows an account's balance and next seq.
+// - An object proof shows one value in an object's state.
+// - A seq proof shows which payment, if any, has consumed a slot. It leads through the shard's
+//   history to a *transaction trie*, which holds the transactions of one epoch.
+//
+// The caller must have checked that the header is certified and belongs to the right shard. Every
+// function throws if its proof is invalid.
 import { equalBytes } from "@noble/curves/utils.js";
 import { blake3 } from "@noble/hashes/blake3.js";
 import { concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
@@ -7,9 +16,13 @@ import { digest, little } from "./key.js";
 import { need, Reader } from "./reader.js";
 import { provenValue } from "./trie.js";
 
+/** The fields of a header against which proofs are verified. */
 type State = Pick<Header, "stateRoot" | "epoch">;
 
-/** The account in the header's state, with zeros if it does not exist. `level`: that of the network. */
+/**
+ * Verifies an account proof, and returns the account, or zeros if it does not exist. `level` is the
+ * number of trits in the network's shard addresses.
+ */
 export function provenAccount(
   proof: Uint8Array,
   header: State,
@@ -27,7 +40,10 @@ export function provenAccount(
   return { balance: fields.u64(), nextSeq: fields.u64() };
 }
 
-/** The value under a key of an object's state, or nothing if the proof shows that there is none. */
+/**
+ * Verifies an object proof. Returns the value under a key of the object's state, or undefined if
+ * the key is proven absent. The trie holds only the value's hash, so the proof carries the value.
+ */
 export function provenEntry(
   proof: Uint8Array,
   header: State,
@@ -51,11 +67,14 @@ export function provenEntry(
   return value;
 }
 
-/** The key of an account's seq in a transaction trie. */
+/** Returns the key of a slot in a transaction trie. */
 export const slotKey = (address: Uint8Array, seq: bigint): Uint8Array =>
   digest("smt 2026-11-20 transaction key", concatBytes(address, little(8, seq)));
 
-/** The id of the payment that has consumed a seq of the account, or nothing if the seq was skipped without one. */
+/**
+ * Verifies a seq proof. Returns the id of the payment that has consumed the account's seq, or
+ * undefined if the slot is void.
+ */
 export function provenConsumer(
   proof: Uint8Array,
   header: State,
@@ -66,12 +85,17 @@ export function provenConsumer(
   const value = readSlotProof(reader, header).valueOf(slotKey(address, seq));
   reader.end();
   need(value, "its epoch has not consumed the seq");
+  // The leaf is the byte 1 for a void slot, or the byte 0 followed by a payment's id.
   if (value.length === 1 && value[0] === 1) return undefined;
   need(value.length === 33 && value[0] === 0, "what has consumed the seq is malformed");
   return value.subarray(1);
 }
 
-/** Reads a seq proof, and checks that its cut is in the header's history. `valueOf` follows its path in that cut's transaction trie. */
+/**
+ * Parses a seq proof, and verifies that its transaction trie is in the header's history. Returns
+ * the trie's epoch, and a function `valueOf` that verifies the rest of the proof for a key of the
+ * trie and returns that key's value.
+ */
 export function readSlotProof(
   reader: Reader,
   header: State,
@@ -98,7 +122,10 @@ export function readSlotProof(
   };
 }
 
-/** The parts of a shard's state, with which every proof begins. */
+/**
+ * Parses the components of a shard's state root, with which every proof begins, and verifies them
+ * against the header. Returns the sum of the balances, and the roots that proofs continue from.
+ */
 function readState(reader: Reader, { stateRoot }: State) {
   const start = reader.at;
   const [accounts, supply] = [reader.take(32), reader.u64()];
@@ -112,7 +139,10 @@ function readState(reader: Reader, { stateRoot }: State) {
   return { accounts, supply, history, objects };
 }
 
-/** The root that an inclusion proof of RFC 9162 (section 2.1.3.2) leads to, for `entry` at `index` among `size` entries. */
+/**
+ * Computes the root of a Merkle log of `size` entries from the inclusion proof for `entry` at
+ * `index`, as in RFC 9162, section 2.1.3.2.
+ */
 function historyRoot(
   proof: Uint8Array,
   entry: Uint8Array,

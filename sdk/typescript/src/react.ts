@@ -1,4 +1,7 @@
-// Hooks for React 18 and later. They import nothing of the library but its index, so that its copy stays one file.
+// Hooks that keep components up to date with shared objects, for React 18 and later.
+//
+// This file imports the library only through `index.js`, so that it also works with the build that
+// bundles the library into a single file.
 import { useEffect, useMemo, useRef, useState, useSyncExternalStore } from "react";
 import {
   type Answer,
@@ -13,34 +16,38 @@ import { type Presence, type PresenceSession, queryKey, type SmtError } from "./
 
 export { optimistic } from "./index.js";
 
-/** In place of a hook's first argument, this makes it do nothing. */
+/** A falsy value. Pass it as a hook's first argument to disable the hook. */
 export type Skip = false | null | undefined | "" | 0 | 0n;
 
 /** Options of `useAnswer` and `useAnswerState`. */
 export interface AnswerOptions {
-  /** While the answer to new arguments is loading, keep the value of the previous ones. */
+  /** Whether to keep the previous value while the answer for new arguments is loading. */
   keepPrevious?: boolean | undefined;
 }
 
-/** The result of `usePages`. `more` and `focus` are those of `LivePages`. */
+/** The result of `usePages`. See `LivePages` for `more` and `focus`. */
 export interface Pages<T>
   extends Omit<PagesState<T>, "value">, Pick<LivePages<T>, "more" | "focus"> {
-  /** All rows loaded so far, in the query's order. */
+  /** All items loaded so far, in the getter's order. */
   items: T[];
 }
 
 /** The result of `usePresence`. */
 export interface PresenceState {
-  /** The object has admitted the user. */
+  /** Whether the object has admitted the user. */
   isJoined: boolean;
-  /** Of joining, or of the last update or renewal. */
+  /** The error of joining, or of the last attempt to update the value or keep the user online. */
   error: SmtError | undefined;
 }
 
 const ignore = () => {};
 const noSubscription = () => ignore;
 
-/** The state of a live value. On the server and during hydration it is `empty`, and loading unless it is skipped. */
+/**
+ * Subscribes the component to a `LiveAnswer` or `LivePages`, and returns its state. Returns `empty`
+ * if the hook is disabled, in which case `live` is undefined. An enabled hook returns `empty` with
+ * `isLoading` set on the server and during hydration.
+ */
 function useLive<S extends object>(
   live: { state: S; subscribe(listener: () => void): () => void } | undefined,
   empty: S,
@@ -53,14 +60,17 @@ function useLive<S extends object>(
   );
 }
 
-/** A getter's answer, kept up to date, or undefined while it is loading. Errors that are not retryable go to the nearest error boundary. */
+/**
+ * Returns a getter's answer and keeps it up to date. Returns undefined while it is loading. Errors
+ * that are not retryable are thrown to the nearest error boundary.
+ */
 export function useAnswer<T>(answer: Answer<T> | Skip, options?: AnswerOptions): T | undefined {
   const { value, error } = useAnswerState(answer, options);
   if (error && !error.retryable) throw error;
   return value;
 }
 
-/** Like `useAnswer`, but it returns errors. */
+/** Watches an answer as `useAnswer` does, but returns errors instead of throwing them. */
 export function useAnswerState<T>(
   answer: Answer<T> | Skip,
   { keepPrevious }: AnswerOptions = {},
@@ -78,7 +88,10 @@ export function useAnswerState<T>(
   return keepPrevious && state.isLoading ? { ...state, value: previous.current } : state;
 }
 
-/** A list that is loaded page by page and kept up to date. It starts anew when the getter or its other arguments change. */
+/**
+ * Returns a list that is loaded page by page and kept up to date. The list starts over when the
+ * getter or any of its arguments other than the page range changes.
+ */
 export function usePages<T>(query: PagedQuery<T> | Skip, options: PagesOptions<T> = {}): Pages<T> {
   const live = useMemo(
     () => (query ? new LivePages(query, options) : undefined),
@@ -93,7 +106,10 @@ export function usePages<T>(query: PagedQuery<T> | Skip, options: PagesOptions<T
   return { ...state, items: value, more: live?.more ?? ignore, focus: live?.focus ?? ignore };
 }
 
-/** Keeps the user present while the component is mounted, and sends `value` whenever its content changes. */
+/**
+ * Shows the user as online in an object while the component is mounted. `value` is the user's data
+ * there, such as a name, and is sent whenever its content changes.
+ */
 export function usePresence<T>(presence: Presence<T> | Skip, value: NoInfer<T>): PresenceState {
   const [{ key, session, error }, setState] = useState<{
     key?: string;
@@ -107,7 +123,7 @@ export function usePresence<T>(presence: Presence<T> | Skip, value: NoInfer<T>):
     if (!presence) return;
     const unmounting = new AbortController();
     const [{ signal }, { key }] = [unmounting, presence];
-    // StrictMode unmounts at once, which cancels this before anything is signed.
+    // React's StrictMode unmounts immediately, which cancels the join before anything is signed.
     const joining = presence.join(value, {
       signal,
       timeout: Infinity,

@@ -1,7 +1,11 @@
+// Makes the library's classes work inside the reactive state of frameworks such as Vue.
+
 /**
- * Binds the methods and getters of an object to it. Call it in the constructor of every public class that has private fields.
+ * Binds the methods and getters of an object to it. Call it in the constructor of every public
+ * class that has private fields.
  *
- * Vue, Pinia and others wrap the objects in their state in a `Proxy`. A method then gets the proxy as `this`, which has no private fields.
+ * Vue, Pinia and others wrap the objects in their state in a `Proxy`. A method then gets the proxy
+ * as `this`, which has no private fields.
  */
 export function bindMethods(instance: object): void {
   // Subclasses come first, so their methods override those of the base class.

@@ -1,4 +1,5 @@
-// Reads the canonical bytes of `docs/reference/formats.md`, for everything that this client verifies.
+// Helpers for parsing and checking untrusted bytes, such as receipts, proofs and genesis files.
+// `docs/reference/formats.md` specifies their encoding.
 import { bytesToNumberLE } from "@noble/curves/utils.js";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { SmtError } from "./error.js";
@@ -8,7 +9,10 @@ export function need(holds: unknown, why: string): asserts holds {
   if (!holds) throw new SmtError("bad_proof", why);
 }
 
-/** Runs a verification, and gives its failure another kind and a first half. */
+/**
+ * Runs `verify`. If that throws, throws an error of this `kind`, with `what` as the prefix of its
+ * message.
+ */
 export function verifying<T>(kind: string, what: string, verify: () => T): T {
   try {
     return verify();
@@ -23,27 +27,28 @@ export function verifying<T>(kind: string, what: string, verify: () => T): T {
 export const isHex = (text: unknown): text is string =>
   typeof text === "string" && text.length % 2 === 0 && !/[^0-9a-f]/i.test(text);
 
-/** The bytes of a foreign value that should be hex, of this many bytes if `length` is given. */
+/** Decodes untrusted hex. Throws unless it is valid, and has `length` bytes if that is given. */
 export function bytesOf(hex: unknown, length?: number): Uint8Array {
   need(isHex(hex), "it is not in hex");
   need(length === undefined || hex.length === 2 * length, "a field has the wrong length");
   return hexToBytes(hex);
 }
 
-/** Takes fields from the front of some bytes. Integers are little endian. */
+/** Reads consecutive fields from a byte array. Integers are little-endian. */
 export class Reader {
-  /** How many bytes have been taken. */
+  /** The number of bytes read so far. */
   at = 0;
 
   constructor(private readonly bytes: Uint8Array) {}
 
+  /** Reads the next `length` bytes without copying them. Throws if too few are left. */
   take(length: number): Uint8Array {
     this.at += length;
     need(this.at <= this.bytes.length, "it is cut short");
     return this.bytes.subarray(this.at - length, this.at);
   }
 
-  /** An integer of at most 4 bytes. */
+  /** Reads an unsigned integer of `length` bytes, which must be at most 4. */
   number(length: number): number {
     return this.take(length).reduceRight((high, low) => 256 * high + low, 0);
   }
@@ -52,21 +57,21 @@ export class Reader {
     return bytesToNumberLE(this.take(8));
   }
 
-  /** A length (u32) of at most `lengthMax`, and a copy of that many bytes. */
+  /** Reads a length (u32) of at most `lengthMax`, and returns a copy of that many bytes. */
   sized(lengthMax: number): Uint8Array {
     const length = this.number(4);
     need(length <= lengthMax, "a field is too long");
     return Uint8Array.from(this.take(length));
   }
 
-  /** A count (u32) of at most `countMax`, and that many items. */
+  /** Reads a count (u32) of at most `countMax`, and then calls `item` to read each item. */
   list<T>(countMax: number, item: () => T): T[] {
     const count = this.number(4);
     need(count <= countMax, "a list is too long");
     return Array.from({ length: count }, item);
   }
 
-  /** The bytes that have been taken from `start` on. */
+  /** Returns the bytes that have been read since the offset `start`. */
   since(start: number): Uint8Array {
     return this.bytes.subarray(start, this.at);
   }
@@ -75,6 +80,7 @@ export class Reader {
     return this.at === this.bytes.length;
   }
 
+  /** Throws if any bytes are left. */
   end(): void {
     need(this.isAtEnd, "it has more than it should");
   }

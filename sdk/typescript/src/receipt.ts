@@ -1,4 +1,8 @@
-// Verifies receipts by the steps of `docs/reference/formats.md`.
+// Verifies receipts, so that wallets and payees know that a payment is final without trusting an
+// endpoint. `docs/reference/formats.md` specifies the bytes and the checks.
+//
+// A receipt consists of a batch's header, the payment with its Merkle path in that batch, a quorum
+// of applied records, and the shard's hand-overs since the genesis.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes } from "@noble/hashes/utils.js";
 import {
@@ -18,48 +22,59 @@ import { need, Reader } from "./reader.js";
 
 /** A payment that a receipt proves. Every field comes from the verified bytes. */
 export interface FinalPayment {
-  /** In hex. */
+  /** The payment's id, in hex. */
   id: string;
   payer: Address;
   payee: Address;
   amount: bigint;
   memo: Uint8Array;
-  /** The memo as text. Bytes that are no UTF-8 become U+FFFD. The payer chooses it, so treat it as foreign input. */
+  /**
+   * The memo as text, with U+FFFD for invalid UTF-8. The payer chooses it, so treat it as untrusted
+   * input.
+   */
   memoText: string;
   /** The payment's number among those of its payer. */
   seq: bigint;
-  /** The payment is in this epoch's state of the signers' shard at the latest. */
+  /** The epoch by which, at the latest, the state of the signers' shard includes the payment. */
   epoch: bigint;
   /** The receipt, in hex. Two receipts of one payment can have different signers. */
   receipt: string;
-  /** Replicas that have signed that they have applied it. */
+  /** The seats of the replicas that have signed the receipt. */
   signers: number[];
-  /** The first epoch of the committee that signed, and its last one if it has closed. The keys of a closed committee may have leaked since. */
+  /**
+   * The first epoch of the committee that signed, and its last epoch if it is known to have closed.
+   * The keys of a closed committee might have leaked since.
+   */
   served: { since: bigint; until?: bigint };
-  /** The answer of an object, in CBOR. `pay` sets it once the object has accepted the payment. A verified receipt has it if it is that of the reply. */
+  /**
+   * An object's answer, in CBOR. `Wallet.pay` sets it once the object has accepted the payment.
+   * `verifyReceipt` sets it only for the receipt of the object's reply.
+   */
   answer?: Uint8Array;
-  /** Only in the receipt of a reply: the object has refused a payment, and this credit returns the money. */
+  /** Set only for an object's reply that refuses a payment and returns the money. */
   refusal?: Refusal;
 }
 
 /** Why an object has refused a payment. */
 export interface Refusal {
-  /** The program's word, or one of the network, such as `not_payable`. */
+  /** An error code from the program or from the network, such as `not_payable`. */
   kind: string;
   text: string;
 }
 
-/** What a receipt is verified against. @internal */
+/** The parts of a verified `Network` against which a receipt is checked. @internal */
 export interface Authority {
   network: number;
   address_prefix: string;
   level: number;
+  /** Returns the known committees of a shard. */
   succession(shard: number): Succession;
 }
 
 const BATCH_COUNT_MAX = 1024;
 const SIBLINGS_MAX = 10;
 
+// These hashes are cached, because the receipts of one batch or payer repeat them.
 const headerDigest = memoized(16, (header) => digest("smt 2026-11-20 batch header", header));
 const appliedDigest = memoized(256, (...parts) =>
   digest("smt 2026-11-20 applied", concatBytes(...parts)),
@@ -69,18 +84,23 @@ const nodeDigest = memoized(256, (left, right) =>
 );
 const payerOf = memoized(16, (publicKey) => accountOf(publicKey));
 
-/** Throws unless the receipt shows a final payment. `own`: a signed payment whose signature is known to be valid. @internal */
+/**
+ * Verifies a receipt, and returns the payment that it proves. Throws if the receipt is invalid.
+ *
+ * `own` is a payment that the caller has signed itself. If the receipt has exactly these bytes, the
+ * payer's signature is not verified again. @internal
+ */
 export function readReceipt(
   receipt: Uint8Array,
   authority: Authority,
   own?: Uint8Array,
 ): FinalPayment {
-  // An archive keeps no batches, so it proves a payment by the history.
+  // An archive keeps no batches, so it proves a payment with a history receipt instead.
   if (isHistoryReceipt(receipt)) return readHistoryReceipt(receipt, authority, undefined, true);
   const { network, address_prefix, level } = authority;
   const reader = new Reader(receipt);
   need(reader.number(4) === network && reader.number(1) === level, "it is of another network");
-  const [shard, named, gateway] = [reader.number(4), reader.take(32), reader.number(1)];
+  const [shard, committeeDigest, gateway] = [reader.number(4), reader.take(32), reader.number(1)];
   reader.take(8);
   const [root, count] = [reader.take(32), reader.number(2)];
   reader.take(8 + 17);
@@ -96,6 +116,8 @@ export function readReceipt(
     "the payment is not in the batch",
   );
 
+  // Each applied record has a bitmap of the batch's payments that its replica has applied, and the
+  // epoch that was in progress at that replica.
   const parts = reader.list(REPLICAS_MAX, () => {
     const start = reader.at;
     const replica = reader.number(1);
@@ -106,9 +128,9 @@ export function readReceipt(
       `replica ${replica} has not applied the payment`,
     );
     need(count % 8 === 0 || bits.at(-1)! >> (count % 8) === 0, "it has spare bits");
-    const open = reader.u64();
-    const applied = appliedDigest(named, header, reader.since(start));
-    return { replica, open, applied, signature: reader.take(64) };
+    const openEpoch = reader.u64();
+    const applied = appliedDigest(committeeDigest, header, reader.since(start));
+    return { replica, openEpoch, applied, signature: reader.take(64) };
   });
   const handOvers = reader.list(HAND_OVERS_MAX, () => readHandOver(reader));
   reader.end();
@@ -122,11 +144,18 @@ export function readReceipt(
 
   const chain = authority.succession(shard).follow(handOvers);
   const newest = chain.at(-1)!;
-  const committee = chain.slice(-2).find((candidate) => equalBytes(candidate.digest, named));
+  // The signers are the committee that the last hand-over appoints, or the one that it closes.
+  const committee = chain
+    .slice(-2)
+    .find((candidate) => equalBytes(candidate.digest, committeeDigest));
   need(committee && gateway < committee.members.length, "it is of another committee");
   committee.checkQuorum(parts, (place) => parts[place]!.applied);
-  const epoch = parts.reduce((latest, { open }) => (open > latest ? open : latest), 0n);
-  // What the closing cut holds may be signed as applied after it, with the next epoch open.
+  const epoch = parts.reduce(
+    (latest, { openEpoch }) => (openEpoch > latest ? openEpoch : latest),
+    0n,
+  );
+  // A replica can sign its applied record for a payment in its committee's last cut after that cut.
+  // So a closed committee's records can name the next committee's first epoch, but no later epoch.
   need(committee === newest || epoch <= newest.since, "its committee had closed before");
 
   return {
@@ -147,7 +176,10 @@ export function readReceipt(
   };
 }
 
-/** The root of a batch of `count` payments that has this one at `index`. */
+/**
+ * Computes the Merkle root of a batch of `count` payments from the path of the payment at `index`.
+ * A node without a sibling moves up a level unchanged.
+ */
 function batchRoot(
   payment: Uint8Array,
   index: number,

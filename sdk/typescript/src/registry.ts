@@ -1,4 +1,6 @@
-// Publishes programs, creates objects, hands them over and gives them gas: "The registry" in `docs/reference/formats.md`.
+// Implements the methods of `Connection` that call a shard's registry: publishing programs,
+// creating objects, transferring their ownership and giving them gas. See "The registry" in
+// `docs/reference/formats.md`.
 import { bytesToHex, isBytes } from "@noble/hashes/utils.js";
 import { decode, encode, type Plain } from "./cbor.js";
 import { shardOf } from "./committee.js";
@@ -11,20 +13,29 @@ import { bytesField, textField } from "./reply.js";
 import { overall, type WaitOptions } from "./wait.js";
 
 export interface CreateOptions extends WaitOptions {
-  /** The new object joins the family of this address, so it can `call` the objects there. The program must be published in that shard. */
+  /**
+   * Creates the object in the *family* of this address. The objects of a family share an address
+   * prefix, so they are always in one shard and can `call` each other directly. The program must be
+   * published in that shard.
+   */
   near?: Address | undefined;
 }
 
+/** The numbers of the registry's methods. */
 const [UPLOAD, PUBLISH, CREATE, HAND_OVER, GIVE_GAS] = [1, 2, 3, 12, 13];
 const MODULE_BYTES_MAX = 512 << 10;
+/** A module is uploaded in parts of this size, so that each fits into a call's arguments. */
 const PART_BYTES = 64_000;
 const FUEL = 60_000_000;
 
-/** The hash that names a program, in hex. */
+/** Returns the hash that identifies a program, in hex. */
 export const programHash = (module: Uint8Array): string =>
   bytesToHex(digest("smt 2026-12-22 program", module));
 
-/** See `Connection.publish`. @internal */
+/**
+ * Uploads a WebAssembly module in parts and publishes it in the endpoint's shard, unless it is
+ * already there. Returns the program's hash in hex. @internal
+ */
 export async function publish(
   connection: Connection,
   module: Uint8Array,
@@ -43,7 +54,7 @@ export async function publish(
       `the module has ${module.length} bytes; at most ${MODULE_BYTES_MAX} are allowed`,
     );
   const [program, wait] = [programHash(module), overall(options)];
-  const call = await registryOf(connection, signer, wait);
+  const call = await registryCaller(connection, signer, wait);
   if (await isPublished(connection, program, wait)) return program;
   const [name, parts] = [hex32(program, "a program's hash"), Math.ceil(module.length / PART_BYTES)];
   for (let part = 0; part < parts; part++)
@@ -52,7 +63,10 @@ export async function publish(
   return program;
 }
 
-/** See `Connection.create`. @internal */
+/**
+ * Creates an object of a published program, and returns its address. `init` receives the network's
+ * address prefix, and returns the arguments for the program's initialiser. @internal
+ */
 export async function create(
   connection: Connection,
   program: string,
@@ -63,7 +77,7 @@ export async function create(
   const [name, wait] = [hex32(program, "a program's hash"), overall(options)];
   const { address_prefix } = await connection.network(wait);
   const near = options?.near === undefined ? undefined : addressBytes(options.near, address_prefix);
-  const call = await registryOf(connection, signer, wait, near);
+  const call = await registryCaller(connection, signer, wait, near);
   const values = init(address_prefix);
   const answer = await call(
     CREATE,
@@ -71,13 +85,13 @@ export async function create(
     ...(near || values.length > 0 ? [encode(values)] : []),
     ...(near ? [near] : []),
   );
-  // A byte string of 32 bytes.
+  // The answer must be a CBOR byte string of 32 bytes.
   if (answer.length !== 34 || answer[0] !== 0x58 || answer[1] !== 32)
     throw new SmtError("unexpected_answer", "the registry has answered no address");
   return addressText(decode(answer) as Uint8Array, address_prefix);
 }
 
-/** See `Connection.handOver`. @internal */
+/** Makes `owner` the owner of an object. The signer must be its current owner. @internal */
 export async function handOver(
   connection: Connection,
   object: Address,
@@ -89,11 +103,11 @@ export async function handOver(
   const { address_prefix } = await connection.network(wait);
   const values = [addressBytes(object, address_prefix), addressBytes(owner, address_prefix)];
   await (
-    await registryOf(connection, signer, wait, values[0])
+    await registryCaller(connection, signer, wait, values[0])
   )(HAND_OVER, ...values);
 }
 
-/** See `Connection.giveGas`. @internal */
+/** Gives an object gas from the signer's balance in the object's shard. @internal */
 export async function giveGas(
   connection: Connection,
   object: Address,
@@ -104,10 +118,11 @@ export async function giveGas(
   const [amount, wait] = [t.u64.write(gas, ""), overall(options)];
   const holder = addressBytes(object, (await connection.network(wait)).address_prefix);
   await (
-    await registryOf(connection, signer, wait, holder)
+    await registryCaller(connection, signer, wait, holder)
   )(GIVE_GAS, holder, amount);
 }
 
+/** Returns whether the endpoint serves a module with the hash `program`. */
 function isPublished(
   connection: Connection,
   program: string,
@@ -127,18 +142,19 @@ function isPublished(
 }
 
 /**
- * The registry in the shard of `beside`, or else in that of the endpoint. The address is computed here, or an endpoint could have any object
- * called or paid. @internal
+ * Returns the address of the registry in the shard of `near`, or else in the endpoint's shard. The
+ * address is computed locally, because an endpoint that supplied it could trick the client into
+ * calling or paying any object. @internal
  */
 export async function findRegistry(
   connection: Connection,
   options: WaitOptions,
-  beside?: Uint8Array,
+  near?: Uint8Array,
 ): Promise<Address> {
   const network = await connection.network(options);
   const { level, address_prefix } = network;
   const shard = await connection.repeat(async () => {
-    if (beside) return shardOf(beside, level);
+    if (near) return shardOf(near, level);
     const info = await connection.call("smt_nodeInfo");
     const trits = level === 0 ? [] : textField(info, "shard").split(".");
     if (trits.length !== level || !trits.every((trit) => /^[012]$/.test(trit)))
@@ -148,14 +164,17 @@ export async function findRegistry(
   return addressText(network.registry(shard), address_prefix);
 }
 
-/** A function that calls that registry. */
-async function registryOf(
+/**
+ * Returns a function that calls a method of the registry that `findRegistry` selects, and returns
+ * the answer in CBOR. The function adds advice to errors about missing gas or storage.
+ */
+async function registryCaller(
   connection: Connection,
   signer: Signer,
   options: WaitOptions,
-  beside?: Uint8Array,
+  near?: Uint8Array,
 ) {
-  const object = await findRegistry(connection, options, beside);
+  const object = await findRegistry(connection, options, near);
   return async (method: number, ...values: Plain[]) => {
     try {
       return (

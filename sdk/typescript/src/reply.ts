@@ -1,4 +1,5 @@
-// Reads the fields of an endpoint's reply. Each function throws `bad_reply` if its field is missing or has another type.
+// Reads the fields of an endpoint's reply. Each function throws `bad_reply` if its field is missing
+// or has another type.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { badReply } from "./error.js";
 import { isHex } from "./reader.js";
@@ -15,7 +16,7 @@ export const textField = (reply: unknown, name: string): string => field(reply, 
 export const u32Field = (reply: unknown, name: string): number =>
   field(reply, name, (value) => typeof value === "number" && value === value >>> 0);
 
-/** The node writes these as decimal strings. */
+/** Reads a u64, which the node writes as a decimal string. */
 export const u64Field = (reply: unknown, name: string): bigint =>
   BigInt(
     field(
@@ -25,10 +26,10 @@ export const u64Field = (reply: unknown, name: string): bigint =>
     ),
   );
 
-/** Hex in a JSON message, or the bytes themselves in a binary one. */
+/** Reads bytes, which are hex in a JSON message and a `Uint8Array` if they came in binary. */
 export const bytesField = (reply: any, name: string): Uint8Array =>
   reply?.[name] instanceof Uint8Array ? reply[name] : hexToBytes(field(reply, name, isHex));
 
-/** The node leaves out lists that are empty. */
+/** Reads a list. A missing list is no error, because the node omits empty lists. */
 export const listField = (reply: unknown, name: string): any[] =>
   field(reply, name, (value) => value === undefined || Array.isArray(value)) ?? [];

@@ -1,27 +1,43 @@
-// When a request is repeated, after how long, and at which endpoint.
+// The retry policy for a connection's requests and subscriptions: when to retry, how long to pause,
+// and when to switch endpoints. A `Link` is the connection's socket, which reconnects by itself.
 import { badReply, SmtError } from "./error.js";
 import { closed, type Link, PAUSE_MS_MAX } from "./link.js";
 import { type Deadline, sleep } from "./wait.js";
 
-/** These errors say that an endpoint has no recent state of the shard. */
+/** The errors of an endpoint that has no recent state of the shard. */
 export const OUT_OF_DATE = ["behind", "shard_unavailable"];
-/** These say that it lacks the history. */
+/** The errors of an endpoint that lacks the history needed for an answer. */
 export const FORGOTTEN = ["outcome_unknown", "pruned"];
-/** After these errors another endpoint may do better. */
-const ELSEWHERE = [...OUT_OF_DATE, ...FORGOTTEN, "bad_reply", "unproven", "internal", "timeout"];
+/** The errors after which another endpoint might succeed. */
+const TRY_ANOTHER_ENDPOINT = [
+  ...OUT_OF_DATE,
+  ...FORGOTTEN,
+  "bad_reply",
+  "unproven",
+  "internal",
+  "timeout",
+];
 /** Longest pause that an endpoint can ask for. */
 const RETRY_AFTER_MS_MAX = 5_000;
 
-/** Prepares the next attempt after a retryable error of the present endpoint. Returns the milliseconds to wait: about `usualMs`. */
+/**
+ * Prepares the next attempt after a retryable error, by asking the link to switch endpoints if that
+ * might help. Returns the milliseconds to wait: `usualMs` with jitter, or longer if the endpoint
+ * has asked for that.
+ */
 export function recover(link: Link, error: SmtError, usualMs: number): number {
-  if (error.is(...ELSEWHERE)) link.leave(error);
+  if (error.is(...TRY_ANOTHER_ENDPOINT)) link.leave(error);
   const askedMs = Number(error.details.retry_after_ms);
   return askedMs > usualMs && link.isOpen
     ? Math.min(askedMs, RETRY_AFTER_MS_MAX)
     : usualMs * (0.5 + Math.random());
 }
 
-/** See `Connection.repeat`. */
+/**
+ * Calls `attempt` with exponential backoff, until it succeeds or throws an error that is not
+ * retryable. At the deadline this fails with `unreachable` if no endpoint has answered, and
+ * otherwise with `timeout`, whose `details.cause` is the kind of the last error.
+ */
 export async function repeat<T>(
   link: Link,
   attempt: () => Promise<T>,
@@ -37,7 +53,9 @@ export async function repeat<T>(
       if (!(outcome instanceof SmtError)) return outcome.value;
       if (!outcome.retryable) throw outcome;
       cause = outcome;
-      // The next socket has had its own pause. A pause that is cut short outlasts the deadline, so that no attempt begins at the last moment.
+      // Pause only if the socket is still the same, because reconnecting has its own backoff. A
+      // pause that is shortened to fit the deadline ends just after it, so that no attempt begins
+      // at the last moment.
       if (link.generation === generation)
         await link.until(
           sleep(Math.min(recover(link, cause, pauseMs), deadline.leftMs + 10)),
@@ -58,6 +76,10 @@ export async function repeat<T>(
   }
 }
 
+/**
+ * Runs `attempt`, and returns its value or error. Any exception other than an `SmtError` is
+ * attributed to a malformed reply.
+ */
 async function settle<T>(attempt: () => Promise<T>): Promise<{ value: T } | SmtError> {
   try {
     return { value: await attempt() };

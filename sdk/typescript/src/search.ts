@@ -1,11 +1,19 @@
-// Searches an account's earlier seqs for the payments of idempotency keys, which another device may have made.
+// Finds out whether another device has already paid with an idempotency key. The wallet runs this
+// search before it signs a payment whose idempotency key is not in its own journal.
 //
-// The key determines the payment's nonce. The search walks back from the seq that would be signed, and passes a seq only if the journal has
-// paid it, or with a verified receipt or seq proof. It ends at seq 0, or at a payment that is older than the period.
+// An idempotency key determines the payment's nonce, so the search looks for that nonce among the
+// account's earlier payments. It walks backwards from the seq that the wallet would sign next. An
+// endpoint must not be able to hide a payment, so the search passes a seq only with evidence: a
+// receipt in the journal, a verified receipt from the endpoint, or a proof that the seq is void.
+// The results are cached in the journal for later searches.
 //
-// Age is counted in epochs, because the device's clock may be wrong and a gateway can backdate its batch. A receipt names the last epoch
-// that can have its payment, and with it all earlier seqs. A signed header names an epoch that has passed. A lie can only raise the first
-// and lower the second, which makes the search longer.
+// The search ends at seq 0, or at a payment that is older than the period that the user has chosen.
+// Age is measured in epochs, because the device's clock can be wrong and a gateway can backdate its
+// batch.
+//
+// A receipt gives an upper bound on the epoch of its payment, and so of all lower seqs. A certified
+// header gives a lower bound on the current epoch. A lying endpoint can only pick a later receipt
+// or an older header. Both make a payment look younger, which only makes the search longer.
 import { bytesToHex, concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Certifier } from "./certifier.js";
 import { distrust, type Endpoints, isKind } from "./distrust.js";
@@ -23,24 +31,33 @@ import type { Deadline } from "./wait.js";
 /** How far back a wallet searches, unless it is told otherwise. */
 export const IDEMPOTENCY_PERIOD_MS = 24 * 3_600_000;
 
-/** Most spans that a search passes, and that a journal keeps. Each payment of another device is one. */
+/**
+ * The maximum number of spans that a search passes, and that the journal caches. Each payment of
+ * another device counts as one span.
+ */
 const SPANS_MAX = 10_000;
-/** Most receipts in a reply. */
+/** The maximum number of receipts in a reply. */
 const PAGE_MAX = 64;
-/** Looking at fewer payments of the journal again is cheaper than storing that they were searched. */
+/**
+ * The number of the journal's own payments from which a span justifies writing the cache. Rereading
+ * fewer payments is cheaper than the write.
+ */
 const OWN_WORTH_STORING = 16;
 /** How often endpoints have to answer `pruned` before the search fails. */
 const PRUNED_TRIES = 6;
 /** A receipt begins with the header of a batch, and the payment follows. */
 const BATCH_HEADER_BYTES = 109;
-/** Stands for an unknown epoch. */
-const NEVER = Number.MAX_SAFE_INTEGER;
+/** Stands for an unknown epoch. It is so high that it never counts as old. */
+const UNKNOWN_EPOCH = Number.MAX_SAFE_INTEGER;
 
-/** The seqs from `first` to before `end`: one payment of another device, or any number that are void or paid by this journal. */
+/**
+ * A range of seqs whose outcomes are proven, from `first` up to but excluding `end`. It is either
+ * one payment of another device, or any number of seqs that are void or paid from this journal.
+ */
 interface Span {
   first: number;
   end: number;
-  /** All seqs before the span were settled by this epoch. */
+  /** An epoch by which all seqs below `first` had been consumed. */
   epoch: number;
   /** The nonce of the other device's payment, in hex. */
   nonce?: string;
@@ -52,26 +69,33 @@ export interface Found {
   receipt: string;
 }
 
-/** The nonce of the payment with an idempotency key. */
+/** Derives a payment's nonce from the payer's public key and the idempotency key. */
 export const nonceOf = (publicKey: Uint8Array, key: string): Uint8Array =>
   digest("smt 2026-12-30 idempotency key", concatBytes(publicKey, utf8ToBytes(key))).slice(0, 8);
 
 /** One search, for any number of nonces. */
 export class Search {
-  /** An epoch that has passed. */
+  /** The highest epoch seen in a certified header, which is a lower bound on the current epoch. */
   #epoch = 0;
-  /** What is proven, in descending order. */
+  /** The known spans, in descending order of seq. There can be gaps between them. */
   #spans: Span[] = [];
   #isWorthStoring = false;
-  /** All seqs from here on are passed. */
+  /** The position of the search: this seq and all higher seqs have been checked. */
   #reached = 0;
   /** The nonces that are not found yet, in hex. */
   #wanted = new Set<string | undefined>();
-  /** The payments with such nonces that were fetched, by seq. They count once the search reaches them. */
+  /**
+   * The fetched payments that have a wanted nonce, by seq. Each is added to `#found` once the
+   * search reaches its seq.
+   */
   readonly #fetched = new Map<number, Found>();
   readonly #found = new Map<string, Found>();
 
-  /** `last` is the newest run of the journal. */
+  /**
+   * Prepares a search. `log` has the payer's payments in the journal, and `last` is its newest run
+   * (a group of payments signed together). `ancestors` are the payer's logs for the stopped
+   * networks from which this network was restarted.
+   */
   constructor(
     private readonly connection: Endpoints,
     private readonly network: Network,
@@ -83,10 +107,14 @@ export class Search {
     private readonly ancestors: PaymentLog[],
   ) {}
 
-  /** The payments below the seq `next` that have one of these nonces (in hex), by nonce. The others are unused within the period. */
+  /**
+   * Returns the payments below the seq `next` that have one of these nonces (in hex), by nonce. A
+   * nonce that is missing from the result has not been used within the period. Throws
+   * `outcome_unknown` if the search cannot be completed.
+   */
   async find(next: bigint, nonces: string[], periodMs: number): Promise<Map<string, Found>> {
     this.#wanted = new Set(nonces);
-    await this.#recall();
+    await this.#loadCache();
     let pruned = 0;
     const failed = (error: unknown) => {
       if (isKind(error, "pruned") && ++pruned >= PRUNED_TRIES)
@@ -106,27 +134,35 @@ export class Search {
       if (!(error instanceof SmtError) || error.is("closed", "cancelled", "store")) throw error;
       const seq = String(this.#reached - 1);
       const message =
-        "nothing was signed, because another device may have paid with this idempotency key: the search of the account's payments stopped " +
-        `at seq ${seq} (${error.message}). Try again, or use a node with a longer history. If you know that the key is unused, shorten ` +
-        "`idempotencyPeriod`; 0 turns the search off";
+        "nothing was signed, because another device may have paid with this idempotency key: " +
+        "the search of the account's payments stopped " +
+        `at seq ${seq} (${error.message}). Try again, or use a node with a longer history. ` +
+        "If you know that the key is unused, shorten `idempotencyPeriod`; 0 turns the search off";
       throw new SmtError("outcome_unknown", message, true, { unsearched_seq: seq });
     } finally {
       if (this.#isWorthStoring)
-        await this.#keep(this.#epochsIn(Math.max(periodMs, IDEMPOTENCY_PERIOD_MS)));
+        await this.#storeCache(this.#epochsIn(Math.max(periodMs, IDEMPOTENCY_PERIOD_MS)));
     }
   }
 
   /**
-   * The most epochs that can pass in a period. Unequal clocks allow two for each epoch's length, which is a second at most while a shard's
-   * time is ahead. Early cuts add one in two seconds, after a few in a row.
+   * Returns an upper bound on the number of epochs that can pass in a period. Epochs can pass
+   * faster than the configured epoch length suggests:
+   *
+   * - If the replicas' clocks differ, two epochs can pass per epoch length.
+   * - While a shard's time is ahead of the real time, the epoch length is at most a second.
+   * - A shard can cut early. That adds a few epochs at once, and then one every two seconds.
    */
   #epochsIn(periodMs: number): number {
     return Math.floor((5 * periodMs) / (2 * Math.min(this.network.epochMs, 1000))) + 8;
   }
 
-  /** Makes one attempt. */
+  /**
+   * Makes one attempt at the search. Walks down from the seq `next` until all nonces are found, no
+   * seq is left, or the remaining seqs are at least `epochs` epochs old.
+   */
   async #walk(next: number, epochs: number): Promise<void> {
-    let [settledBy, passed, hasEpoch, at] = [NEVER, 0, false, 0];
+    let [settledBy, passed, hasEpoch, at] = [UNKNOWN_EPOCH, 0, false, 0];
     for (
       this.#reached = next;
       this.#wanted.size > 0 && this.#reached > 0 && settledBy + epochs > this.#epoch;
@@ -135,15 +171,18 @@ export class Search {
       const span = this.#spans[at];
       const floor = span?.end ?? 0;
       if (span && span.first >= this.#reached) {
+        // The search has already passed this span.
         at++;
       } else if (span && floor >= this.#reached && this.#wanted.has(span.nonce)) {
+        // The next span is a wanted payment. The cache has only its nonce, so get the receipt.
         if (!this.#fetched.has(span.first))
-          await this.#fetch(Math.min(PAGE_MAX, this.#wanted.size, this.#reached));
+          await this.#fetchSpans(Math.min(PAGE_MAX, this.#wanted.size, this.#reached));
         const found = this.#fetched.get(span.first);
         need(found, "it has no receipt");
         this.#wanted.delete(span.nonce);
         this.#found.set(span.nonce!, found);
       } else if (span && floor >= this.#reached) {
+        // The next span has no wanted nonce, so pass it.
         if (passed++ >= SPANS_MAX)
           throw new SmtError(
             "unsearched",
@@ -151,24 +190,30 @@ export class Search {
           );
         [this.#reached, settledBy] = [span.first, span.epoch];
       } else {
-        const own = await this.#own(floor);
+        // No span covers the next seq. Fill the gap from the journal, or else from the endpoint.
+        const own = await this.#ownSpan(floor);
         if (own) this.#spans.splice(at, 0, own);
-        // With a newer epoch, the last span may turn out to be old enough.
+        // Update the current epoch before fetching receipts. The remaining seqs might then turn out
+        // to be old enough to stop.
         else if (!hasEpoch) hasEpoch = await this.#learnEpoch();
         else
           this.#spans.splice(
             at,
             0,
-            ...(await this.#fetch(Math.min(PAGE_MAX, this.#reached - floor)).catch((error) =>
-              this.#end(error),
+            ...(await this.#fetchSpans(Math.min(PAGE_MAX, this.#reached - floor)).catch((error) =>
+              this.#endAtRestart(error),
             )),
           );
       }
     }
   }
 
-  /** No node has the payments from before a restart, so the search ends at the newest one that this device has signed. */
-  async #end(error: unknown): Promise<Span[]> {
+  /**
+   * Handles a failure to fetch receipts. No node has the payments from before a restart of the
+   * network. So if the error is `pruned` and this device signed the next seq before a restart,
+   * returns a span down to seq 0, which ends the search. Otherwise rethrows the error.
+   */
+  async #endAtRestart(error: unknown): Promise<Span[]> {
     for (const old of isKind(error, "pruned") ? this.ancestors : []) {
       if (await old.at(BigInt(this.#reached - 1)))
         return [{ first: 0, end: this.#reached, epoch: 0 }];
@@ -176,8 +221,12 @@ export class Search {
     throw error;
   }
 
-  /** The span of the journal's own payments that come next, down to `floor`. The journal knows their keys. */
-  async #own(floor: number): Promise<Span | undefined> {
+  /**
+   * Returns the span of seqs directly below `#reached` for which the journal has receipts, going no
+   * lower than `floor`. Returns undefined if there are none. Their nonces need no check, because
+   * the wallet has already looked for the idempotency keys in the journal.
+   */
+  async #ownSpan(floor: number): Promise<Span | undefined> {
     const end = this.#reached;
     let [first, receipt] = [end, ""];
     for (let [run, outcomes] = [this.last, new Map<Entry, string>()]; first > floor; first--) {
@@ -196,10 +245,11 @@ export class Search {
     return {
       first,
       end,
-      epoch: first === 0 ? NEVER : Number(this.network.verifyReceipt(receipt).epoch),
+      epoch: first === 0 ? UNKNOWN_EPOCH : Number(this.network.verifyReceipt(receipt).epoch),
     };
   }
 
+  /** Raises `#epoch` to the epoch of a certified header from the endpoint. */
   async #learnEpoch(): Promise<true> {
     const reply = await this.connection.call(
       "smt_getProof",
@@ -213,8 +263,12 @@ export class Search {
     return (this.#isWorthStoring = true);
   }
 
-  /** The spans of the seqs that come next: at least one, and at most `limit`. */
-  async #fetch(limit: number): Promise<Span[]> {
+  /**
+   * Fetches and verifies the receipts of up to `limit` seqs directly below `#reached`, and returns
+   * a span for each. An endpoint that sends no receipt must prove that the first of these seqs is
+   * void, so the result is never empty.
+   */
+  async #fetchSpans(limit: number): Promise<Span[]> {
     const [before, spans] = [this.#reached, [] as Span[]];
     const reply = await this.connection.call(
       "smt_getPayerReceipts",
@@ -235,14 +289,15 @@ export class Search {
       !provenConsumer(bytesOf(reply.void.proof), header, this.account, BigInt(before - 1)),
       "it withholds a receipt",
     );
-    return [{ first: before - 1, end: before, epoch: NEVER }];
+    return [{ first: before - 1, end: before, epoch: UNKNOWN_EPOCH }];
   }
 
   get #address(): string {
     return addressText(this.account, this.network.address_prefix);
   }
 
-  async #recall(): Promise<void> {
+  /** Loads the epoch and the spans that earlier searches have stored in the journal. */
+  async #loadCache(): Promise<void> {
     const text = await this.log.searched();
     try {
       if (text !== undefined) ({ epoch: this.#epoch, spans: this.#spans } = JSON.parse(text));
@@ -251,8 +306,11 @@ export class Search {
     }
   }
 
-  /** Stores the spans that a search of so many epochs reaches. Neighbours without a nonce are joined. */
-  async #keep(epochs: number): Promise<void> {
+  /**
+   * Stores the spans that a search over this number of epochs needs. Adjacent spans without a nonce
+   * are merged.
+   */
+  async #storeCache(epochs: number): Promise<void> {
     const spans: Span[] = [];
     for (const span of this.#spans) {
       const above = spans.at(-1);
@@ -265,6 +323,6 @@ export class Search {
       );
       if (spans.at(-1)!.epoch + epochs <= this.#epoch || spans.length >= SPANS_MAX) break;
     }
-    await this.log.keepSearched(JSON.stringify({ epoch: this.#epoch, spans }));
+    await this.log.storeSearched(JSON.stringify({ epoch: this.#epoch, spans }));
   }
 }

@@ -1,8 +1,18 @@
-// One payer's dealings with the endpoints: which seq is next, and what has become of a signed payment.
+// The part of `Wallet` that talks to endpoints. It finds the payer's next seq, and submits signed
+// payments until their outcomes are proven.
 //
-// A lying endpoint could call a payment void, so that the user pays again, or name a seq far ahead, so that a signed payment stays behind
-// and can be used later. So a payment ends only with a receipt or a seq proof, and a seq that the journal does not explain needs an
-// account proof. `smt-node wallet` and the other clients follow the same rules.
+// It trusts no endpoint, because two lies could cost money:
+//
+// - An endpoint could claim that a payment is void, so that the user pays again. So an outcome
+//   needs a receipt, or a *seq proof*, which is a Merkle proof of what has consumed the seq.
+// - An endpoint could report a next seq that is far ahead, keep the payment signed for that seq,
+//   and submit it much later. So a seq that does not directly follow the journal's last payment
+//   needs an *account proof*, which is a Merkle proof of the account's state.
+//
+// `smt-node wallet` and the other client libraries follow the same rules.
+//
+// Here an *entry* is a signed payment in the journal, and a *run* is a group of entries with
+// consecutive seqs that were signed together. The parameter `last` is the journal's last run.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { Certifier } from "./certifier.js";
@@ -23,7 +33,7 @@ import { listField, u64Field } from "./reply.js";
 import { type Found, Search } from "./search.js";
 import { Deadline } from "./wait.js";
 
-/** What has become of a payment, with proof. */
+/** The proven outcome of a payment: it is final, or its seq was consumed without it (`VOID`). */
 export type Outcome = FinalPayment | typeof VOID;
 
 /** An account, according to an endpoint. */
@@ -32,40 +42,55 @@ export interface Account {
   nextSeq: bigint;
 }
 
-/** The proven outcomes of some entries, and why the others have none. */
+/** The proven outcomes of some entries. `cause` is the error that left the rest without one. */
 export interface Settled {
   outcomes: Map<Entry, Outcome>;
   cause?: unknown;
 }
 
-/** The sending of some entries, over any number of attempts. */
+/** The progress of submitting some entries, which is kept across attempts. */
 interface Delivery {
-  /** By seq. It may include earlier entries for whose seqs the wanted ones are waiting. */
+  /** The entries to submit, ordered by seq: `wanted`, and earlier entries that could block them. */
   entries: Entry[];
+  /** The entries whose outcomes the caller needs. */
   wanted: Entry[];
-  /** Those that are proven and stored. */
+  /** The outcomes that are proven and stored in the journal. */
   outcomes: Map<Entry, Outcome>;
-  /** Most payments in the next submission. */
+  /** The maximum number of payments in the next request. */
   size: number;
 }
 
-/** Most payments that are signed and submitted together. A node holds 1,024 of one payer. */
+/**
+ * The maximum number of payments that are signed and submitted together. A node holds up to 1,024
+ * pending payments of one payer.
+ */
 export const RUN_MAX = 1000;
-/** Most payments in a submission if one of them calls a method, because a request has at most 1 MiB. */
+/**
+ * The maximum number of payments in a request if any of them has the long memo of a method call. A
+ * request is limited to 1 MiB.
+ */
 const CALLS_MAX = 400;
-/** A submission that fails as a whole may be too long for the endpoint, so the next one has half as many payments, down to this number. */
+/**
+ * The lower limit of `Delivery.size`. That size is halved when a request fails as a whole, because
+ * the request might have been too large for the endpoint.
+ */
 const PART_MIN = 16;
-/** An account proof allows a run until it is this old, plus two epochs. */
+/** The maximum age of the account proof in `isRecentlyUnused`, which adds two epochs to it. */
 const PROOF_AGE_MS_MAX = 60_000;
-/** Longest wait for that proof. A node waits as long for a cut that is executing. */
+/**
+ * How long `isRecentlyUnused` waits for its proof. A node waits equally long for a cut that it is
+ * executing.
+ */
 const PROOF_WAIT_MS_MAX = 2000;
 /** With these errors an endpoint claims that the payment's seq is taken. */
-const TAKEN = ["seq_used", "void", "seq_conflict", "pruned"];
+const SEQ_TAKEN = ["seq_used", "void", "seq_conflict", "pruned"];
 
+/** Submits the payments of one payer, and stores their outcomes in the journal. */
 export class Sender {
   readonly address: Address;
+  /** The payer's payments in the journal. */
   readonly log: PaymentLog;
-  /** The logs of the networks that this one continues. */
+  /** The payer's logs for the stopped networks from which this network was restarted. */
   readonly ancestors: PaymentLog[];
   readonly #connection: Endpoints;
   readonly #account: Uint8Array;
@@ -92,23 +117,30 @@ export class Sender {
     );
   }
 
-  /** The account at an endpoint that has applied the journal's finished payments. */
+  /** Fetches the account from an endpoint that has applied the journal's finished payments. */
   async account(deadline: Deadline): Promise<Account> {
     const last = await this.log.last();
     const settled = (await this.log.unsettled(last))[0]?.payment.seq ?? seqAfter(last);
-    return this.#connection.repeat(() => this.#ask(settled, deadline).catch(distrust), deadline);
+    return this.#connection.repeat(
+      () => this.#fetchAccount(settled, deadline).catch(distrust),
+      deadline,
+    );
   }
 
-  /** Finishes the journal's last payment, and returns the account with a next seq that is proven to follow a consumed one. */
+  /**
+   * Prepares for signing. Finishes the pending payments of the last run, and returns the account
+   * once the journal or an account proof confirms that all seqs below its `nextSeq` are consumed.
+   */
   async prepare(last: Run | undefined, deadline: Deadline): Promise<Account> {
     const unsettled = await this.log.unsettled(last);
-    if (unsettled.length > 0) await this.#clear(unsettled, deadline);
+    if (unsettled.length > 0) await this.#finishEarlier(unsettled, deadline);
     let proven = seqAfter(last);
     const attempt = async () => {
-      const account = await this.#ask(proven, deadline);
+      const account = await this.#fetchAccount(proven, deadline);
       if (account.nextSeq === proven) return account;
-      // A proof takes an epoch if the key has just been used elsewhere.
-      const { nextSeq: shown } = await this.#proven(deadline);
+      // The key has paid from another device, or the endpoint is lying. A proof of a very recent
+      // payment takes an epoch to appear, so a mismatch is retryable.
+      const { nextSeq: shown } = await this.#fetchProvenSeq(deadline);
       if (shown > proven) proven = shown;
       if (account.nextSeq === proven) return account;
       throw new SmtError(
@@ -122,9 +154,13 @@ export class Sender {
     return account;
   }
 
-  /** Whether the endpoint proves that `seq` was unused a short time ago, by this device's clock. It makes one attempt. */
+  /**
+   * Returns whether the endpoint proves that `seq` was still unused a short time ago, by this
+   * device's clock. The wallet requires this before it signs several payments at once. There is
+   * only one attempt, and any failure gives false.
+   */
   async isRecentlyUnused(seq: bigint, { signal, leftMs }: Deadline): Promise<boolean> {
-    const shown = await this.#proven(
+    const shown = await this.#fetchProvenSeq(
       new Deadline({ signal, timeout: Math.min(leftMs, PROOF_WAIT_MS_MAX) }),
     ).catch(() => undefined);
     return (
@@ -134,7 +170,11 @@ export class Sender {
     );
   }
 
-  /** The payments with these nonces that other devices have made below the seq `next`. Throws `outcome_unknown` if the search is incomplete. */
+  /**
+   * Searches below the seq `next` for payments that other devices have made with these nonces,
+   * which are derived from idempotency keys. Returns the payments by nonce. Throws
+   * `outcome_unknown` if the search cannot cover the last `periodMs`.
+   */
   search(
     last: Run | undefined,
     next: bigint,
@@ -156,13 +196,16 @@ export class Sender {
   }
 
   /**
-   * Sends the entries' bytes until their outcomes are proven, and stores these. Those of `ahead` are sent along if they have lower seqs.
-   * An entry without an outcome stays open.
+   * Submits the entries until their outcomes are proven, and stores the outcomes. `ahead` are other
+   * pending entries, which are submitted too if they have lower seqs.
+   *
+   * A failure is returned as `cause` and not thrown. Entries without an outcome stay pending in the
+   * journal.
    */
   async settle(entries: Entry[], ahead: Entry[], deadline: Deadline): Promise<Settled> {
     const delivery = deliveryOf(entries, ahead);
     try {
-      if (!(await this.#recall(delivery)))
+      if (!(await this.#loadOutcomes(delivery)))
         await this.#connection.repeat(
           () => this.#attempt(delivery, deadline).catch(distrust),
           deadline,
@@ -173,7 +216,10 @@ export class Sender {
     }
   }
 
-  /** Waits for the object's reply to an entry's final payment, and stores it. */
+  /**
+   * Returns an object's verified reply to a final payment. Unless the journal has the reply, this
+   * waits for it and stores it.
+   */
   async reply(entry: Entry, payment: FinalPayment, deadline: Deadline): Promise<FinalPayment> {
     const stored = await this.log.reply(entry);
     if (stored)
@@ -183,37 +229,51 @@ export class Sender {
         () => verifyReply(this.network, payment, stored),
       );
     const reply = await fetchReply(this.#connection, this.network, payment, deadline);
-    await this.log.keepReply(entry, reply.receipt);
+    await this.log.storeReply(entry, reply.receipt);
     return reply;
   }
 
-  /** Gets earlier payments out of the way. If nodes have deleted their outcomes they stay open, but need not block the account for ever. */
-  async #clear(entries: Entry[], deadline: Deadline): Promise<void> {
+  /**
+   * Submits pending entries until the seq of the last entry is consumed, so that a new payment can
+   * follow.
+   *
+   * If the nodes have pruned that entry's outcome, an account proof with a higher next seq is
+   * enough. The entry then stays without an outcome, but does not block the account forever.
+   */
+  async #finishEarlier(entries: Entry[], deadline: Deadline): Promise<void> {
     const delivery = deliveryOf(entries.slice(-1), entries);
     const { id, seq } = entries.at(-1)!.payment;
-    const passed = async (error: unknown) => {
-      if (isKind(error, "pruned") && (await this.#proven(deadline)).nextSeq > seq) return undefined;
+    const ignoreIfConsumed = async (error: unknown) => {
+      if (isKind(error, "pruned") && (await this.#fetchProvenSeq(deadline)).nextSeq > seq)
+        return undefined;
       throw error;
     };
     await this.log.sync();
     try {
       await this.#connection.repeat(
-        () => this.#attempt(delivery, deadline).catch(passed).catch(distrust),
+        () => this.#attempt(delivery, deadline).catch(ignoreIfConsumed).catch(distrust),
         deadline,
       );
     } catch (error) {
       if (!(error instanceof SmtError)) throw error;
       const advice =
-        "A signed payment cannot be withdrawn: if the account cannot afford that one, pay in what is missing";
-      const message = `nothing was signed, because the earlier payment ${bytesToHex(id)} is not finished: ${error.message}. ${advice}`;
+        "A signed payment cannot be withdrawn: if the account cannot afford that one, " +
+        "pay in what is missing";
+      const message =
+        `nothing was signed, because the earlier payment ${bytesToHex(id)} is not finished: ` +
+        `${error.message}. ${advice}`;
       throw new SmtError(error.kind, message, error.retryable, { earlier_id: bytesToHex(id) });
     }
   }
 
-  /** Submits the payments without an outcome once. Unless all wanted ones have one then, it throws why one has not. */
+  /**
+   * Makes one attempt to submit the entries that have no outcome, in parts of `delivery.size`, and
+   * stores the outcomes that it can prove. If a wanted entry still has no outcome afterwards,
+   * throws the error of that entry, or else of another pending entry.
+   */
   async #attempt(delivery: Delivery, deadline: Deadline): Promise<void> {
-    // Another process may have a better endpoint.
-    if (await this.#recall(delivery)) return;
+    // Another process that shares the journal might have obtained the outcomes meanwhile.
+    if (await this.#loadOutcomes(delivery)) return;
     const { entries, wanted, outcomes, size } = delivery;
     const [pending, errors] = [
       entries.filter((entry) => !outcomes.has(entry)),
@@ -225,22 +285,24 @@ export class Sender {
         await this.#submit(part, delivery, deadline),
         new Map<Entry, Outcome>(),
       ];
-      // A reply without a receipt costs more requests, which end at the first failure. Newer payments are likelier to have a proof.
-      for (let [place, isDoubted] = [part.length - 1, false]; place >= 0; place--) {
+      // A reply without a receipt needs further requests for a proof, so stop making them after the
+      // first failure. Begin with the newest payment, whose proof is most likely to be available.
+      // Any other failure (`isStuck`) keeps the later parts from being submitted.
+      for (let [place, hasProofFailed] = [part.length - 1, false]; place >= 0; place--) {
         const [entry, reply] = [part[place]!, replies[place]];
         const needsProof =
-          reply instanceof SmtError ? reply.is(...TAKEN) : reply?.receipt === undefined;
-        if (needsProof && isDoubted) continue;
+          reply instanceof SmtError ? reply.is(...SEQ_TAKEN) : reply?.receipt === undefined;
+        if (needsProof && hasProofFailed) continue;
         try {
           proven.set(entry, await this.#outcome(entry.payment, reply, deadline));
         } catch (error) {
           errors.set(entry, error);
-          if (needsProof) isDoubted = true;
+          if (needsProof) hasProofFailed = true;
           else isStuck = true;
         }
       }
       await this.#certifier.keep();
-      await this.log.conclude(
+      await this.log.storeOutcomes(
         new Map(
           [...proven].map(([entry, outcome]) => [entry, outcome === VOID ? VOID : outcome.receipt]),
         ),
@@ -251,7 +313,10 @@ export class Sender {
       throw errors.get([...wanted, ...pending].find((entry) => errors.has(entry))!);
   }
 
-  /** Makes one call, and returns the endpoint's result or error for each payment. */
+  /**
+   * Submits payments in one request, and returns the endpoint's result or error for each. If the
+   * whole request fails, every payment gets that error, and later requests may be smaller.
+   */
   async #submit(part: Entry[], delivery: Delivery, deadline: Deadline): Promise<any[]> {
     const payments = part.map(({ payment }) => bytesToHex(payment.bytes));
     try {
@@ -284,7 +349,10 @@ export class Sender {
     }
   }
 
-  /** The outcome that follows from the endpoint's result or error for a payment, if it can prove one. */
+  /**
+   * Turns the endpoint's result or error for a payment into a proven outcome, fetching a receipt or
+   * seq proof if necessary. Throws if the endpoint proves no outcome.
+   */
   async #outcome(payment: SignedPayment, reply: any, deadline: Deadline): Promise<Outcome> {
     if (reply instanceof SmtError || reply.stage === VOID) {
       const error =
@@ -292,7 +360,8 @@ export class Sender {
           ? reply
           : SmtError.from({ message: "the payment is void", data: { kind: VOID } });
       const outcome =
-        error.is(...TAKEN) && (await this.#judge(payment, error.details.used_by, deadline));
+        error.is(...SEQ_TAKEN) &&
+        (await this.#resolveTakenSeq(payment, error.details.used_by, deadline));
       if (outcome) return outcome;
       throw error;
     }
@@ -301,8 +370,14 @@ export class Sender {
       : this.#verify(payment, reply.receipt);
   }
 
-  /** The outcome of a payment whose seq is said to be taken, perhaps by `usedBy`, if the endpoint can prove one. */
-  async #judge(
+  /**
+   * Checks an endpoint's claim that a payment's seq is taken. `usedBy` is the id of the payment
+   * that supposedly took it, if the endpoint has named one.
+   *
+   * Returns the final payment if it has a receipt after all, `VOID` if a seq proof shows that the
+   * seq was consumed without it, and otherwise undefined.
+   */
+  async #resolveTakenSeq(
     payment: SignedPayment,
     usedBy: unknown,
     deadline: Deadline,
@@ -321,15 +396,17 @@ export class Sender {
           this.#account,
           payment.seq,
         );
-        // If it is this payment, its receipt will follow.
+        // If this very payment has consumed the seq, a later attempt will get its receipt.
         return consumer && equalBytes(consumer, payment.id) ? undefined : VOID;
       } catch {
-        // Without a proof the endpoint's claim is only the cause of a failed attempt.
+        // Without a valid proof the claim decides nothing, and the caller treats it as a failed
+        // attempt.
       }
     }
     return undefined;
   }
 
+  /** Fetches and verifies the receipt of a payment. */
   async #fetchReceipt(payment: SignedPayment, deadline: Deadline): Promise<FinalPayment> {
     return this.#verify(
       payment,
@@ -338,6 +415,7 @@ export class Sender {
     );
   }
 
+  /** Verifies that a receipt (in hex) proves exactly this payment, and returns what it proves. */
   #verify({ id, bytes }: SignedPayment, receipt: string): FinalPayment {
     const paid = verifying("bad_receipt", "the receipt proves nothing", () =>
       readReceipt(bytesOf(receipt), this.network, bytes),
@@ -346,8 +424,11 @@ export class Sender {
     return paid;
   }
 
-  /** Learns the outcomes that the journal has. Returns whether all wanted ones are known. */
-  async #recall(delivery: Delivery): Promise<boolean> {
+  /**
+   * Adds the outcomes that the journal has to `delivery`, verifying their receipts again. Returns
+   * whether all wanted entries have an outcome now.
+   */
+  async #loadOutcomes(delivery: Delivery): Promise<boolean> {
     const { entries, outcomes } = delivery;
     for (const [entry, stored] of await this.log.outcomes(
       entries.filter((entry) => !outcomes.has(entry)),
@@ -367,8 +448,11 @@ export class Sender {
     return isDone(delivery);
   }
 
-  /** One attempt to read the account from an endpoint that has applied all seqs below `settled`. */
-  async #ask(settled: bigint, deadline: Deadline): Promise<Account> {
+  /**
+   * Makes one attempt to read the account, without proof. An unknown account counts as empty.
+   * Throws `behind` unless the endpoint has applied all seqs below `settled`.
+   */
+  async #fetchAccount(settled: bigint, deadline: Deadline): Promise<Account> {
     const reply = await this.#connection
       .call("smt_getAccount", { address: this.address }, deadline)
       .catch((error) => {
@@ -387,8 +471,8 @@ export class Sender {
     );
   }
 
-  /** The account's next seq in a certified state, and the time of that state. */
-  async #proven(deadline: Deadline): Promise<{ nextSeq: bigint; timeMs: number }> {
+  /** Fetches and verifies an account proof. Returns its next seq, and the time of its header. */
+  async #fetchProvenSeq(deadline: Deadline): Promise<{ nextSeq: bigint; timeMs: number }> {
     const reply = await this.#connection.call("smt_getProof", { address: this.address }, deadline);
     const header = await this.#certifier.header(reply, deadline);
     const { nextSeq } = provenAccount(
@@ -407,6 +491,10 @@ const seqAfter = (run: Run | undefined): bigint =>
 const isDone = ({ wanted, outcomes }: Delivery): boolean =>
   wanted.every((entry) => outcomes.has(entry));
 
+/**
+ * Creates the delivery of `entries`. It includes the entries of `ahead` that come before the last
+ * wanted seq, because a payer's seqs are consumed in order.
+ */
 function deliveryOf(entries: Entry[], ahead: Entry[]): Delivery {
   const bySeq = (a: Entry, b: Entry) => Number(a.payment.seq - b.payment.seq);
   const [wanted, seqs] = [

@@ -1,25 +1,41 @@
-// What a journal needs of its storage.
+// `Shelf`, the storage interface under the journal, and its implementation in memory. The durable
+// implementations are in `shelf-folder.ts` for Node and in `shelf-browser.ts` for browsers.
 
-/** Gives a lock up. Never fails. */
+/** Releases a lock. Never fails. */
 export type Release = () => Promise<void>;
 
-/** Texts under names, which never change once they are stored. Names consist of lower-case letters, digits and `-`. */
+/**
+ * A key-value store that maps names to texts, and that several processes or tabs can share. A text
+ * can be removed, but never overwritten. Names consist of lower-case letters, digits and `-`.
+ */
 export interface Shelf {
   get(name: string): Promise<string | undefined>;
-  /** Stores the text unless the name exists, atomically, and says whether it has. The name's text survives a power cut afterwards. */
+  /**
+   * Atomically stores the text unless the name exists, and returns whether it has stored it. In
+   * both cases, the text under this name is durable afterwards.
+   */
   add(name: string, text: string): Promise<boolean>;
-  /** Like `add` for each of the names, but with the syncs of one. A crash may leave only some. */
+  /**
+   * Adds the same text under each of the names, with fewer syncs than separate calls of `add` would
+   * need. After a crash, only some of the names might exist.
+   */
   addAll(names: string[], text: string): Promise<void>;
   remove(name: string): Promise<void>;
-  /** All texts, in any order. */
+  /** Returns all texts, in any order. */
   list(): Promise<string[]>;
-  /** Makes what `get` has returned durable, even if its writer has died before it could. */
+  /** Makes the texts that `get` has returned durable, even if their writer died before syncing. */
   sync(): Promise<void>;
-  /** Takes a lock that ends with this process or tab, or returns nothing if another one has or wants it. */
+  /**
+   * Tries to acquire a lock, which is released at the latest when this process or tab exits.
+   * Returns undefined if another process or tab holds the lock or is trying to acquire it.
+   */
   tryLock(name: string): Promise<Release | undefined>;
 }
 
-/** A shelf in this process's memory. */
+/**
+ * Creates a shelf in memory. Its locks always succeed, because no other process can see it, and
+ * `Journal` handles locking within a process.
+ */
 export function memoryShelf(): Shelf {
   const texts = new Map<string, string>();
   return {

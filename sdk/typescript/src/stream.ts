@@ -1,32 +1,48 @@
+// Turns a subscription into a `Stream`, which applications consume with callbacks or with
+// `for await`. `SharedObject` returns streams of answers, operations and events.
 import { notify, SmtError } from "./error.js";
 import { Deadline, type WaitOptions } from "./wait.js";
 
-/** Values that keep coming, across lost connections. Follow them with callbacks or with `for await`. */
+/**
+ * A sequence of values that continues across lost connections. Consume it with callbacks or with
+ * `for await`.
+ */
 export interface Stream<T> extends AsyncIterable<T> {
   /**
-   * Calls `show` with each value until you call the function that this returns.
+   * Calls `show` with each value. Returns a function that stops watching.
    *
-   * `failed` gets the errors; by default the console does. The stream goes on after a retryable error, after a program's refusal and after
-   * `unexpected_answer`. Other errors, such as `closed`, end it.
+   * `failed` receives the errors, which by default are logged to the console. The stream continues
+   * after a retryable error, a program's refusal or `unexpected_answer`. Other errors, such as
+   * `closed`, end it.
    */
   watch(show: (value: T) => void, failed?: (error: SmtError) => void): () => void;
-  /** The values for `for await`. `timeout` limits the wait for each one; there is none by default. Errors that are not retryable are thrown. */
+  /**
+   * Yields the values for `for await`. `timeout` limits the wait for each value, and is unlimited
+   * by default. Errors that are not retryable are thrown.
+   */
   values(options?: WaitOptions): AsyncGenerator<T, void, undefined>;
 }
 
-/** Starts the delivery of values, and returns what stops it. When it is called again, it continues behind the last value. */
+/**
+ * Starts delivering values, and returns a function that stops the delivery. When a source is called
+ * again, it resumes after the last value that it has delivered.
+ */
 export type Source<T> = (show: (value: T) => void, failed: (error: SmtError) => void) => () => void;
 
-/** A loop that has so many values waiting pauses its source until it has caught up. */
+/** The number of buffered values at which a source is paused until its consumer has caught up. */
 const WAITING_MAX = 1024;
 
-/** `open` gives each reader a source of its own. With `newestOnly`, a slow loop skips values that a newer one has replaced. */
+/**
+ * Creates a stream. `open` creates a separate source for each consumer. With `newestOnly`, a slow
+ * `for await` loop gets only the newest value, and skips older values.
+ */
 export function streamOf<T>(open: () => Source<T>, { newestOnly = false } = {}): Stream<T> {
   const values = (options: WaitOptions = {}) => iterate(open(), newestOnly, options);
   return {
     watch(show, failed) {
       let [isStopped, hasShown] = [false, false];
-      // Closing the connection is a usual way to end a watch that works.
+      // Do not log `closed` once a value has arrived, because closing the connection is a normal
+      // way to end a watch.
       const log = (error: SmtError) => (hasShown && error.is("closed")) || console.error(error);
       const stop = open()(
         (value) => {
@@ -45,6 +61,10 @@ export function streamOf<T>(open: () => Source<T>, { newestOnly = false } = {}):
   };
 }
 
+/**
+ * Yields the values of a source through a buffer. Stops the source when the buffer is full, and
+ * restarts it when the buffer is empty. Ignores retryable errors, and throws all others.
+ */
 async function* iterate<T>(
   source: Source<T>,
   newestOnly: boolean,

@@ -1,7 +1,16 @@
-// The subscriptions of a connection. All share its socket, and start anew on the next one.
+// Manages the subscriptions of a `Connection`. They share its socket (the `Link`), and are
+// restarted whenever a new socket opens.
 //
-// The watches of one object change together. Their answers are held until the node's change is complete, and until each watch that shows an
-// answer of an earlier subscription has a new one. Then all are delivered in one task.
+// A *watch* is a subscription to a getter's answer. A user interface should never mix answers from
+// different states of one object, so the watches of an object are updated together. Their new
+// answers are held back until two conditions are met, and then delivered in one task of the event
+// loop:
+//
+// - The node has sent all notifications for the change. It sets `more` on all but the last.
+// - No watch of the object is *lagging*. A watch lags if it has restarted, and the application
+//   still has an answer from before the restart.
+//
+// The events of other subscriptions are delivered immediately.
 import { badReply, notify, SmtError } from "./error.js";
 import { closed, type Link } from "./link.js";
 import { type LoginOptions, type Logins } from "./login.js";
@@ -10,49 +19,61 @@ import { u64Field } from "./reply.js";
 import { OUT_OF_DATE, recover } from "./retry.js";
 import { PATIENCE_MS } from "./wait.js";
 
-/** What to follow. See `Connection.subscribe`. */
+/** What to subscribe to, and the subscriber's callbacks. */
 export interface Topic {
+  /** Returns the parameters of `smt_subscribe`, each time the subscription starts. */
   request: () => object;
+  /** Receives each event. If it throws, the subscription restarts. */
   event: (event: any) => void;
+  /** Receives the error that ends the subscription, and periodic errors while endpoints lag. */
   failed: (error: SmtError) => void;
   login: LoginOptions;
-  /** Throws if `event` would. It is called when an answer arrives, so that a bad one is refused before the others are delivered. */
+  /**
+   * Throws if `event` would throw. It is called as soon as an answer arrives, so that a bad answer
+   * is rejected before the answers of the object's other watches are delivered.
+   */
   check?: ((event: any) => void) | undefined;
-  /** Another watch has shown that the last answer still holds at an ordinal. */
+  /** Called when the object's watches have reached an ordinal, at which the last answer holds. */
   confirmed?: ((ordinal: bigint) => void) | undefined;
 }
 
+/** A topic with the state of its subscription. */
 interface Subscription extends Topic {
-  /** The node's name for it, on the present socket. */
+  /** The id that the node has assigned on the current socket. */
   id?: string | undefined;
   /** The answer to which the next patch applies. */
   answer?: Uint8Array | undefined;
-  /** The address of the object, if the topic is `answer`. */
+  /** The address of the object, if this is a watch. */
   object?: string | undefined;
-  hasShown?: boolean;
-  /** Changes with each start and stop, so that the reply to an earlier start is recognized. */
+  /** Whether this watch has ever delivered an answer. */
+  hasDelivered?: boolean;
+  /** A counter that rises with each start and stop, to detect the reply to an earlier start. */
   start: number;
   timer?: ReturnType<typeof setTimeout>;
-  /** When `failed` is told that the endpoints are behind, unless one takes the subscription before. */
+  /** When to tell `failed` that the endpoints are behind. A successful start clears it. */
   reportAt?: number | undefined;
-  /** How often in a row the node has had no room for it. */
+  /** How often in a row the node has answered `too_many_subscriptions`. */
   refusals: number;
 }
 
 const RESTART_MS = 200;
-/** A subscription that was ended before the node had confirmed it takes room there for a round trip more. */
+/**
+ * How often to retry after `too_many_subscriptions`. That error can be temporary: a subscription
+ * that was cancelled before its id arrived counts against the node's limit for another round trip.
+ */
 const REFUSALS_MAX = 10;
 
-/** @internal */
+/** The subscriptions of one connection. @internal */
 export class Subscriptions {
   readonly #link: Link;
   readonly #logins: Logins;
   readonly #all = new Set<Subscription>();
   readonly #byId = new Map<unknown, Subscription>();
-  /** The newest answers that are not delivered yet. */
+  /** The newest undelivered answer of each watch. */
   readonly #held = new Map<Subscription, { event: unknown; ordinal: bigint }>();
-  /** The watches that show an answer and have none from their present subscription. */
+  /** The watches that have delivered an answer, but have received none since they restarted. */
   readonly #lagging = new Set<Subscription>();
+  /** Whether the last notification had `more` set. */
   #isWithinChange = false;
 
   constructor(link: Link, logins: Logins) {
@@ -60,7 +81,10 @@ export class Subscriptions {
     this.#link = link;
   }
 
-  /** Returns what ends the subscription. None of its functions is called before this returns. */
+  /**
+   * Adds a subscription, and returns a function that ends it. No event or error is delivered before
+   * this method returns.
+   */
   add(topic: Topic): () => void {
     const subscription: Subscription = { ...topic, start: 0, refusals: 0 };
     this.#all.add(subscription);
@@ -69,10 +93,12 @@ export class Subscriptions {
     return () => this.#end(subscription);
   }
 
+  /** Starts all subscriptions on a socket that has just opened. */
   opened(): void {
     for (const subscription of this.#all) this.#start(subscription);
   }
 
+  /** Forgets the ids and the undelivered answers of a socket that was lost. */
   lost(): void {
     this.#byId.clear();
     this.#held.clear();
@@ -84,28 +110,36 @@ export class Subscriptions {
     for (const subscription of [...this.#all]) this.#end(subscription, error);
   }
 
+  /** Handles a JSON notification, and delivers the answers that are ready. */
   notified(params: any): void {
     this.#receive(params);
     this.#isWithinChange = params.more === true;
-    this.#release();
+    this.#deliverHeld();
   }
 
-  /** The topic gets the event that it would have got without patches, but with bytes in place of hex. */
+  /**
+   * Handles a binary notification by applying its patch to the previous answer. The subscriber gets
+   * the same event as without patches, except that the answer is bytes instead of hex.
+   */
   patched({ subscription: id, ordinal, patch, more }: Frame): void {
     const subscription = this.#byId.get(id);
     if (subscription) {
-      this.#attempt(subscription, () => {
+      this.#restartOnError(subscription, () => {
         subscription.answer = applyPatch(subscription.answer ?? new Uint8Array(), patch);
         this.#accept(subscription, { ordinal, answer: subscription.answer.slice() });
       });
     }
     this.#isWithinChange = more;
-    this.#release();
+    this.#deliverHeld();
   }
 
+  /**
+   * Dispatches a JSON notification. If the node has closed the subscription, ends or restarts it.
+   * If the getter requires a login, resubscribes with a login. Otherwise accepts the event.
+   */
   #receive({ subscription: id, closed: reason, event }: any): void {
     const subscription = this.#byId.get(id);
-    // It was ended here while the notification was under way.
+    // The client has ended the subscription while the notification was in flight.
     if (!subscription) return;
     if (reason === "finished")
       return this.#end(
@@ -119,11 +153,12 @@ export class Subscriptions {
       );
     const { signer, needsLogin } = subscription.login;
     if (!signer || needsLogin || event?.error?.data?.kind !== "login_required")
-      return this.#attempt(subscription, () => this.#accept(subscription, event));
+      return this.#restartOnError(subscription, () => this.#accept(subscription, event));
     subscription.login = { signer, needsLogin: true };
     this.#start(subscription);
   }
 
+  /** Checks and holds back the answer of a watch. Delivers any other event immediately. */
   #accept(subscription: Subscription, event: unknown): void {
     if (subscription.object === undefined) return subscription.event(event);
     subscription.check?.(event);
@@ -131,8 +166,11 @@ export class Subscriptions {
     this.#lagging.delete(subscription);
   }
 
-  /** Delivers the answers of each object whose watches all have one of the same state. */
-  #release(): void {
+  /**
+   * Delivers the held answers of each object that has no lagging watch, unless more notifications
+   * are due. Then tells all watches of these objects which ordinal they have reached.
+   */
+  #deliverHeld(): void {
     if (this.#isWithinChange || this.#held.size === 0) return;
     const waiting = new Set([...this.#lagging].map(({ object }) => object));
     const reached = new Map<string | undefined, bigint>();
@@ -141,8 +179,8 @@ export class Subscriptions {
       if (ordinal > (reached.get(subscription.object) ?? -1n))
         reached.set(subscription.object, ordinal);
       this.#held.delete(subscription);
-      subscription.hasShown = true;
-      this.#attempt(subscription, () => subscription.event(event));
+      subscription.hasDelivered = true;
+      this.#restartOnError(subscription, () => subscription.event(event));
     }
     for (const subscription of this.#all) {
       const ordinal = reached.get(subscription.object);
@@ -151,7 +189,8 @@ export class Subscriptions {
     }
   }
 
-  #attempt(subscription: Subscription, work: () => void): void {
+  /** Runs `work`, which handles an event, and restarts the subscription if it throws. */
+  #restartOnError(subscription: Subscription, work: () => void): void {
     try {
       work();
     } catch (error) {
@@ -162,6 +201,10 @@ export class Subscriptions {
     }
   }
 
+  /**
+   * Subscribes at the node, replacing any earlier start. Without an open socket, `opened` does so
+   * later. If the subscription is stopped before the reply arrives, the new id is unsubscribed.
+   */
   #start(subscription: Subscription): void {
     this.#stop(subscription);
     if (!this.#link.isOpen) return;
@@ -181,11 +224,15 @@ export class Subscriptions {
     this.#logins.request("smt_subscribe", request, subscription.login, done, failed);
   }
 
+  /**
+   * Handles a failed `smt_subscribe`. Retries after a temporary error, and otherwise ends the
+   * subscription. While the endpoints stay behind, tells the subscriber every `PATIENCE_MS`.
+   */
   #refused(subscription: Subscription, error: SmtError): void {
-    const mayPass =
+    const isTemporary =
       error.retryable ||
       (error.is("too_many_subscriptions") && subscription.refusals++ < REFUSALS_MAX);
-    if (!mayPass) return this.#end(subscription, error);
+    if (!isTemporary) return this.#end(subscription, error);
     this.#restart(subscription, error);
     if (
       error.is(...OUT_OF_DATE) &&
@@ -196,6 +243,7 @@ export class Subscriptions {
     }
   }
 
+  /** Stops a subscription and starts it again after a pause, perhaps at another endpoint. */
   #restart(subscription: Subscription, cause: SmtError): void {
     this.#stop(subscription);
     const pauseMs = recover(this.#link, cause, RESTART_MS);
@@ -203,26 +251,32 @@ export class Subscriptions {
       subscription.timer = setTimeout(() => this.#start(subscription), pauseMs);
   }
 
+  /** Removes a subscription for good, and passes `error`, if given, to the subscriber. */
   #end(subscription: Subscription, error?: SmtError): void {
     if (!this.#all.delete(subscription)) return;
     this.#stop(subscription);
-    // The other watches of its object may have waited for it.
-    if (this.#lagging.delete(subscription)) queueMicrotask(() => this.#release());
+    // The answers of the object's other watches might have been held back for this watch.
+    if (this.#lagging.delete(subscription)) queueMicrotask(() => this.#deliverHeld());
     if (error) notify(subscription.failed, error);
   }
 
+  /**
+   * Unsubscribes at the node, and drops any held answer and pending restart. A watch that has
+   * delivered an answer and has not ended is lagging from now on.
+   */
   #stop(subscription: Subscription): void {
     subscription.start++;
     this.#held.delete(subscription);
-    if (subscription.hasShown && this.#all.has(subscription)) this.#lagging.add(subscription);
+    if (subscription.hasDelivered && this.#all.has(subscription)) this.#lagging.add(subscription);
     clearTimeout(subscription.timer);
     if (this.#byId.delete(subscription.id)) this.#unsubscribe(subscription.id!);
     subscription.id = subscription.answer = undefined;
   }
 
+  /** Asks the node to end the subscription with this id, and ignores the reply. */
   #unsubscribe(subscription: string): void {
     const ignore = () => {};
-    // On the next socket the same id names another subscription.
+    // Never queue this for the next socket, where the same id would mean another subscription.
     if (this.#link.isOpen) this.#link.request("smt_unsubscribe", { subscription }, ignore, ignore);
   }
 }

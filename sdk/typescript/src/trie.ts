@@ -1,29 +1,44 @@
-// Verifies a path in a ternary sum trie, as under "Account proof" in `docs/reference/formats.md`.
-// The shape of the nodes (step 5 there) is not checked: a committee has signed the root, and the hashes bind every node to it.
+// Verifies that a key is present in or absent from a Merkle sum trie. `proof.ts` uses this for
+// accounts, objects' states and transactions. See "Account proof" in `docs/reference/formats.md`.
+//
+// A key is read as a path of trits. An inner node *skips* the trits that all keys below it share,
+// and the next trit selects one of its three children. A proof has one *level* for each inner node
+// on the key's path, from the root down, followed by the node at which the path ends.
+//
+// An inner node is hashed as two BLAKE3 blocks: children 0 and 1, and then child 2 and a *tail* of
+// metadata. If the path goes to child 2, the proof saves space by replacing both siblings with the
+// *midstate*, which is BLAKE3's chaining value after the first block.
+//
+// Step 5 of the specification, which checks the shape of the nodes, is omitted. A committee has
+// signed the root, and the hashes bind every node to that root.
 import { bytesToNumberBE, equalBytes } from "@noble/curves/utils.js";
 import { blake3 } from "@noble/hashes/blake3.js";
 import { concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { little } from "./key.js";
 import { need, Reader } from "./reader.js";
 
+/** The length of a key's path. */
 const TRITS = 162;
 const SKIP_MAX = 105;
 const VALUE_BYTES_MAX = 1024;
-/** A longer value is in its leaf as a digest. */
+/** The size of a leaf's field for the value. A longer value is represented by its digest. */
 const FIELD_BYTES = 64;
 /** The flags of a level that has a midstate instead of siblings. */
 const MIDSTATE = 128;
 const EMPTY = /* @__PURE__ */ new Uint8Array(32);
 
-/** A trie as its owner commits to it. */
+/** The trusted root against which a proof is verified. */
 export interface TrieRoot {
   hash: Uint8Array;
   sum: bigint;
-  /** Trits that all its keys share. */
+  /** The number of leading trits that all keys of the trie share. */
   depth: number;
 }
 
-/** Verifies a proof for `key`. Returns its value, or nothing if the proof shows that it is absent. */
+/**
+ * Verifies a proof for `key`, and returns the key's value, or undefined if the key is proven
+ * absent. Throws if the proof is invalid.
+ */
 export function provenValue(
   proof: Uint8Array,
   root: TrieRoot,
@@ -40,8 +55,8 @@ export function provenValue(
       skip <= SKIP_MAX && child !== undefined && (child === 2 ? flags === MIDSTATE : flags < 4),
       "a level of its path is malformed",
     );
-    const others = child === 2 ? [reader.take(32)] : children(reader, flags, 2);
-    const tail = innerTail(depth, skip, sum, packed(path.slice(depth, depth + skip)));
+    const others = child === 2 ? [reader.take(32)] : readChildren(reader, flags, 2);
+    const tail = innerTail(depth, skip, sum, packTrits(path.slice(depth, depth + skip)));
     depth += skip + 1;
     return { child, others, sum, tail };
   });
@@ -63,7 +78,15 @@ export function provenValue(
   return end.value;
 }
 
-/** The node or empty slot at `depth` that the levels lead to. */
+/**
+ * Parses the node at `depth` at which the path ends. Returns its hash and sum, and the key's value
+ * if the key is present. A tag gives the kind of node:
+ *
+ * - 0: an empty subtree.
+ * - 1: the key's own leaf. All other kinds prove that the key is absent.
+ * - 2: the leaf of another key.
+ * - 3: an inner node whose skipped trits differ from the key's path.
+ */
 function readEnd(
   reader: Reader,
   key: Uint8Array,
@@ -95,23 +118,25 @@ function readEnd(
   const [skipped, flags, sum] = [reader.take(Math.ceil(skip / 5)), reader.number(1), reader.u64()];
   need(skip <= SKIP_MAX && depth + skip < TRITS && flags < 8, "the end of its path is malformed");
   need(
-    !equalBytes(skipped, packed(path.slice(depth, depth + skip))),
+    !equalBytes(skipped, packTrits(path.slice(depth, depth + skip))),
     "its path ends before the key's",
   );
   return {
-    hash: blake3(concatBytes(...children(reader, flags, 3), innerTail(depth, skip, sum, skipped))),
+    hash: blake3(
+      concatBytes(...readChildren(reader, flags, 3), innerTail(depth, skip, sum, skipped)),
+    ),
     sum,
   };
 }
 
-/** A key's trits, most significant first. */
+/** Returns a key's path: the key as a fraction of 2^256 in base 3, most significant trit first. */
 function pathOf(key: Uint8Array): number[] {
   const scaled = (bytesToNumberBE(key) * 3n ** BigInt(TRITS)) >> 256n;
   return [...scaled.toString(3).padStart(TRITS, "0")].map(Number);
 }
 
-/** Five trits to a byte. */
-const packed = (trits: number[]) =>
+/** Packs five trits into each byte, and pads the last byte with zero trits. */
+const packTrits = (trits: number[]) =>
   Uint8Array.from({ length: Math.ceil(trits.length / 5) }, (_, at) =>
     parseInt(
       trits
@@ -122,16 +147,18 @@ const packed = (trits: number[]) =>
     ),
   );
 
-const children = (reader: Reader, flags: number, count: number) =>
+/** Reads `count` child hashes. A child whose bit in `flags` is 0 is empty, and takes no bytes. */
+const readChildren = (reader: Reader, flags: number, count: number) =>
   Array.from({ length: count }, (_, bit) => ((flags >> bit) & 1 ? reader.take(32) : EMPTY));
 
 const padded = (bytes: Uint8Array, length: number) =>
   concatBytes(bytes, new Uint8Array(length - bytes.length));
 
-/** The last 32 bytes of an inner node. */
+/** Encodes the tail of an inner node: the 32 bytes that follow the hashes of its children. */
 const innerTail = (depth: number, skip: number, sum: bigint, skipped: Uint8Array) =>
   concatBytes(Uint8Array.of(1, depth, skip), little(8, sum), padded(skipped, 21));
 
+/** Hashes a leaf. `field` is the value or its digest, and `length` is the value's full length. */
 const leafHash = (key: Uint8Array, field: Uint8Array, depth: number, sum: bigint, length: number) =>
   blake3(
     padded(
@@ -159,9 +186,13 @@ const BLAKE3_QUARTERS = [
   [2, 7, 8, 13],
   [3, 4, 9, 14],
 ] as const;
+/** BLAKE3's flags for the last block of a short input. */
 const CHUNK_END_AND_ROOT = 10;
 
-/** BLAKE3 of two blocks, from the chaining value after the first. @noble/hashes does not export its compression function. */
+/**
+ * Computes the BLAKE3 hash of two blocks from the midstate and the second block. This implements
+ * BLAKE3's compression function, because `@noble/hashes` does not export it.
+ */
 function finishHash(midstate: Uint8Array, block: Uint8Array): Uint8Array {
   const words = (bytes: Uint8Array) => {
     const reader = new Reader(bytes);

@@ -1,6 +1,10 @@
+// Timeouts and cancellation, for every function of this library that waits.
 import { SmtError } from "./error.js";
 
-/** The part of `AbortSignal` that this library uses. Its own type would need the types of the DOM or of Node. */
+/**
+ * The part of `AbortSignal` that this library uses. It is declared here so that users need the type
+ * definitions of neither the DOM nor Node.
+ */
 export interface Signal {
   readonly aborted: boolean;
   addEventListener(type: "abort", listener: () => void): void;
@@ -9,14 +13,18 @@ export interface Signal {
 
 /** The last parameter of every function that waits. */
 export interface WaitOptions {
-  /** Milliseconds until it fails with `timeout`; 30 seconds unless the function says otherwise. May be `Infinity`. */
+  /**
+   * The milliseconds until the function fails with `timeout`. The default is 30 seconds, unless the
+   * function documents another. `Infinity` is allowed.
+   */
   timeout?: number | undefined;
-  /** Makes it fail with `cancelled`. */
+  /** Aborting this signal makes the function fail with `cancelled`. */
   signal?: Signal | undefined;
 }
 
+/** The default timeout. */
 export const PATIENCE_MS = 30_000;
-/** `setTimeout` fires at once if it gets more. */
+/** The longest delay that `setTimeout` supports. With a longer delay it fires immediately. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 export const sleep = (ms: number): Promise<void> => new Promise((wake) => setTimeout(wake, ms));
@@ -24,7 +32,10 @@ export const sleep = (ms: number): Promise<void> => new Promise((wake) => setTim
 const timedOut = () => new SmtError("timeout", "the timeout has passed", true);
 const cancelled = () => new SmtError("cancelled", "the caller has cancelled the wait");
 
-/** One limit for several waits. Pass it on as their `WaitOptions`. */
+/**
+ * A time limit and an abort signal that several steps share. Pass it to each step as its
+ * `WaitOptions`, and the step gets the remaining time as its timeout.
+ */
 export class Deadline implements WaitOptions {
   readonly signal: Signal | undefined;
   readonly #end: number;
@@ -48,25 +59,28 @@ export class Deadline implements WaitOptions {
     return this.leftMs;
   }
 
-  /** Throws `cancelled` or `timeout` if the wait is over. */
+  /** Throws `cancelled` if the signal is aborted, or `timeout` if the deadline has passed. */
   check(): void {
     if (this.signal?.aborted) throw cancelled();
     if (this.leftMs === 0) throw timedOut();
   }
 
-  /** The outcome of `work`, unless the wait is over before. The work itself goes on then. */
+  /**
+   * Waits for `work`, but fails early with `timeout` or `cancelled`. That does not stop the work
+   * itself.
+   */
   race<T>(work: T | PromiseLike<T>): Promise<T> {
     let timer: ReturnType<typeof setTimeout> | undefined;
     let cancel = () => {};
-    const raced = new Promise<T>((done, failed) => {
-      Promise.resolve(work).then(done, failed);
-      cancel = () => failed(cancelled());
+    const raced = new Promise<T>((resolve, reject) => {
+      Promise.resolve(work).then(resolve, reject);
+      cancel = () => reject(cancelled());
       if (this.signal?.aborted) cancel();
       this.signal?.addEventListener("abort", cancel);
-      // A timer can fire a millisecond before the clock agrees.
+      // Check the clock when the timer fires, because a timer can fire a millisecond early.
       const watch = () =>
         this.leftMs === 0
-          ? failed(timedOut())
+          ? reject(timedOut())
           : (timer = setTimeout(watch, Math.min(this.leftMs, TIMER_MS_MAX)));
       if (this.#end < Infinity) watch();
     });
@@ -76,6 +90,7 @@ export class Deadline implements WaitOptions {
     });
   }
 
+  /** Sleeps for `ms`, but fails early with `timeout` or `cancelled`. */
   async sleep(ms: number): Promise<void> {
     let timer: ReturnType<typeof setTimeout> | undefined;
     await this.race(new Promise((wake) => (timer = setTimeout(wake, ms)))).finally(() =>
@@ -84,11 +99,14 @@ export class Deadline implements WaitOptions {
   }
 }
 
-/** A timeout covers all steps. Without one, each step has its own default. */
+/**
+ * Returns the options to pass to each step of a longer task. If the user has set a timeout, all
+ * steps share it. Otherwise each step has its own default timeout.
+ */
 export const overall = (options: WaitOptions = {}): WaitOptions =>
   options.timeout === undefined ? options : new Deadline(options);
 
-/** Lets callers that come while `work` is under way wait for the same run. */
+/** Wraps `work` so that callers share the pending promise while a call is in progress. */
 export function shared<T>(work: () => Promise<T>): () => Promise<T> {
   let running: Promise<T> | undefined;
   return () => (running ??= work().finally(() => (running = undefined)));

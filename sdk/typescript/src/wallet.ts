@@ -1,3 +1,23 @@
+// `Wallet`, with which applications make payments. This file decides what to sign, so that a retry
+// never pays twice. `Sender` submits the payments and verifies their outcomes, and its `log` stores
+// them in the journal.
+//
+// Terms in this file:
+//
+// - A *call* is one invocation of a wallet's method, such as `pay`.
+// - A *request* is a payment that a call asks for. Its *terms* are the payee, amount and memo, and
+//   its *key* is its idempotency key, if it has one.
+// - An *entry* is a signed payment in the journal.
+// - A *run* is a group of entries with consecutive seqs that are signed and stored together. The
+//   parameter `last` is the journal's last run.
+// - An entry is *open* until a call *reports* it, by noting in the journal that the application
+//   gets its outcome.
+// - A *claim* is a lock on an open entry without a key. It keeps a concurrent call with equal terms
+//   from mistaking that entry for its own payment.
+//
+// For each request, the wallet first looks for an earlier payment in the journal. If the request
+// has a key, it then searches the payments that other devices have made from the account. It signs
+// a new payment only if it finds none. Then it submits the payment and reports the outcome.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, isBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Connection } from "./connection.js";
@@ -28,23 +48,40 @@ import { type Account, type Outcome, RUN_MAX, Sender, type Settled } from "./sen
 import type { Release } from "./shelf.js";
 import { Deadline, type WaitOptions } from "./wait.js";
 
-/** Stages that a payment can be awaited at. It has left the account at `final`; its payee can spend it at `credited`. */
+/**
+ * The stages of a payment that you can wait for. At `final` the money has left the account, at
+ * `snapshotted` the payment is in a snapshot of the payer's shard, and at `credited` the payee can
+ * spend the money.
+ */
 export type Stage = "final" | "snapshotted" | "credited";
 
 export interface WalletOptions {
-  /** A journal, or the path of its folder. By default `Journal.durable()`. All wallets of a key need the same one. */
+  /**
+   * A journal, or the path of its folder. The default is `Journal.durable()`. All wallets with the
+   * same signing key need the same journal.
+   */
   journal?: Journal | string;
 }
 
-/** `timeout` is 30 seconds by default. */
+/** The options of `Wallet.pay`. `timeout` is 30 seconds by default. */
 export interface PayOptions extends WaitOptions {
   /** At most 64 bytes. Everybody can read it. */
   memo?: string | Uint8Array;
-  /** Names this purchase, in 1 to 255 bytes. Every call with it gives the same payment, also on other devices. Others can confirm a guess of it. */
+  /**
+   * Identifies this purchase, in 1 to 255 bytes. Every call with the same idempotency key returns
+   * the same payment, even on other devices. It is not secret: anyone who guesses it can check the
+   * guess against the payment.
+   */
   idempotencyKey?: string;
-  /** How far back to search for a payment that another device has made with that key, in milliseconds. By default 24 hours; 0 turns the search off. */
+  /**
+   * How far back to search for a payment that another device has made with the idempotency key, in
+   * milliseconds. The default is 24 hours, and 0 turns the search off.
+   */
   idempotencyPeriod?: number;
-  /** By default `final` if the payee is a key. A payment to an object waits for the object's outcome, unless this is `final`. */
+  /**
+   * The stage to wait for. For a payment to an ordinary account, the default is `final`. A payment
+   * to an object waits for the object's reply, unless you pass `final`.
+   */
   wait?: Stage;
 }
 
@@ -56,7 +93,10 @@ export interface Payout {
   memo?: string | Uint8Array;
 }
 
-/** `timeout` applies to each run of 1,000 payments, and is 30 seconds by default. */
+/**
+ * The options of `Wallet.payMany`. `timeout` applies to each group of 1,000 payments, and is 30
+ * seconds by default.
+ */
 export type PayManyOptions = Pick<PayOptions, "idempotencyPeriod" | "timeout" | "signal">;
 
 /** What has become of a payout: either `payment`, or the `error` that `pay` would have thrown. */
@@ -65,24 +105,30 @@ export type PayoutResult =
 
 /** The options of buying gas or storage. */
 export interface BuyOptions extends WaitOptions {
-  /** A key gets it in the shard of this address. By default that is the endpoint's shard. */
+  /**
+   * If the holder is not an object, it gets the gas or storage in the shard of this address. The
+   * default is the endpoint's shard.
+   */
   near?: Address | undefined;
 }
 
 /** A payment of this wallet whose receipt has been verified. */
 export interface Payment extends FinalPayment {
-  /** The stage that was awaited. `final` is proven, and so is `credited` for an object; otherwise it is the endpoint's word. */
+  /**
+   * The stage that was awaited. `final` is proven, and so is `credited` if the payee is an object.
+   * Any other stage is reported by the endpoint without proof.
+   */
   stage: Stage;
   /** The history receipt of the object's reply in hex, which proves `answer`. */
   replyReceipt?: string;
   /** The signed payment, in hex. */
   bytes: string;
   idempotencyKey?: string;
-  /** An earlier call has signed it, perhaps on another device. */
+  /** Whether an earlier call has signed this payment, perhaps on another device. */
   replayed: boolean;
 }
 
-/** A signed payment whose outcome no caller has received. It may be paid already. */
+/** A signed payment whose outcome no caller has received. It might already be final. */
 export interface OpenPayment extends Pick<
   FinalPayment,
   "id" | "seq" | "payee" | "amount" | "memo" | "memoText"
@@ -90,76 +136,109 @@ export interface OpenPayment extends Pick<
   idempotencyKey?: string;
 }
 
-/** What `finishPayments` has found: either `payment` or `error`. After `outcome_unknown` the payment is still open. */
+/**
+ * What `finishPayments` has found: either `payment` or `error`. After `outcome_unknown` the payment
+ * is still open.
+ */
 export interface FinishedPayment {
   open: OpenPayment;
   payment?: Payment;
   error?: SmtError;
 }
 
-/** The terms of some payments, by their idempotency keys. A request without a key is alone. */
+/**
+ * The terms of a call's requests, by key. A request without a key is stored under `undefined`, and
+ * is then the only request in the map.
+ */
 type Requests = Map<string | undefined, Terms>;
 
 /**
- * An endpoint can name an old seq, which hides later payments from the search for keys. Then a run of one loses its seq, but the end of a
- * longer one would be paid. So a longer one needs `isCurrent`. That may rest on an old receipt, because a key determines its nonce. So the
- * run also needs a recent account proof whose next seq is not above the run's first. Until then, payments go one at a time.
+ * Tracks whether it is safe to sign several payments at once.
+ *
+ * An endpoint can report an outdated next seq. That hides the account's later payments from the
+ * search for keys, so the wallet might sign for a key that is already paid. For a single payment
+ * this is harmless: its seq is already used, so it cannot be paid again. But the end of a longer
+ * run could reach unused seqs, and would be paid a second time.
+ *
+ * So the wallet signs one payment at a time until both of these hold:
+ *
+ * - `isCurrent` is true.
+ * - A recent Merkle proof of the account shows that the run's first seq was still unused.
+ *
+ * `isCurrent` alone is not enough. A key determines its payment's nonce, so the wallet can sign
+ * exactly the payment that another device made long ago, and be given the old receipt.
  */
-interface Footing {
-  /** Whether a payment that this call has signed is final, and no seq has gone to another journal or become void since. */
+interface JournalFreshness {
+  /**
+   * Whether the journal appears to be up to date with the account. That is so if a payment that
+   * this call signed is final, and no seq has since been used by another device or become void.
+   */
   isCurrent: boolean;
 }
 
 /** What has become of the requests of one call. */
 interface Progress {
-  /** By their idempotency keys. */
+  /** The results so far, by key. */
   results: Map<string | undefined, Payment | SmtError>;
-  /** Whether the call has signed a payment, or closed an open one. An error must not hide its results then. */
+  /**
+   * Whether the call has signed a payment or reported an open entry. If so, `payMany` must return
+   * its results even after an error, instead of throwing.
+   */
   owesResults: boolean;
 }
 
-/** What a caller gets for a payment. */
-interface End {
+/** An entry, with the result that the application gets for it. */
+interface EntryResult {
   entry: Entry;
   result: Payment | SmtError;
   /** Absent if the payment must stay open. */
   outcome?: Outcome;
-  /** Whether this call has closed it, so that it is no longer among the open payments. */
+  /** Whether this call was the first to report the entry. */
   isClosedHere?: boolean;
 }
 
 /** The journal's entries for some of a call's requests. */
 interface Chosen {
   entries: Entry[];
+  /** Whether an earlier call has signed the entries. */
   replayed: boolean;
-  /** Ends the call's claim on a payment without a key. */
+  /** Releases the call's claim on an entry without a key. */
   release?: Release;
-  /** The error of a write that may have stored the entries. They must not be sent then. */
+  /**
+   * The error of a failed write to the journal. If it is set, the entries might or might not be
+   * stored, so this call must not send them.
+   */
   cause?: unknown;
 }
 
 const KEY_BYTES_MAX = 255;
-/** Most payments of one call that wait for a later stage or a reply at the same time. */
+/** The maximum number of one call's payments that wait concurrently for a stage or a reply. */
 const WAITS_MAX = 64;
-/** The stages of the node that satisfy each of ours. */
+/**
+ * For each `Stage`, the stages in a node's reply that satisfy it. `final` needs none, because the
+ * receipt proves it.
+ */
 const REACHED: Record<Stage, string[]> = {
   final: [],
   snapshotted: ["snapshotted", "credited", "proven"],
   credited: ["credited", "proven"],
 };
 
-/** The end of the line of each payer's calls on a connection. A call waits for the one before, instead of sending its payment too. */
-const lines = new WeakMap<Connection, Map<Address, Promise<unknown>>>();
+/** For each connection and payer, a promise that resolves when all queued calls are done. */
+const queueTails = new WeakMap<Connection, Map<Address, Promise<unknown>>>();
 
 /**
- * Payments of one key.
+ * Makes payments from the account of one signing key.
  *
- * A payment is in the journal before it leaves the process, and is only ever resent as the same bytes. It is paid once its receipt is
- * verified against the genesis, and void once a proof shows that something else has taken its seq. Nothing else that an endpoint says
- * ends it. Payments go in runs, which are signed, stored and submitted together, and an open run is finished before the next is signed.
- * A single payment is a run of one.
+ * A payment is stored in the journal before it is sent, and is only ever resent as the same bytes.
+ * It counts as paid once its receipt is verified against the genesis, and as void once a proof
+ * shows that something else has consumed its seq. No other answer of an endpoint is final.
  *
- * A wallet needs the verified network: without the connection's option `genesis` it works only on development networks (`no_genesis`).
+ * Payments are signed, stored and submitted in groups of one or more. The wallet finishes a pending
+ * group before it signs the next.
+ *
+ * A wallet needs the verified genesis. Without the connection's option `genesis` it works only on
+ * development networks, and otherwise fails with `no_genesis`.
  */
 export class Wallet {
   readonly #connection: Connection;
@@ -169,7 +248,7 @@ export class Wallet {
   readonly #journal: Journal;
   #sender?: Sender;
 
-  /** `options` can also be just the journal, or the path of its folder. */
+  /** Creates a wallet. `options` can also be just the journal, or the path of its folder. */
   constructor(
     connection: Connection,
     signer: Signer,
@@ -188,41 +267,51 @@ export class Wallet {
   }
 
   async address(options?: WaitOptions): Promise<Address> {
-    return (await this.#open(options)).address;
-  }
-
-  /** What can be spent now, according to the endpoint. It reflects this wallet's finished payments. */
-  async balance(options?: WaitOptions): Promise<bigint> {
-    const deadline = new Deadline(options);
-    return (await (await this.#open(deadline)).account(deadline)).balance;
-  }
-
-  /** What each payment costs beside its amount, according to the genesis. */
-  async fee(options?: WaitOptions): Promise<bigint> {
-    return (await this.#open(options)).network.fee;
-  }
-
-  /** The most that one payment can carry now: the balance less the fee. */
-  async payable(options?: WaitOptions): Promise<bigint> {
-    const deadline = new Deadline(options);
-    const most = (await this.balance(deadline)) - (await this.fee(deadline));
-    return most > 0n ? most : 0n;
+    return (await this.#getSender(options)).address;
   }
 
   /**
-   * Pays the amount and the fee, and returns when the receipt is verified and the payment has reached `wait`.
+   * Returns the balance, as reported by the endpoint without proof. It reflects this wallet's
+   * finished payments.
+   */
+  async balance(options?: WaitOptions): Promise<bigint> {
+    const deadline = new Deadline(options);
+    return (await (await this.#getSender(deadline)).account(deadline)).balance;
+  }
+
+  /** Returns the fee that each payment costs in addition to its amount, from the genesis. */
+  async fee(options?: WaitOptions): Promise<bigint> {
+    return (await this.#getSender(options)).network.fee;
+  }
+
+  /** Returns the largest amount that one payment can transfer now: the balance minus the fee. */
+  async payable(options?: WaitOptions): Promise<bigint> {
+    const deadline = new Deadline(options);
+    const amountMax = (await this.balance(deadline)) - (await this.fee(deadline));
+    return amountMax > 0n ? amountMax : 0n;
+  }
+
+  /**
+   * Pays the amount and the fee. Returns when the receipt is verified and the payment has reached
+   * the stage `wait`.
    *
-   * Without an idempotency key each call is a new payment, unless an open one without a key has equal terms and nobody is sending it:
-   * that one is continued, with `replayed`.
+   * Without an idempotency key, each call makes a new payment, with one exception. If
+   * `openPayments` has a payment without a key and with the same payee, amount and memo, and no
+   * other call is sending it, this call resumes that payment and sets `replayed`.
    *
-   * After the error `outcome_unknown` the payment may still happen: call again with the same values. After `paid` it is final, but has
-   * not reached `wait`. After `void` nothing was paid. After any other error this call has signed nothing that can be paid.
+   * An error's kind tells you what has happened to the money:
    *
-   * With an idempotency key there is no `void`: the call searches for the key again, and signs at the next seq. If that search is
-   * incomplete, it signs nothing and fails with `outcome_unknown`.
+   * - `outcome_unknown`: the payment can still happen. Call again with the same values.
+   * - `paid`: the payment is final, but has not reached `wait`.
+   * - `void`: nothing was paid.
+   * - Any other kind: this call has signed nothing that can be paid.
    *
-   * A payment to an object returns with the object's verified `answer`. If the object refuses it, the error has `refused` set, and the money
-   * is on its way back.
+   * With an idempotency key, the call never fails with `void`. It checks again whether another
+   * device has paid with the key, and otherwise signs at the next seq. If it cannot complete that
+   * search, it signs nothing and fails with `outcome_unknown`.
+   *
+   * A payment to an object returns with the object's verified `answer`. If the object refuses the
+   * payment, the error has `refused` set, and the money is on its way back.
    */
   async pay(payee: Address, amount: bigint, options: PayOptions = {}): Promise<Payment> {
     checkOptions(options, "the third argument of `pay` has options, such as `{ memo }`");
@@ -230,38 +319,42 @@ export class Wallet {
     const terms = termsOf(payee, amount, options.memo, key);
     if (wait !== undefined) checkStage(wait);
     const deadline = new Deadline(options);
-    const sender = await this.#open(deadline);
+    const sender = await this.#getSender(deadline);
     this.#checkPayee(payee, sender.network.address_prefix);
 
     const progress: Progress = { results: new Map(), owesResults: false };
-    await this.#run(sender, new Map([[key, terms]]), wait, periodMs, deadline, progress);
+    await this.#payRequests(sender, new Map([[key, terms]]), wait, periodMs, deadline, progress);
     const result = progress.results.get(key)!;
     if (result instanceof SmtError) throw result;
     return result;
   }
 
   /**
-   * Makes many payments, much faster than `pay` would, and returns the payment or the error of each, in the order of the list. Repeat the
-   * call until no error is retryable: with one journal, no idempotency key is paid twice.
+   * Makes many payments, much faster than `pay` would. Returns the payment or the error of each
+   * payout, in the order of the list. Repeat the call until no error is retryable. As long as you
+   * use the same journal, no idempotency key is paid twice.
    *
-   * It signs, stores and submits up to 1,000 payments at once. A signed payment cannot be withdrawn, so finish a list with the journal
-   * that began it. Use its keys with another journal only two minutes after that.
+   * Up to 1,000 payments are signed, stored and submitted at once. A signed payment cannot be
+   * withdrawn, so finish a list with the journal that began it. After that, wait two minutes before
+   * you use the list's idempotency keys with another journal.
    *
-   * It throws only if it has signed nothing. It first checks each payout, and that the account can afford all that are unpaid. For an
-   * invalid one, the details have its `index`.
+   * The call throws only if it has signed nothing. It first checks that each payout is valid, and
+   * that the account can afford all unpaid payouts. The error for an invalid payout has
+   * `details.index`.
    */
   async payMany(payouts: readonly Payout[], options: PayManyOptions = {}): Promise<PayoutResult[]> {
     checkOptions(options, "the second argument of `payMany` has options, such as `{ timeout }`");
-    const [periodMs, sender] = [periodOf(options), await this.#open(options)];
-    const requests = [...this.#requests(payouts, sender.network.address_prefix)];
+    const [periodMs, sender] = [periodOf(options), await this.#getSender(options)];
+    const requests = [...this.#parsePayouts(payouts, sender.network.address_prefix)];
     const progress: Progress = { results: new Map(), owesResults: false };
     let cause: SmtError | undefined;
     try {
-      // A run checks only its own payments.
+      // `#payRequests` checks only the requests that it is given, so check a longer list as a whole
+      // first.
       if (requests.length > RUN_MAX)
-        await this.#check(sender, new Map(requests), periodMs, new Deadline(options));
+        await this.#checkBeforeSigning(sender, new Map(requests), periodMs, new Deadline(options));
       for (let at = 0; at < requests.length; at += RUN_MAX) {
-        await this.#run(
+        await this.#payRequests(
           sender,
           new Map(requests.slice(at, at + RUN_MAX)),
           undefined,
@@ -274,28 +367,36 @@ export class Wallet {
       if (!progress.owesResults) throw error;
       cause = signerError(error);
     }
-    return requests.map(([key]) => eitherOf(progress.results.get(key) ?? cause!));
-  }
-
-  /** The payments whose outcome no caller has received, by seq. Those that a call is sending now are among them. */
-  async openPayments(options?: WaitOptions): Promise<OpenPayment[]> {
-    const { log, network } = await this.#open(options);
-    return (await log.open(await log.last())).map((entry) => openOf(entry, network.address_prefix));
+    return requests.map(([key]) => payoutResultOf(progress.results.get(key) ?? cause!));
   }
 
   /**
-   * Drives the open payments to their end, and returns them by seq. Call it when your application starts. A payment without a key is left
-   * out if a living call of `pay` is sending it, because exactly one caller gets it as its success.
+   * Returns the payments whose outcome no caller has received, ordered by seq. They include
+   * payments that are currently being sent.
+   */
+  async openPayments(options?: WaitOptions): Promise<OpenPayment[]> {
+    const { log, network } = await this.#getSender(options);
+    return (await log.open(await log.last())).map((entry) =>
+      openPaymentOf(entry, network.address_prefix),
+    );
+  }
+
+  /**
+   * Resends the open payments until their outcomes are known, and returns them ordered by seq. Call
+   * it when your application starts.
+   *
+   * A payment without an idempotency key is left out if a running call of `pay` is sending it,
+   * because exactly one caller must receive it as a success.
    */
   async finishPayments(options?: WaitOptions): Promise<FinishedPayment[]> {
     const deadline = new Deadline(options);
-    const sender = await this.#open(deadline);
+    const sender = await this.#getSender(deadline);
     const { log, network } = sender;
     const claims: Release[] = [];
     try {
       const entries: Entry[] = [];
       if ((await log.open(await log.last())).length === 0) return [];
-      await this.#inTurn(sender, deadline, async () => {
+      await this.#withJournalLock(sender, deadline, async () => {
         for (const entry of await log.open(await log.last())) {
           const release = entry.key === undefined ? await log.claim(entry) : async () => {};
           if (!release) continue;
@@ -304,13 +405,14 @@ export class Wallet {
         }
       });
       await log.sync();
-      // At once, so that one whose outcome or reply no node knows any more does not use up the time of the others.
+      // Finish the entries with and without a stored outcome concurrently. Otherwise an entry whose
+      // outcome or reply no node has any more would use up the time of the other entries.
       const stored = await log.outcomes(entries);
       const groups = [false, true].map((isSettled) =>
         entries.filter((entry) => stored.has(entry) === isSettled),
       );
       const finish = async (group: Entry[]) =>
-        this.#ends(
+        this.#resultsOf(
           sender,
           group,
           await sender.settle(group, [], deadline),
@@ -318,24 +420,28 @@ export class Wallet {
           undefined,
           deadline,
         );
-      const ends = (await Promise.all(groups.map(finish)))
+      const entryResults = (await Promise.all(groups.map(finish)))
         .flat()
         .sort((a, b) => Number(a.entry.payment.seq - b.entry.payment.seq));
 
-      // Nothing is noted as reported before all are known, so that a kill during the wait loses none.
-      const taken = await report(sender, ends, "finishPayments");
-      return ends
-        .filter((end) => !taken.has(end))
+      // Report only after all waits are over, so that no result is lost if the process is killed
+      // while it waits.
+      const reportedElsewhere = await report(sender, entryResults, "finishPayments");
+      return entryResults
+        .filter((entryResult) => !reportedElsewhere.has(entryResult))
         .map(({ entry, result }) => ({
-          open: openOf(entry, network.address_prefix),
-          ...eitherOf(result),
+          open: openPaymentOf(entry, network.address_prefix),
+          ...payoutResultOf(result),
         }));
     } finally {
       await Promise.all(claims.map((release) => release()));
     }
   }
 
-  /** Waits until the endpoint says that a payment has reached a stage. For a payment to an object, it waits for the outcome as `pay` does. */
+  /**
+   * Waits until the endpoint reports that a payment has reached a stage. For a payment to an
+   * object, it waits for the object's verified reply, as `pay` does.
+   */
   async reach(payment: Payment, wait: Stage, options?: WaitOptions): Promise<Payment> {
     checkStage(wait);
     if (wait === "final") return payment;
@@ -353,7 +459,7 @@ export class Wallet {
       if (result instanceof SmtError) throw result;
       return result;
     }
-    // The answer to the same bytes is the stage that they have reached.
+    // Resubmitting the same bytes is harmless, and returns the stage that the payment has reached.
     const attempt = async () => {
       const { id, stage } = await this.#connection.call(
         "smt_submitTransaction",
@@ -367,12 +473,15 @@ export class Wallet {
     return { ...payment, stage: wait };
   }
 
-  /** Fetches and verifies the receipt of any final payment. Returns it in hex, for `verifyReceipt` or `smt-node receipt verify`. */
+  /**
+   * Fetches and verifies the receipt of any final payment. Returns it in hex, for `verifyReceipt`
+   * or `smt-node receipt verify`.
+   */
   async receipt(id: string, options?: WaitOptions): Promise<string> {
     if (!isHex(id) || id.length !== 64)
       throw new SmtError("invalid_value", "the id of a payment has 64 hex digits");
     const deadline = new Deadline(options);
-    const { network } = await this.#open(deadline);
+    const { network } = await this.#getSender(deadline);
     const attempt = async () => {
       const paid = network.verifyReceipt(
         (await this.#connection.call("smt_getReceipt", { id }, deadline)).receipt,
@@ -389,17 +498,17 @@ export class Wallet {
     );
   }
 
-  /** `Connection.history` of this wallet's address. */
+  /** Yields this account's payments, newest first and unverified. See `Connection.history`. */
   async *history(options?: WaitOptions): AsyncGenerator<HistoryEntry, void> {
     yield* this.#connection.history(await this.address(options), options);
   }
 
-  /** `Connection.incoming` of this wallet's address. */
+  /** Yields the verified payments to this account, oldest first. See `Connection.incoming`. */
   async *incoming(options?: IncomingOptions): AsyncGenerator<IncomingPayment, void> {
     yield* this.#connection.incoming(await this.address(new Deadline(options, Infinity)), options);
   }
 
-  /** Takes money from the faucet of a development or test network. It is tried once. */
+  /** Requests money from the faucet of a development or test network. Does not retry. */
   async faucet(amount?: bigint, options?: WaitOptions): Promise<void> {
     if (amount !== undefined) t.u64.write(amount, "");
     const deadline = new Deadline(options);
@@ -410,20 +519,27 @@ export class Wallet {
     );
   }
 
-  /** Buys gas for `amount`, for an object or a key. It is a payment to a registry, and fails as `pay` does. */
+  /**
+   * Spends `amount` on gas for `holder`, which is an object or an ordinary account. This is a
+   * payment to a registry, so it has the same errors as `pay`.
+   */
   buyGas(holder: Address, amount: bigint, options?: BuyOptions): Promise<Payment> {
     return this.#buy(holder, amount, " gas", options);
   }
 
-  /** Like `buyGas`, but buys as many units of storage as the amount pays for. The rest comes back. */
+  /** Buys as many units of storage as `amount` pays for, like `buyGas`. The rest is refunded. */
   buyStorage(holder: Address, amount: bigint, options?: BuyOptions): Promise<Payment> {
     return this.#buy(holder, amount, "", options);
   }
 
+  /**
+   * Pays a registry for gas or storage. The memo tells the registry what to do: it is the holder's
+   * address without the prefix, followed by " gas" for gas or by nothing for storage.
+   */
   async #buy(
     holder: Address,
     amount: bigint,
-    goods: string,
+    memoSuffix: string,
     options: BuyOptions = {},
   ): Promise<Payment> {
     const deadline = new Deadline(options);
@@ -432,23 +548,24 @@ export class Wallet {
     const near =
       options.near === undefined ? undefined : addressBytes(options.near, address_prefix);
     const registry = await findRegistry(this.#connection, deadline, isObject(bytes) ? bytes : near);
-    const memo = addressText(bytes, address_prefix).slice(address_prefix.length + 1) + goods;
+    const memo = addressText(bytes, address_prefix).slice(address_prefix.length + 1) + memoSuffix;
     return this.pay(registry, amount, { memo, timeout: deadline.leftMs, signal: deadline.signal });
   }
 
-  async #open(options?: WaitOptions): Promise<Sender> {
+  /** Returns the wallet's `Sender`, which is created once the genesis has been verified. */
+  async #getSender(options?: WaitOptions): Promise<Sender> {
     const network = await this.#connection.network(options);
     return (this.#sender ??= new Sender(this.#connection, network, this.#publicKey, this.#journal));
   }
 
-  /** Refuses a payee of another network, and the payer itself. */
+  /** Throws if the payee belongs to another network, or is the payer itself. */
   #checkPayee(payee: Address, prefix: string): void {
     if (equalBytes(addressBytes(payee, prefix), this.#account))
       throw new SmtError("self_payment", "payer and payee are one account");
   }
 
-  /** Checks the form of each payout. */
-  #requests(payouts: readonly Payout[], prefix: string): Requests {
+  /** Validates the payouts and converts them to requests. An error names the payout's index. */
+  #parsePayouts(payouts: readonly Payout[], prefix: string): Requests {
     if (!Array.isArray(payouts))
       throw new SmtError("invalid_value", "`payMany` takes an array of payouts");
     const requests: Requests = new Map();
@@ -472,8 +589,14 @@ export class Wallet {
     return requests;
   }
 
-  /** Gets a result for each request. An error concerns those that have none, and for which nothing was signed that can be paid. */
-  async #run(
+  /**
+   * Pays up to `RUN_MAX` requests, and puts the result of each into `progress`. Each iteration
+   * sends and reports the entries for some of the remaining requests.
+   *
+   * If this throws, the error applies to the requests that have no result yet. Nothing that can be
+   * paid was signed for those requests.
+   */
+  async #payRequests(
     sender: Sender,
     requests: Requests,
     wait: Stage | undefined,
@@ -481,33 +604,43 @@ export class Wallet {
     deadline: Deadline,
     progress: Progress,
   ): Promise<void> {
-    const footing: Footing = { isCurrent: false };
+    const freshness: JournalFreshness = { isCurrent: false };
     for (const left = new Map(requests); left.size > 0;) {
       const { entries, replayed, release, settled } = await this.#send(
         sender,
         left,
-        footing,
+        freshness,
         periodMs,
         deadline,
       );
       progress.owesResults ||= !replayed;
-      footing.isCurrent =
-        (footing.isCurrent || !replayed) &&
+      freshness.isCurrent =
+        (freshness.isCurrent || !replayed) &&
         entries.every((entry) => isPaid(settled.outcomes.get(entry)));
       try {
-        const ends = await this.#ends(sender, entries, settled, replayed, wait, deadline);
-        const taken = await report(sender, ends, "pay");
-        for (const end of ends) {
-          let { entry, result, outcome } = end;
-          // Another device may have paid with this key at another seq, so a void payment does not end the request.
+        const entryResults = await this.#resultsOf(
+          sender,
+          entries,
+          settled,
+          replayed,
+          wait,
+          deadline,
+        );
+        const reportedElsewhere = await report(sender, entryResults, "pay");
+        for (const entryResult of entryResults) {
+          let { entry, result, outcome } = entryResult;
+          // A void payment does not finish a request with a key. The next iteration checks whether
+          // another device has paid with the key at another seq, and otherwise signs again.
           if (outcome === VOID && entry.key !== undefined) continue;
-          if (taken.has(end)) {
-            // Only where tabs have no locks. If an equal call has taken this payment for its own, this call is still owed one.
+          if (reportedElsewhere.has(entryResult)) {
+            // This happens only in browsers without locks, where claims have no effect. If another
+            // call of `pay` has reported this payment as its own, this call must still make a
+            // payment.
             if ((await sender.log.reporter(entry)) === "pay") continue;
             if (outcome !== VOID && !(result instanceof SmtError && result.refused))
-              result = paid(outcome!, "`finishPayments` has returned it");
+              result = paidError(outcome!, "`finishPayments` has returned it");
           }
-          progress.owesResults ||= end.isClosedHere ?? false;
+          progress.owesResults ||= entryResult.isClosedHere ?? false;
           progress.results.set(entry.key, result);
           left.delete(entry.key);
         }
@@ -517,11 +650,15 @@ export class Wallet {
     }
   }
 
-  /** Finds the payments of some requests, or else signs some, and gets their outcomes. The caller ends the claim. */
+  /**
+   * Finds or signs the entries for some of the requests, and submits them until their outcomes are
+   * proven. A failure to submit is returned in `settled.cause`. The caller must call the result's
+   * `release`, if it has one.
+   */
   async #send(
     sender: Sender,
     requests: Requests,
-    footing: Footing,
+    freshness: JournalFreshness,
     periodMs: number,
     deadline: Deadline,
   ): Promise<Chosen & { settled: Settled }> {
@@ -536,20 +673,29 @@ export class Wallet {
         return { ...chosen, settled: { outcomes: new Map(), cause } };
       }
     };
+    // Keys that are in the journal need neither a signature nor a claim, so they skip the queue.
     const known =
-      !requests.has(undefined) && (await this.#earlier(sender, await log.last(), requests));
+      !requests.has(undefined) && (await this.#findEarlier(sender, await log.last(), requests));
     if (known) return settle(known);
-    const choose = () => this.#choose(sender, requests, footing, periodMs, deadline);
-    return this.#inLine(sender, deadline, async () =>
-      settle(await this.#inTurn(sender, deadline, choose)),
+    const choose = () => this.#findOrSign(sender, requests, freshness, periodMs, deadline);
+    return this.#enqueue(sender, deadline, async () =>
+      settle(await this.#withJournalLock(sender, deadline, choose)),
     );
   }
 
-  /** Fails as a run would before it signs, but for any number of requests with keys. It signs nothing. */
-  #check(sender: Sender, requests: Requests, periodMs: number, deadline: Deadline): Promise<void> {
+  /**
+   * Runs the checks that precede signing, such as for sufficient funds, on any number of requests
+   * with keys. It signs nothing, and removes the requests that the journal has from `requests`.
+   */
+  #checkBeforeSigning(
+    sender: Sender,
+    requests: Requests,
+    periodMs: number,
+    deadline: Deadline,
+  ): Promise<void> {
     const check = async () => {
       const last = await sender.log.last();
-      for (const { key } of (await this.#earlier(sender, last, requests))?.entries ?? [])
+      for (const { key } of (await this.#findEarlier(sender, last, requests))?.entries ?? [])
         requests.delete(key);
       if (requests.size > 0)
         await this.#plan(
@@ -561,16 +707,21 @@ export class Wallet {
           deadline,
         );
     };
-    return this.#inLine(sender, deadline, () => this.#inTurn(sender, deadline, check));
+    return this.#enqueue(sender, deadline, () => this.#withJournalLock(sender, deadline, check));
   }
 
-  #inTurn<T>({ log }: Sender, deadline: Deadline, work: () => Promise<T>): Promise<T> {
+  /** Runs `work` under the lock on the payer's journal, which other processes and tabs share. */
+  #withJournalLock<T>({ log }: Sender, deadline: Deadline, work: () => Promise<T>): Promise<T> {
     return log.inTurn((pause) => this.#connection.until(pause, deadline), work);
   }
 
-  async #inLine<T>({ address }: Sender, deadline: Deadline, work: () => Promise<T>): Promise<T> {
-    const payers = lines.get(this.#connection) ?? new Map<Address, Promise<unknown>>();
-    lines.set(this.#connection, payers);
+  /**
+   * Runs `work` after the payer's earlier calls on this connection are done. Without this queue, a
+   * call would find the previous call's payment pending in the journal, and submit it too.
+   */
+  async #enqueue<T>({ address }: Sender, deadline: Deadline, work: () => Promise<T>): Promise<T> {
+    const payers = queueTails.get(this.#connection) ?? new Map<Address, Promise<unknown>>();
+    queueTails.set(this.#connection, payers);
     const before = payers.get(address) ?? Promise.resolve();
     const done = this.#connection.until(before, deadline).then(work);
     const end = Promise.allSettled([before, done]).then(
@@ -580,8 +731,15 @@ export class Wallet {
     return done;
   }
 
-  /** The earlier payments that some of the requests continue, if there are any. */
-  async #earlier(
+  /**
+   * Returns the journal's entries that some of the requests should resume, or undefined if there
+   * are none.
+   *
+   * A request with a key matches the entry with that key, unless the entry is void. It is an error
+   * if their terms differ. A request without a key matches an open entry that has no key and equal
+   * terms, if that entry can be claimed.
+   */
+  async #findEarlier(
     { log }: Sender,
     last: Run | undefined,
     requests: Requests,
@@ -590,7 +748,8 @@ export class Wallet {
     if (!terms) {
       const entries = await log.withKeys([...requests.keys()] as string[], last);
       for (const entry of entries) checkTerms(entry, requests);
-      // What else is open under these keys is void, and this call replaces it.
+      // Any other open entry with a requested key is void. Mark it as reported, because this call
+      // replaces it.
       const live = new Set(entries.map(({ key }) => key));
       await log.report(
         (await log.open(last)).filter(({ key }) => requests.has(key) && !live.has(key)),
@@ -605,7 +764,11 @@ export class Wallet {
     return undefined;
   }
 
-  /** Returns the nonces of the requests' keys, and the payments that other devices have made with them. The account must afford all others. */
+  /**
+   * Works out which requests need a new payment, and throws unless the account can afford them.
+   * Returns the `nonces` that are derived from the requests' keys, and in `found` the payments that
+   * other devices have already made with these nonces.
+   */
   async #plan(
     sender: Sender,
     last: Run | undefined,
@@ -644,18 +807,25 @@ export class Wallet {
     throw new SmtError("insufficient_funds", `the account has ${balance}, ${needs} ${fees}`);
   }
 
-  /** Continues the earlier payments of some requests, or else signs and stores a new one for the first, or for each if a run is safe. */
-  async #choose(
+  /**
+   * Returns the entries to send next. The caller holds the journal's lock.
+   *
+   * Earlier payments for the requests come first, from the journal or from another device. If there
+   * are none, this signs and stores a new run. The run covers all requests if that is safe (see
+   * `JournalFreshness`), and otherwise only the first request. If another writer adds a run in the
+   * meantime, this starts over.
+   */
+  async #findOrSign(
     sender: Sender,
     requests: Requests,
-    footing: Footing,
+    freshness: JournalFreshness,
     periodMs: number,
     deadline: Deadline,
   ): Promise<Chosen> {
     const { log, network } = sender;
     for (;;) {
       const last = await log.last();
-      const earlier = await this.#earlier(sender, last, requests);
+      const earlier = await this.#findEarlier(sender, last, requests);
       if (earlier) return earlier;
 
       const account = await sender.prepare(last, deadline);
@@ -669,17 +839,17 @@ export class Wallet {
         deadline,
       );
       const before = last?.entries.at(-1);
-      footing.isCurrent &&=
+      freshness.isCurrent &&=
         before?.payment.seq === account.nextSeq - 1n &&
         isPaid((await log.outcomes([before])).get(before));
       if (found.length > 0) return { entries: await log.adopt(found), replayed: true };
-      const isRun =
-        footing.isCurrent &&
+      const canSignSeveral =
+        freshness.isCurrent &&
         requests.size > 1 &&
         (await sender.isRecentlyUnused(account.nextSeq, deadline));
       const sign = async () => {
         const signed: Keyed[] = [];
-        for (const [key, terms] of [...requests].slice(0, isRun ? RUN_MAX : 1)) {
+        for (const [key, terms] of [...requests].slice(0, canSignSeveral ? RUN_MAX : 1)) {
           deadline.check();
           const record = paymentRecord(
             network.network,
@@ -709,14 +879,13 @@ export class Wallet {
         isStored = await log.append(last, run);
         if (isStored) return { entries, replayed: false, release };
       } catch (cause) {
-        // A write that has failed may have stored them, and a later call would send them then.
-        if (
-          await log.last().then(
-            (found) => found?.number === last?.number,
-            () => false,
-          )
-        )
-          throw cause;
+        // The failed write might still have stored the run, and a later call would then send it.
+        // Throwing means that nothing can be paid, so throw only if the run is certainly absent.
+        const isCertainlyAbsent = await log.last().then(
+          (found) => found?.number === last?.number,
+          () => false,
+        );
+        if (isCertainlyAbsent) throw cause;
         return { entries, replayed: false, cause };
       } finally {
         if (!isStored) await release?.();
@@ -724,54 +893,67 @@ export class Wallet {
     }
   }
 
-  /** What the caller gets for each entry once it has reached `wait`, or else its usual stage. */
-  async #ends(
+  /**
+   * Converts the entries' outcomes to results for the application, and waits until each final
+   * payment has reached the stage `wait`. By default, only payments to objects wait beyond `final`.
+   */
+  async #resultsOf(
     sender: Sender,
     entries: Entry[],
     { outcomes, cause }: Settled,
     replayed: boolean,
     wait: Stage | undefined,
     deadline: Deadline,
-  ): Promise<End[]> {
-    const ends = entries.map((entry): End => {
+  ): Promise<EntryResult[]> {
+    const entryResults = entries.map((entry): EntryResult => {
       const outcome = outcomes.get(entry);
       return {
         entry,
         outcome,
         result: !outcome
-          ? unknown(entry, cause)
+          ? outcomeUnknownError(entry, cause)
           : outcome === VOID
-            ? voided(entry)
+            ? voidError(entry)
             : paymentOf(entry, outcome, replayed),
       };
     });
-    // An object may still refuse a payment that is final.
-    const stageOf = ({ entry }: End) =>
+    // An object can still refuse a payment that is final, so wait for its reply by default.
+    const stageOf = ({ entry }: EntryResult) =>
       wait ?? (isObject(entry.payment.payee) ? "credited" : "final");
-    const waiting = ends.filter(
-      (end) => !(end.result instanceof SmtError) && stageOf(end) !== "final",
+    const waiting = entryResults.filter(
+      (entryResult) =>
+        !(entryResult.result instanceof SmtError) && stageOf(entryResult) !== "final",
     );
     const work = async () => {
-      for (let end; (end = waiting.pop());) {
+      for (let entryResult; (entryResult = waiting.pop());) {
         try {
-          end.result = await this.#await(
+          entryResult.result = await this.#awaitStage(
             sender,
-            end.entry,
-            end.result as Payment,
-            stageOf(end),
+            entryResult.entry,
+            entryResult.result as Payment,
+            stageOf(entryResult),
             deadline,
           );
         } catch (error) {
-          [end.result, end.outcome] = [unknown(end.entry, error), undefined];
+          [entryResult.result, entryResult.outcome] = [
+            outcomeUnknownError(entryResult.entry, error),
+            undefined,
+          ];
         }
       }
     };
     await Promise.all(Array.from({ length: Math.min(waiting.length, WAITS_MAX) }, work));
-    return ends;
+    return entryResults;
   }
 
-  /** The payment once it has reached a stage after `final`, the error `paid`, or an object's refusal. It throws if the payment must stay open. */
-  async #await(
+  /**
+   * Waits until a final payment has reached a later stage, and returns the payment.
+   *
+   * If the payee is an object, a refusal is returned as an error, and a failed wait throws, because
+   * the entry must stay open until the reply is known. For any other payee, a failed wait returns
+   * the error `paid`.
+   */
+  async #awaitStage(
     sender: Sender,
     entry: Entry,
     payment: Payment,
@@ -781,12 +963,15 @@ export class Wallet {
     if (isObject(entry.payment.payee))
       return withReply(payment, await sender.reply(entry, payment, deadline));
     return this.reach(payment, wait, deadline).catch(({ message }) =>
-      paid(payment, `waiting until it is ${wait} has failed: ${message}`),
+      paidError(payment, `waiting until it is ${wait} has failed: ${message}`),
     );
   }
 }
 
-/** Refuses what a node would refuse for its form, because a signed payment stays open until a proof ends it. */
+/**
+ * Validates a request, and returns its terms. A payment that nodes would reject as malformed must
+ * never be signed, because it would get no proven outcome and so would stay open.
+ */
 function termsOf(
   payee: Address,
   amount: bigint,
@@ -802,7 +987,7 @@ function termsOf(
   const bytesMax = memoBytesMax(address, memo);
   if (memo.length > bytesMax)
     throw new SmtError("memo_too_long", `a memo has at most ${bytesMax} bytes, not ${memo.length}`);
-  // Keys that differ only in lone surrogates would have the same bytes.
+  // Reject lone surrogates, because keys that differ only in them have the same UTF-8 bytes.
   const isKey =
     typeof key === "string" &&
     key !== "" &&
@@ -816,27 +1001,41 @@ function termsOf(
   return { payee: address, amount, memo };
 }
 
-/** Closes the payments that have an outcome. Returns those without a key that another caller has received. */
-async function report({ log }: Sender, ends: End[], by: Reporter): Promise<Set<End>> {
-  const closing = ends.filter(({ outcome }) => outcome);
+/**
+ * Marks the entries that have an outcome as reported. Returns the results of the entries without a
+ * key that another call had already reported. If the journal fails, the results that were to be
+ * reported become `outcome_unknown`.
+ */
+async function report(
+  { log }: Sender,
+  entryResults: EntryResult[],
+  by: Reporter,
+): Promise<Set<EntryResult>> {
+  const closing = entryResults.filter(({ outcome }) => outcome);
   try {
     const firsts = await log.report(
       closing.map(({ entry }) => entry),
       by,
     );
-    for (const end of closing) end.isClosedHere = firsts.has(end.entry);
+    for (const entryResult of closing) entryResult.isClosedHere = firsts.has(entryResult.entry);
     return new Set(closing.filter(({ entry }) => entry.key === undefined && !firsts.has(entry)));
   } catch (error) {
-    for (const end of closing) [end.result, end.outcome] = [unknown(end.entry, error), undefined];
+    for (const entryResult of closing)
+      [entryResult.result, entryResult.outcome] = [
+        outcomeUnknownError(entryResult.entry, error),
+        undefined,
+      ];
     return new Set();
   }
 }
 
+/** Throws if the options are not an object, for example if a memo was passed in their place. */
 function checkOptions(options: object, advice: string): void {
   if (typeof options !== "object" || options === null || isBytes(options))
     throw new SmtError("invalid_value", advice);
 }
 
+/** Returns the validated idempotency period in milliseconds, or its default. */
 function periodOf({ idempotencyPeriod: periodMs = IDEMPOTENCY_PERIOD_MS }: PayManyOptions): number {
   if (typeof periodMs !== "number" || !(periodMs >= 0))
     throw new SmtError(
@@ -849,9 +1048,10 @@ function periodOf({ idempotencyPeriod: periodMs = IDEMPOTENCY_PERIOD_MS }: PayMa
 const isPaid = (outcome?: FinalPayment | string): boolean =>
   outcome !== undefined && outcome !== VOID;
 
-const eitherOf = (result: Payment | SmtError): PayoutResult =>
+const payoutResultOf = (result: Payment | SmtError): PayoutResult =>
   result instanceof SmtError ? { error: result } : { payment: result };
 
+/** Throws unless `wait` is a `Stage`, since callers in JavaScript can pass any value. */
 function checkStage(wait: Stage): void {
   if (!Object.hasOwn(REACHED, wait))
     throw new SmtError(
@@ -860,7 +1060,14 @@ function checkStage(wait: Stage): void {
     );
 }
 
-/** Refuses a request that was signed before a restart of the network, unless its seq was still free then. */
+/**
+ * Throws `signed_before_restart` if a request might have been paid before the network was restarted
+ * with a new genesis. `ancestors` are the payer's logs for the earlier networks.
+ *
+ * A matching entry there is certainly unpaid if it is void, if its seq is still unused, or if this
+ * journal has paid that seq on the new network. Any other match causes the error. A match without a
+ * key is marked as reported, so it causes the error only once.
+ */
 async function checkAncestors(
   { log, ancestors }: Sender,
   requests: Requests,
@@ -874,14 +1081,18 @@ async function checkAncestors(
     const outcomes = await old.outcomes(entries);
     for (const entry of entries) {
       const { seq, id } = entry.payment;
-      if (outcomes.get(entry) === VOID || nextSeq <= seq || (await log.isPaid(seq))) continue;
+      const isCertainlyUnpaid =
+        outcomes.get(entry) === VOID || nextSeq <= seq || (await log.isPaid(seq));
+      if (isCertainlyUnpaid) continue;
       if (terms) await old.report([entry], "pay");
       const advice = terms
         ? "Repeating the request makes a second payment"
         : `Use another idempotency key than "${entry.key}" for another payment`;
       const message =
-        `this request was signed as payment ${id} before the network's restart, and its seq ${seq} is used. So it may be paid. The ` +
-        `restart's report and the old network's archive show whether it is. ${advice}; nothing was signed`;
+        `this request was signed as payment ${id} before the network's restart, ` +
+        `and its seq ${seq} is used. So it may be paid. ` +
+        `The restart's report and the old network's archive show whether it is. ${advice}; ` +
+        "nothing was signed";
       throw new SmtError("signed_before_restart", message);
     }
   }
@@ -892,11 +1103,13 @@ const hasTerms = ({ payment }: Keyed, { payee, amount, memo }: Terms) =>
 
 const keyOf = ({ key }: Entry) => (key === undefined ? {} : { idempotencyKey: key });
 
+/** Returns the details that identify a payment in an error. */
 const detailsOf = ({ payment, key }: Keyed) => ({
   id: bytesToHex(payment.id),
   ...(key !== undefined && { idempotency_key: key }),
 });
 
+/** Builds the application's result for an entry whose receipt is verified. */
 const paymentOf = (entry: Entry, proven: FinalPayment, replayed: boolean): Payment => ({
   ...proven,
   stage: "final",
@@ -905,7 +1118,8 @@ const paymentOf = (entry: Entry, proven: FinalPayment, replayed: boolean): Payme
   replayed,
 });
 
-function openOf(entry: Entry, prefix: string): OpenPayment {
+/** Converts an entry to the public type for an open payment. */
+function openPaymentOf(entry: Entry, prefix: string): OpenPayment {
   const { id, seq, payee, amount, memo } = entry.payment;
   return {
     id: bytesToHex(id),
@@ -918,12 +1132,16 @@ function openOf(entry: Entry, prefix: string): OpenPayment {
   };
 }
 
-function unknown(entry: Entry, cause: unknown): SmtError {
+/** Creates the error for an entry that stays open because of `cause`. */
+function outcomeUnknownError(entry: Entry, cause: unknown): SmtError {
   const same = entry.key === undefined ? "the same values" : "the same idempotency key";
-  const message = `the payment may still happen, so call \`pay\` again with ${same}, or \`finishPayments\`: ${(cause as Error).message}`;
+  const message =
+    `the payment may still happen, so call \`pay\` again with ${same}, or \`finishPayments\`: ` +
+    `${(cause as Error).message}`;
   return new SmtError("outcome_unknown", message, true, detailsOf(entry));
 }
 
+/** Throws if an earlier payment has other terms than the request with the same key. */
 function checkTerms(entry: Keyed, requests: Requests): void {
   if (hasTerms(entry, requests.get(entry.key)!)) return;
   throw new SmtError(
@@ -934,16 +1152,19 @@ function checkTerms(entry: Keyed, requests: Requests): void {
   );
 }
 
-function voided(entry: Entry): SmtError {
+/** Creates the error for an entry whose seq was consumed without it. */
+function voidError(entry: Entry): SmtError {
   const advice =
     entry.key === undefined ? "" : "; to pay, call `pay` again with the same idempotency key";
   return new SmtError(
     "void",
-    `nothing was paid, because the key has signed something else at seq ${entry.payment.seq}${advice}`,
+    "nothing was paid, " +
+      `because the key has signed something else at seq ${entry.payment.seq}${advice}`,
     false,
     detailsOf(entry),
   );
 }
 
-const paid = ({ id }: FinalPayment, why: string) =>
+/** Creates the error for a payment that is final, although the call cannot return it. */
+const paidError = ({ id }: FinalPayment, why: string) =>
   new SmtError("paid", `the payment is final, so do not repeat it; ${why}`, false, { id }, "final");

@@ -1,4 +1,7 @@
-// What the WebAssembly module accepts and refuses: node test.mjs MODULE BUNDLE, as scripts/generate light-client calls it.
+// Tests that the light client's WebAssembly module accepts a valid proof file, and rejects damaged
+// files and wrong keys. `scripts/generate light-client` runs this after building the module.
+//
+// Usage: node test.mjs MODULE PROOF_FILE
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -13,7 +16,7 @@ assert.deepEqual(
 const verify = await lightClient(module);
 const verifyDevelopment = (file, genesis) => verify(file, genesis, "development");
 
-// The tests' network: its genesis hash stands in the file after the version and the hash of the keys.
+// A proof file begins with a version byte, the hash of the verifying keys, and the genesis hash.
 const genesis = file.subarray(33, 65).toString("hex");
 const shown = verifyDevelopment(file, genesis);
 assert.deepEqual(
@@ -41,7 +44,7 @@ for (let byte = 0; byte < file.length; byte += 7) {
   assert.throws(() => verifyDevelopment(flipped, genesis), `byte ${byte}`);
 }
 
-// A key that is handed in is the only one that counts.
+// If the caller supplies a key, the module must use it and not fall back to the built-in keys.
 const [step, join] = ["step-3-3-2", "join"].map((name) =>
   readFileSync(new URL(`../keys/${name}.vk`, import.meta.url)).subarray(0, 296),
 );
@@ -52,7 +55,7 @@ assert.throws(
   /another verifying key/,
 );
 assert.throws(() => verify(file, genesis, { ...own, bytes: join }), /does not verify/);
-// Of two keys, the second verifies the global proof.
+// If two keys are supplied, the module must verify the proof with the second.
 assert.throws(
   () => verify(file, genesis, { ...own, bytes: Buffer.concat([step, join]) }),
   /does not verify/,

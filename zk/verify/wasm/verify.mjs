@@ -1,4 +1,9 @@
-// Checks a file with the light client's WebAssembly module: node verify.mjs MODULE FILE GENESIS-HASH [MAX-GAP-MS|Infinity]
+// Verifies a proof file with the light client's WebAssembly module, and prints the proven facts as
+// JSON. It uses the built-in verifying keys, so it works only for development networks.
+//
+// Usage: node verify.mjs MODULE FILE GENESIS-HASH [MAX-GAP-MS|Infinity]
+//
+// The last argument is the option `maxGapMs`, which light.mjs explains.
 
 import { readFileSync } from "node:fs";
 import { lightClient } from "./light.mjs";

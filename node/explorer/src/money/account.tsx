@@ -1,3 +1,8 @@
+// The page of an account, with its balance and its payments.
+//
+// The balance has three sources. The *live* state is the newest, but the node reports it without
+// proof. The *signed* state is verified against a certified snapshot header. The *proven* state is
+// verified against a recursive proof, and is usually the oldest.
 import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
 import { addressBytes } from "../../../../sdk/typescript/src/index.js";
 import { type NodeInfo } from "../rpc.js";
@@ -24,6 +29,7 @@ import { Claim, ProofDates, Statement, Unproven, Unverified, useProvenAccount } 
 import { Balance, type Balances, Contradiction, useBalances } from "./balance.js";
 import { Payments } from "./history.js";
 
+/** Renders the balance in the newest signed state, or the reason why it is not verified. */
 const SignedState = ({ of: { signed, unverified } }: { of: Balances }) => (
   <Card title="Signed state">
     {signed ? (
@@ -42,11 +48,15 @@ const SignedState = ({ of: { signed, unverified } }: { of: Balances }) => (
   </Card>
 );
 
-function ProvenState({ address, waits }: { address: string; waits: boolean }) {
+/**
+ * Renders the balance under the newest recursive proof, or the reason why there is none.
+ * `awaitsSigned` holds the proven balance back while the signed balance is still pending.
+ */
+function ProvenState({ address, awaitsSigned }: { address: string; awaitsSigned: boolean }) {
   const { reply: proof, error } = useProvenAccount(address);
   return (
     <Card title="Proven state">
-      {proof && !waits ? (
+      {proof && !awaitsSigned ? (
         <Statement
           of={proof}
           show={({ account: { epoch, exists, balance }, ...shown }) => (
@@ -70,6 +80,7 @@ function ProvenState({ address, waits }: { address: string; waits: boolean }) {
   );
 }
 
+/** Renders an account's key figures, its signed and proven states, and its payments. */
 export function AccountPage({ address, info: { level } }: { address: string; info: NodeInfo }) {
   const balances = useBalances(address);
   const currency = useCurrency();
@@ -82,6 +93,8 @@ export function AccountPage({ address, info: { level } }: { address: string; inf
       </Page>
     );
   const shard = shardWord(shardOf(addressBytes(address), level), level);
+  // Use the signed figures if the live ones equal them, or have differed for too long to be true.
+  // Otherwise the live figures are presumably just newer, so show those, marked as reported.
   const current = agree || isContradicted ? signed : undefined;
   return (
     <Page
@@ -129,7 +142,7 @@ export function AccountPage({ address, info: { level } }: { address: string; inf
         <SignedState of={balances} />
         <ProvenState
           address={address}
-          waits={!signed && (!unverified || unverified.is("unverifiable"))}
+          awaitsSigned={!signed && (!unverified || unverified.is("unverifiable"))}
         />
       </Columns>
       <Payments address={address} />

@@ -1,51 +1,74 @@
-// An account has two balances: that of the newest signed state, which can be verified, and the live one, which the node reports.
+// Loads and shows an account's balance, for the account page and the wallet.
+//
+// An account has two balances. The *signed* balance is under the newest certified header, so the
+// browser can verify it. The *live* balance is more recent, but the node reports it without proof.
+//
+// The two differ briefly after each payment. If the same difference lasts for several epochs, the
+// signed state *contradicts* the node, and the page warns the user.
 import { useRef } from "preact/hooks";
 import { useReply } from "../net.js";
 import { type Account } from "../rpc.js";
 import { Amount, Money, Notice } from "../ui.js";
 import { Claim, useBalance } from "../verify.js";
 
-/** A live balance enters the signed state with the next cut or the one after. A difference that lasts longer is a contradiction. */
+/**
+ * The number of epochs after which an unchanged difference is a contradiction. An honest live
+ * balance enters the signed state within two cuts.
+ */
 const EPOCHS_MAX = 4n;
-/** So many signed states are awaited to explain a difference that is there from the start. A stalled shard never explains it. */
-const LOOKS_MAX = 7;
+/**
+ * If the balances differ from the start, the signed balance is withheld for at most this many
+ * polls. The limit is needed because a stalled shard would never resolve the difference.
+ */
+const POLLS_MAX = 7;
 
+/** The live state of an account that the node does not know. */
 const EMPTY = { balance: "0", next_seq: "0", incoming: [] };
 
-/** Both balances of an account, and how they compare. */
+/**
+ * Polls an account's live and signed state, and compares their balances and next seqs. In the
+ * result, `error` is the error of the live request, and `unverified` that of the signed request.
+ */
 export function useBalances(address: string) {
   const { reply, error } = useReply<Account>("smt_getAccount", { address }, 1000);
   const live: Pick<Account, keyof typeof EMPTY> | undefined = error?.is("unknown_account")
     ? EMPTY
     : reply;
   const { reply: signed, error: unverified } = useBalance(address);
-  const watch = useRef({
+  const comparison = useRef({
+    /** The live and signed figures at the last comparison, joined into a string. */
     figures: "",
+    /** The epoch of the signed state when those figures last changed. */
     since: 0n,
+    /** The live reply that was current when the difference had lasted `EPOCHS_MAX` epochs. */
     overdue: undefined as unknown,
-    looks: new Set<unknown>(),
+    /** The signed replies that have arrived while `isCompared` was false. */
+    polls: new Set<unknown>(),
+    /** Whether the first comparison has ended, so that the signed balance may be shown. */
     isCompared: false,
   }).current;
   let [agree, isContradicted] = [false, false];
   if (live && signed) {
     const { balance, nextSeq, epoch } = signed.value;
     const figures = [live.balance, live.next_seq, balance, nextSeq].join();
-    const hasMoved = watch.figures !== "" && watch.figures !== figures;
-    if (watch.figures !== figures)
-      Object.assign(watch, { figures, since: epoch, overdue: undefined });
+    const hasMoved = comparison.figures !== "" && comparison.figures !== figures;
+    if (comparison.figures !== figures)
+      Object.assign(comparison, { figures, since: epoch, overdue: undefined });
     agree = live.balance === String(balance) && live.next_seq === String(nextSeq);
-    // The report at hand may just be old, so the node has to repeat it.
+    // The current live reply may simply be stale. So a difference becomes a contradiction only when
+    // a later reply, which is a different object, repeats the same figures.
     const report = live === EMPTY ? error : reply;
-    if (!agree && epoch - watch.since >= EPOCHS_MAX)
-      isContradicted = (watch.overdue ??= report) !== report;
-    watch.isCompared ||=
-      agree || hasMoved || isContradicted || watch.looks.add(signed).size >= LOOKS_MAX;
+    if (!agree && epoch - comparison.since >= EPOCHS_MAX)
+      isContradicted = (comparison.overdue ??= report) !== report;
+    comparison.isCompared ||=
+      agree || hasMoved || isContradicted || comparison.polls.add(signed).size >= POLLS_MAX;
   }
-  // Green beside an unexplained figure would lend it credit.
+  // Withhold the signed balance until the first comparison has ended. A "verified" badge on the
+  // page would otherwise make a false live balance next to it look credible.
   return {
     live,
     error,
-    signed: watch.isCompared ? signed : undefined,
+    signed: comparison.isCompared ? signed : undefined,
     unverified,
     agree,
     isContradicted,
@@ -54,7 +77,10 @@ export function useBalances(address: string) {
 
 export type Balances = ReturnType<typeof useBalances>;
 
-/** The signed balance, or the reported one while that is ahead of it. */
+/**
+ * Renders the signed balance if it equals or contradicts the live one. Otherwise it renders the
+ * live balance, marked as unverified.
+ */
 export function Balance({ of: { live, signed, agree, isContradicted } }: { of: Balances }) {
   const figure = (balance: string | bigint) => (
     <output id="balance">
@@ -70,6 +96,7 @@ export function Balance({ of: { live, signed, agree, isContradicted } }: { of: B
   );
 }
 
+/** Renders a warning if the signed state contradicts the node's live figures. */
 export const Contradiction = ({ of: { live, isContradicted } }: { of: Balances }) =>
   live && isContradicted ? (
     <Notice tone="bad">

@@ -1,4 +1,8 @@
-// A payment to an object can be a call. Its memo then holds the method and the arguments.
+// Decodes and renders the memos of payments, for the payment page and for lists of payments.
+//
+// A memo is usually text. In a payment to an object, it can instead encode a method call. In a
+// payment to the registry, it can order gas or storage. Showing a call by name requires the
+// object's *description*, which lists its methods and their types.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { useContext } from "preact/hooks";
 import { type Network } from "../../../../sdk/typescript/src/index.js";
@@ -9,7 +13,10 @@ import { registryOf } from "../verify/program.js";
 import { CallText } from "../workbench/call.js";
 import { type Description } from "../workbench/description.js";
 
-/** The call in the memo of a payment to an object, if it has one. */
+/**
+ * Decodes a memo, given in hex, as a call: the byte 0xff, the method's id in four little-endian
+ * bytes, and then the arguments. Returns `undefined` for any other memo.
+ */
 export function callOf(hex: string) {
   if (!/^ff([0-9a-f]{2}){4,}$/.test(hex)) return undefined;
   const bytes = hexToBytes(hex);
@@ -18,7 +25,11 @@ export function callOf(hex: string) {
 
 const UNDESCRIBED: Description = { name: "", text: "", state: [], methods: [] };
 
-/** The present descriptions of some objects, as the node reports them. An object that is gone has no methods. */
+/**
+ * Fetches the current descriptions of `objects`, unverified, and returns a function that looks one
+ * up by address. A description is empty while it is loading or if its request has failed, for
+ * example because the object was removed.
+ */
 export function useDescriptions(objects: string[]): (object: string) => Description {
   const distinct = [...new Set(objects)].sort();
   const describe = async (object: string): Promise<Description> =>
@@ -30,7 +41,10 @@ export function useDescriptions(objects: string[]): (object: string) => Descript
   return (object) => reply?.[distinct.indexOf(object)] ?? UNDESCRIBED;
 }
 
-/** What a payment asks for, if its payee is a registry. */
+/**
+ * Renders what a payment with the memo `hex` buys, such as "gas for the payer". Returns `undefined`
+ * unless the network has prices, the payee is a registry, and the memo is an order.
+ */
 export function purchaseOf(hex: string, payee: string, network?: Network) {
   const purchase =
     network?.prices && isObject(payee)
@@ -44,7 +58,7 @@ export function purchaseOf(hex: string, payee: string, network?: Network) {
   );
 }
 
-/** A memo as text, as a purchase or as a call. `description` is that of the payee, if that is an object. */
+/** Renders a memo as a call, a purchase or text. Pass `description` if the payee is an object. */
 export function Memo({
   hex,
   payee,

@@ -1,3 +1,5 @@
+// The table of an account's past payments, on the account page and in the wallet. The browser does
+// not verify this list. In this file, `address` is always the account whose payments are listed.
 import { replyId } from "../../../../sdk/typescript/src/outcome.js";
 import { useReply } from "../net.js";
 import { type History } from "../rpc.js";
@@ -22,9 +24,13 @@ import {
 import { type Description } from "../workbench/description.js";
 import { callOf, Memo, useDescriptions } from "./call.js";
 
+/** One row of the table: a payment, a refund from an object, or an epoch's collected fees. */
 type Entry = History["entries"][number];
 
-/** Only a signed payment has a view of its own. */
+/**
+ * Renders the first cell of a row. A payment that a key has signed gets a link to its page.
+ * Collected fees, refunds and payments by objects have no page, so they get a label.
+ */
 function nameOf(
   { id, direction, counterparty, collected, returned, epoch = "" }: Entry,
   address: string,
@@ -46,14 +52,21 @@ function nameOf(
 const payeeOf = ({ direction, counterparty }: Entry, address: string) =>
   direction === "out" ? counterparty : address;
 
-/** A refusal is a later entry than its payment, so it may be on another page. */
+/**
+ * Renders a badge with the payment's stage, or "refused" if `page` also contains an object's
+ * refusal of this payment. The refusal is a separate, later entry, so it is missed if it falls on
+ * another page.
+ */
 function stageOf({ id, stage }: Entry, page: Entry[]) {
+  // `hashOf` checks that the id from the node is valid hex, because `replyId` would throw
+  // otherwise.
   const isRefused = page.some(
     (other) => other.refusal && hashOf(id) === id && other.id === replyId(id),
   );
   return isRefused ? <Badge tone="bad">refused</Badge> : <Badge>{foreign(stage)}</Badge>;
 }
 
+/** Renders the reason if the entry is a refusal, and otherwise the entry's memo. */
 function memoOf({ memo, refusal }: Entry, payee: string, description?: Description) {
   if (refusal)
     return (
@@ -64,6 +77,10 @@ function memoOf({ memo, refusal }: Entry, payee: string, description?: Descripti
   return memo ? <Memo hex={memo} payee={payee} description={description} /> : null;
 }
 
+/**
+ * Returns the table's columns for the entries in `page`. If a payee is an object, `describe`
+ * returns its interface description, with which a memo that encodes a call is decoded.
+ */
 const columnsOf = (
   address: string,
   page: Entry[],
@@ -96,7 +113,7 @@ const columnsOf = (
   },
 ];
 
-/** What an account has paid and received, newest first, in pages. */
+/** Renders an account's payments in pages, newest first. Only the first page is refreshed. */
 export function Payments({ address }: { address: string }) {
   const { cursor: before, back, towards } = useCursors<string>(address);
   const { reply, error } = useReply<History>(

@@ -1,4 +1,7 @@
-// What has become of a payment to an object. Only the verified receipt of the object's reply decides it.
+// The card on the payment page that shows whether an object has accepted or refused a payment.
+//
+// An object responds to a payment with a *reply*: a credit that carries its answer or refusal, and
+// any money that it returns. The card shows a result only after verifying that reply's receipt.
 import { type ComponentChildren } from "preact";
 import { useContext } from "preact/hooks";
 import { type FinalPayment } from "../../../../sdk/typescript/src/index.js";
@@ -9,7 +12,11 @@ import { typed } from "../workbench/notation.js";
 import { Answer } from "../workbench/value.js";
 import { callOf, Memo, purchaseOf, useDescriptions } from "./call.js";
 
-/** The money in a reply. It has left the object, and a second receipt proves that it has reached the payer's shard. */
+/**
+ * Renders the amount that the reply `of` returns to the payer. The reply's receipt proves only that
+ * the money has left the object, so this fetches a second receipt for its arrival in the payer's
+ * shard.
+ */
 function Returned({ of }: { of: Verified<FinalPayment> }) {
   const { reply: arrived } = useArrival(of.value);
   const show = ({ amount }: FinalPayment) => (
@@ -20,9 +27,17 @@ function Returned({ of }: { of: Verified<FinalPayment> }) {
   return <Claim of={arrived ?? of} show={show} />;
 }
 
-/** The bytes of a call and its answer are verified, but their names and types are the node's word. */
+/**
+ * Renders a value with the badge "reported", which means unverified. Calls and answers get this
+ * badge even if their bytes are verified, because they are decoded with names and types that the
+ * node supplies without proof.
+ */
 const reported = (value: ComponentChildren) => <Claim show={() => null} otherwise={value} />;
 
+/**
+ * Renders the call or purchase that the payment's `memo` (in hex) requests. Once the object's reply
+ * is verified, it adds the result, the answer or the reason for refusal, and any refund.
+ */
 export function Outcome({
   id,
   payer,

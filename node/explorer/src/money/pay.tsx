@@ -1,3 +1,8 @@
+// The wallet's payment form, and its card for interrupted payments.
+//
+// A payment is *open* if the wallet has signed it and recorded it in its journal, but does not know
+// the outcome, for example after a timeout or a reload. An open payment may still go through. So
+// both components resend it instead of signing another, which could pay twice.
 import { bytesToHex, randomBytes } from "@noble/hashes/utils.js";
 import { useEffect, useRef, useState } from "preact/hooks";
 import {
@@ -22,8 +27,10 @@ import {
 } from "../ui.js";
 import { callOf } from "./call.js";
 
+/** The delay between attempts to finish the open payments. */
 const FINISH_PAUSE_MS = 2000;
 
+/** Returns an error's message. That of an `SmtError` may come from the node, so it is sanitised. */
 const text = (error: unknown) =>
   error instanceof SmtError
     ? foreign(error.message)
@@ -31,9 +38,11 @@ const text = (error: unknown) =>
       ? error.message
       : String(error);
 
+/** Returns whether a payment has neither succeeded nor definitely failed. */
 const isOpen = ({ payment, error }: FinishedPayment) =>
   !payment && (!error || error.is("outcome_unknown"));
 
+/** Renders the end of a sentence about a payment that an object has refused, with the reason. */
 const Refused = ({ of: { kind, message, details } }: { of: SmtError }) => (
   <>
     the object has refused it, and sends the money back.{" "}
@@ -44,32 +53,38 @@ const Refused = ({ of: { kind, message, details } }: { of: SmtError }) => (
   </>
 );
 
-/** Finishes and shows the payments that a reload or a failure has left open. It looks again whenever `failures` changes. */
+/**
+ * Resends the wallet's open payments until each has an outcome, and renders their status. The
+ * parent increments `failures` whenever the form leaves a payment open, which makes this component
+ * read the journal again.
+ */
 export function Unfinished({ wallet, failures }: { wallet: Wallet; failures: number }) {
   const [found, setFound] = useState(new Map<string, FinishedPayment>());
   const [error, setError] = useState("");
   useEffect(() => {
     const leaving = new AbortController();
     const { signal } = leaving;
-    const note = (all: FinishedPayment[]) =>
+    const addToList = (all: FinishedPayment[]) =>
       setFound((known) => new Map([...known, ...all.map((one) => [one.open.id, one] as const)]));
+    // Makes one attempt to finish all open payments, and returns whether none remains open.
     const finish = async () => {
       const open = await wallet.openPayments({ signal });
-      note(open.map((open) => ({ open })));
+      addToList(open.map((open) => ({ open })));
       const finished = await wallet.finishPayments({ signal });
-      // Another tab has shown what is left out.
+      // If an open payment is missing from `finished`, another tab has taken care of it and shows
+      // its outcome. Remove it from this list.
       const isGone = (one: FinishedPayment) =>
         isOpen(one) && !finished.some(({ open }) => open.id === one.open.id);
       setFound((known) => new Map([...known].filter(([, one]) => !isGone(one))));
-      note(finished);
+      addToList(finished);
       setError("");
       return !finished.some(isOpen);
     };
-    const look = async () => {
+    const finishOrRetry = async () => {
       const isDone = await finish().catch((error) => !signal.aborted && setError(text(error)));
-      if (!isDone && !signal.aborted) setTimeout(look, FINISH_PAUSE_MS);
+      if (!isDone && !signal.aborted) setTimeout(finishOrRetry, FINISH_PAUSE_MS);
     };
-    void look();
+    void finishOrRetry();
     return () => leaving.abort();
   }, [wallet, failures]);
   if (found.size === 0 && !error) return null;
@@ -106,22 +121,27 @@ export function Unfinished({ wallet, failures }: { wallet: Wallet; failures: num
 interface PayProps {
   wallet: Wallet;
   network: Network;
-  /** Payees to offer. */
+  /** The payees for which the form has shortcut buttons. */
   known: { name: string; address: string }[];
   /** Called when a payment is left open. */
   interrupted: () => void;
 }
 
+/** Renders the payment form, sends the payment on submit, and shows its progress and outcome. */
 export function Pay({ wallet, network, known, interrupted }: PayProps) {
   const payeeInput = useRef<HTMLInputElement>(null);
-  const [said, setSaid] = useState<{
+  const [status, setStatus] = useState<{
     error?: string;
     refusal?: SmtError;
     paid?: Payment;
-    waits?: string;
+    /** While the payment is in progress: what it is waiting for, as text for the user. */
+    waitingFor?: string;
   }>({});
-  /** The idempotency keys of purchases without an outcome, by their terms. Pressing Pay again continues such a purchase. */
-  const purchases = useRef(new Map<string, string>()).current;
+  /**
+   * The idempotency keys of this form's open payments, by payee, amount and memo. Submitting the
+   * same values again reuses the key, so the wallet resumes that payment instead of paying twice.
+   */
+  const openKeys = useRef(new Map<string, string>()).current;
   const submit = async (event: Event) => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
@@ -130,28 +150,30 @@ export function Pay({ wallet, network, known, interrupted }: PayProps) {
       String(values.get(name) ?? "").trim(),
     ) as [string, string, string];
     const terms = JSON.stringify([payee.toLowerCase(), amount, memo]);
-    // The key is random, so no other device has it and the wallet need not search for it.
-    const idempotencyKey = purchases.get(terms) ?? bytesToHex(randomBytes(16));
-    setSaid({ waits: isObject(payee) ? "the object to accept or refuse it" : "a quorum" });
+    // The idempotency key is random, so no other device can have paid with it. That is why
+    // `idempotencyPeriod: 0` below turns off the wallet's search for such a payment.
+    const idempotencyKey = openKeys.get(terms) ?? bytesToHex(randomBytes(16));
+    setStatus({ waitingFor: isObject(payee) ? "the object to accept or refuse it" : "a quorum" });
     try {
-      setSaid({
+      setStatus({
         paid: await wallet.pay(payee, parseMoney(amount, network.currency), {
           memo,
           idempotencyKey,
           idempotencyPeriod: 0,
         }),
       });
-      purchases.delete(terms);
+      openKeys.delete(terms);
       form.reset();
     } catch (error) {
       if (error instanceof SmtError && error.refused) {
-        purchases.delete(terms);
-        return setSaid({ refusal: error });
+        openKeys.delete(terms);
+        return setStatus({ refusal: error });
       }
       const kind = error instanceof SmtError && error.kind;
-      if (kind === "outcome_unknown") purchases.set(terms, idempotencyKey);
-      if (!purchases.has(terms)) return setSaid({ error: `Not paid: ${text(error)}` });
-      setSaid({
+      if (kind === "outcome_unknown") openKeys.set(terms, idempotencyKey);
+      // Report "Not paid" only if no attempt with these values has had an unknown outcome.
+      if (!openKeys.has(terms)) return setStatus({ error: `Not paid: ${text(error)}` });
+      setStatus({
         error:
           "Its outcome is not known yet. Pressing Pay again with the same values does not pay twice.",
       });
@@ -199,21 +221,23 @@ export function Pay({ wallet, network, known, interrupted }: PayProps) {
         <Field label="Memo" hint="public, at most 64 bytes">
           <input name="memo" autocomplete="off" />
         </Field>
-        <button class="primary" disabled={said.waits !== undefined}>
+        <button class="primary" disabled={status.waitingFor !== undefined}>
           Pay
         </button>
-        {said.waits && <Notice>Waiting for {said.waits} …</Notice>}
-        {said.refusal && (
+        {status.waitingFor && <Notice>Waiting for {status.waitingFor} …</Notice>}
+        {status.refusal && (
           <Notice tone="bad">
-            Not paid: <Refused of={said.refusal} />
+            Not paid: <Refused of={status.refusal} />
           </Notice>
         )}
-        {said.error && <Notice tone="bad">{said.error}</Notice>}
-        {said.paid && (
+        {status.error && <Notice tone="bad">{status.error}</Notice>}
+        {status.paid && (
           <Notice tone="info">
-            {said.paid.answer ? "Paid, and the object has accepted it." : "Paid, and irrevocable."}{" "}
-            {said.paid.replayed && "This is the interrupted payment, not a second one. "}
-            <a href={href("payment", said.paid.id)}>See its way</a>
+            {status.paid.answer
+              ? "Paid, and the object has accepted it."
+              : "Paid, and irrevocable."}{" "}
+            {status.paid.replayed && "This is the interrupted payment, not a second one. "}
+            <a href={href("payment", status.paid.id)}>See its way</a>
           </Notice>
         )}
       </form>

@@ -1,3 +1,8 @@
+// The page of one payment.
+//
+// The payment's *terms*, such as its payer, payee and amount, have three sources. The page prefers
+// the receipt, and then a recursive proof, because the browser verifies both. Otherwise it shows
+// what the node *reports* without proof. It warns if the reported terms differ from verified ones.
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { Download } from "lucide";
 import { type ComponentChildren } from "preact";
@@ -52,9 +57,10 @@ import { Stages } from "./stages.js";
 
 const POLL_MS = 2000;
 
-/** What both a receipt and `smt_getTransaction` say. */
+/** The fields of a payment that both its receipt and `smt_getTransaction` provide. */
 type Terms = Transaction["payment"] & Pick<Transaction, "shard" | "payee_shard">;
 
+/** Returns the terms in a verified receipt, formatted like the node's so that they compare. */
 function verifiedTerms({
   value: { payer, payee, amount, seq, memo },
   network: { level },
@@ -71,9 +77,13 @@ function verifiedTerms({
   };
 }
 
+/** A verified recursive proof that covers a payment. */
 type Proof = NonNullable<ReturnType<typeof useProvenPayment>["reply"]>;
 
-/** What a recursive proof says. It matters if the node withholds the receipt. */
+/**
+ * Returns the terms that a recursive proof establishes: payer, payee and amount. The page uses them
+ * if the node withholds the receipt.
+ */
 function provenTerms({
   value: {
     payment: { payer, payee, amount },
@@ -84,19 +94,24 @@ function provenTerms({
   return { payer: text(payer), payee: text(payee), amount };
 }
 
+/** Returns the terms in the node's unverified reply. */
 const reportedTerms = ({ payment, shard, payee_shard }: Transaction): Terms => ({
   ...payment,
   shard,
   payee_shard,
 });
 
-/** Why the reader must not rely on what the node reports, or on the payment. */
+/**
+ * Renders a warning about the payment, if one is due. With `verified` terms, the payment is known
+ * to be final, so this warns only if the node contradicts them or calls the payment void. Without
+ * them, it warns if the node reports the payment as expired, rejected, void or waiting.
+ */
 function Warning({ reported, verified }: { reported: Transaction; verified?: Partial<Terms> }) {
   const { stage, reason } = reported;
   if (verified) {
-    const told = reportedTerms(reported);
+    const claimed = reportedTerms(reported);
     const wrong = Object.entries(verified).flatMap(([name, value]) =>
-      told[name as keyof Terms] === value ? [] : name,
+      claimed[name as keyof Terms] === value ? [] : name,
     );
     if (stage === "void") wrong.push("stage");
     return (
@@ -135,6 +150,7 @@ function Warning({ reported, verified }: { reported: Transaction; verified?: Par
   ) : null;
 }
 
+/** Renders how long the payment took to become final and when it was made, both unverified. */
 function Timing({ id }: { id: string }) {
   const { time_us, final_us } =
     useReply<{ time_us?: string; final_us?: string }>("smt_getTiming", { id }, POLL_MS).reply ?? {};
@@ -169,6 +185,10 @@ function Timing({ id }: { id: string }) {
 const saveReceipt = ({ id, receipt }: FinalPayment) =>
   download(`${id.slice(0, 16)}.receipt`, hexToBytes(receipt));
 
+/**
+ * Renders the results of verifying the payment's receipt and its recursive proof, with a button
+ * that downloads the receipt.
+ */
 function Checks({
   receipt: { reply: receipt, error },
   proof,
@@ -222,6 +242,10 @@ const Shard = ({ of }: { of: string }) => (
   </a>
 );
 
+/**
+ * Polls and verifies the payment with this id, and renders its terms and its progress. For a
+ * payment to an object, it also shows whether the object has accepted the payment.
+ */
 export function PaymentPage({ id }: { id: string }) {
   const { reply: reported, error } = useReply<Transaction>("smt_getTransaction", { id }, POLL_MS);
   const checked = useReceipt(id);
@@ -245,8 +269,11 @@ export function PaymentPage({ id }: { id: string }) {
     );
   const isToObject = isObject(terms.payee);
   const called = isToObject && callOf(terms.memo);
+  // A void or rejected payment does not reach the object, so there is no outcome to wait for.
   const isDropped =
     !receipt && !proven && (reported?.stage === "void" || reported?.stage === "rejected");
+  // Adds the badge "verified" or "reported" to a term. The receipt verifies every term. For a term
+  // that the recursive proof verifies too, pass that proof as `alsoIn`.
   const marked = (figure: ComponentChildren, alsoIn?: Proof) => (
     <Claim<unknown> of={receipt ?? alsoIn} show={() => figure} otherwise={figure} />
   );

@@ -1,3 +1,5 @@
+// The progress indicator on the payment page. It lists a payment's stages from `received` to
+// `proven`, and shows which of them the payment has reached.
 import "./money.css";
 import { Check } from "lucide";
 import { useEffect, useState } from "preact/hooks";
@@ -6,6 +8,7 @@ import { type Transaction } from "../rpc.js";
 import { Icon } from "../ui.js";
 import { Claim, type Verified } from "../verify.js";
 
+/** The stages in order, each with its explanation for the user. */
 const MEANINGS = {
   received: "A replica has it.",
   certified: "A quorum has voted for it.",
@@ -14,7 +17,10 @@ const MEANINGS = {
   credited: "The payee can spend it.",
   proven: "A recursive proof covers it.",
 };
-/** An object may refuse the money, so no stage says who has it in the end. */
+/**
+ * The explanations for a payment to an object. The object may refuse the payment and return the
+ * money, so these texts do not promise that the payee keeps it.
+ */
 const TO_OBJECT = {
   ...MEANINGS,
   final: "A quorum has applied it, so the payer cannot revoke it.",
@@ -22,35 +28,47 @@ const TO_OBJECT = {
 };
 const STAGES = Object.keys(MEANINGS);
 
-/** The stages that the node reports as reached. Its subscription also hears from the payee's shard. */
+/**
+ * Returns a function that tells whether the payment has reached a stage, according to the node. It
+ * combines the polled status `reported` with a subscription, which also delivers the events from
+ * the payee's shard.
+ */
 function useReported(id: string, reported?: Transaction): (stage: string) => boolean {
-  const [heard, setHeard] = useState(-1);
+  const [eventStageIndex, setEventStageIndex] = useState(-1);
   useEffect(() => {
-    const hear = ({ stage }: { stage: string }) =>
-      stage !== "proven" && setHeard((known) => Math.max(known, STAGES.indexOf(stage)));
+    const onEvent = ({ stage }: { stage: string }) =>
+      stage !== "proven" && setEventStageIndex((known) => Math.max(known, STAGES.indexOf(stage)));
     return connection.subscribe(
       () => ({ topic: "transaction", id }),
-      hear,
+      onEvent,
       () => undefined,
     );
   }, [id]);
-  // A payment can be proven before it is credited, and the last stage is never taken on the node's word.
-  const told = reported?.credited_epoch
+  // Count a reported `proven` only as `snapshotted`. It does not imply `credited`, which can happen
+  // later, and `proven` itself is shown only once the browser has verified the proof.
+  const polledStage = reported?.credited_epoch
     ? "credited"
     : reported?.stage === "proven"
       ? "snapshotted"
       : reported?.stage;
-  return (stage) => STAGES.indexOf(stage) <= Math.max(heard, STAGES.indexOf(told ?? ""));
+  return (stage) =>
+    STAGES.indexOf(stage) <= Math.max(eventStageIndex, STAGES.indexOf(polledStage ?? ""));
 }
 
 interface Props {
   id: string;
   isToObject: boolean;
+  /** The payment's status according to the node, unverified. */
   reported?: Transaction;
   receipt?: Verified<unknown>;
+  /** A verified recursive proof that covers the payment. */
   proof?: Verified<unknown>;
 }
 
+/**
+ * Renders the list of stages. A stage that has been reached is marked as verified if the receipt or
+ * the recursive proof implies it, and otherwise as reported by the node.
+ */
 export function Stages({ id, isToObject, reported, receipt, proof }: Props) {
   const isReported = useReported(id, reported);
   const evidence: Record<string, Verified<unknown> | undefined> = {

@@ -1,3 +1,8 @@
+// The Wallet page, for trying out payments. It is disabled on networks with real money.
+//
+// The wallet signs either with the user's own key, which is stored in the browser, or with the key
+// of a *development account*. A development network funds these accounts at genesis, and its nodes
+// publish their secret keys.
 import "./money.css";
 import { type ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
@@ -23,15 +28,21 @@ import { Payments } from "./history.js";
 import { hasValue, useKey } from "./key.js";
 import { Pay, Unfinished } from "./pay.js";
 
+/** The maximum number of development accounts that are offered as payers or payees. */
 const OFFERED_MAX = 6;
 
-interface Setting {
+/** The props that the wallet's components share. */
+interface WalletProps {
   info: NodeInfo;
   network: Network;
   accounts: DevelopmentAccount[];
 }
 
-function NewKey({ keep, network, accounts }: Setting & { keep: (key: Key) => void }) {
+/**
+ * Renders the choices for a user without a key: generate one, or, on a development network, import
+ * one or use a development account. `keep` stores the new key in the browser.
+ */
+function NewKey({ keep, network, accounts }: WalletProps & { keep: (key: Key) => void }) {
   const { error, run } = useAction();
   const submit = (event: Event) => {
     event.preventDefault();
@@ -49,7 +60,8 @@ function NewKey({ keep, network, accounts }: Setting & { keep: (key: Key) => voi
         <button class="primary" onClick={() => run(() => keep(Key.make()))}>
           Make a key
         </button>
-        {/* A test network's page comes from a stranger, and a key is valid on every network. */}
+        {/* Offer no import on a test network. A stranger serves the page there and could steal
+            the key, which is also valid on networks with real money. */}
         {network.isDevelopment && (
           <form class="one-field" onSubmit={submit}>
             <Field label="Or import one">
@@ -84,6 +96,10 @@ function NewKey({ keep, network, accounts }: Setting & { keep: (key: Key) => voi
   );
 }
 
+/**
+ * Renders a button that requests money from the node's faucet. If the node has no faucet but knows
+ * the URL of one, it renders that URL instead.
+ */
 function Faucet({ wallet, info: { faucet, faucet_url } }: { wallet: Wallet; info: NodeInfo }) {
   const { busy, error, run } = useAction();
   if (!faucet)
@@ -106,14 +122,17 @@ function Faucet({ wallet, info: { faucet, faucet_url } }: { wallet: Wallet; info
   );
 }
 
-/** `children` is a card about the key. */
-function Opened({
+/**
+ * Renders the wallet of the key `secret`: its balance, the payment form, and its interrupted and
+ * past payments. `children` is a card that describes the key, and appears below the balance.
+ */
+function KeyWallet({
   secret,
   info,
   network,
   accounts,
   children,
-}: Setting & { secret: string; children: ComponentChildren }) {
+}: WalletProps & { secret: string; children: ComponentChildren }) {
   const { wallet, address } = useMemo(() => {
     const key = Key.import(secret);
     return {
@@ -121,6 +140,7 @@ function Opened({
       address: key.address(network.address_prefix),
     };
   }, [secret, network]);
+  // Counts payments with an unknown outcome. Each increment makes `Unfinished` resend them.
   const [failures, setFailures] = useState(0);
   const balances = useBalances(address);
   const payees = [
@@ -166,9 +186,13 @@ function Opened({
   );
 }
 
-function OwnWallet(setting: Setting) {
+/**
+ * Renders the wallet of the key that is stored in this browser, with controls to reveal and delete
+ * the key. If no key is stored, it offers to create one.
+ */
+function OwnWallet(props: WalletProps) {
   const { key, wasRefused, keep, forget } = useKey();
-  if (!key) return <NewKey {...setting} keep={keep} />;
+  if (!key) return <NewKey {...props} keep={keep} />;
   const secret = key.export();
   return (
     <>
@@ -177,7 +201,7 @@ function OwnWallet(setting: Setting) {
           Another tab has stored a key already, so this browser keeps that one.
         </Notice>
       )}
-      <Opened key={secret} secret={secret} {...setting}>
+      <KeyWallet key={secret} secret={secret} {...props}>
         <Card title="Key" note="It is stored unprotected in this browser.">
           <details>
             <summary>The secret key</summary>
@@ -192,19 +216,31 @@ function OwnWallet(setting: Setting) {
             </div>
           </details>
         </Card>
-      </Opened>
+      </KeyWallet>
     </>
   );
 }
 
-function Chosen({ name, info, network }: { name: string; info: NodeInfo; network: Network }) {
+/**
+ * Renders the wallet of the development account `name`, or the user's own wallet if `name` is
+ * empty. An account from the node is accepted only if its secret key matches its address.
+ */
+function SelectedWallet({
+  name,
+  info,
+  network,
+}: {
+  name: string;
+  info: NodeInfo;
+  network: Network;
+}) {
   const { reply, error } = useReply<{ accounts: DevelopmentAccount[] }>(
     "smt_getDevelopmentAccounts",
   );
-  const setting = { info, network, accounts: (network.isDevelopment && reply?.accounts) || [] };
-  if (!name) return <OwnWallet {...setting} />;
+  const props = { info, network, accounts: (network.isDevelopment && reply?.accounts) || [] };
+  if (!name) return <OwnWallet {...props} />;
   if (!reply) return <Trouble of={error} what="The development accounts" />;
-  const account = setting.accounts.find(
+  const account = props.accounts.find(
     (one) =>
       one.name === name && Key.import(one.secret).address(network.address_prefix) === one.address,
   );
@@ -214,17 +250,20 @@ function Chosen({ name, info, network }: { name: string; info: NodeInfo; network
       <Notice tone="warn">This network has no development account of that name. {own}.</Notice>
     );
   return (
-    <Opened secret={account.secret} {...setting}>
+    <KeyWallet secret={account.secret} {...props}>
       <Card title="Key">
         <p>
           This is the development account <b>{foreign(name)}</b>, whose key everybody knows. {own}.
         </p>
       </Card>
-    </Opened>
+    </KeyWallet>
   );
 }
 
-/** `name` is that of a development account, or empty for this browser's key. */
+/**
+ * Renders the Wallet page, or only a notice if the node or the genesis indicates real money. `name`
+ * selects a development account, and is empty for the user's own key.
+ */
 export function WalletPage({ name, info }: { name: string; info: NodeInfo }) {
   const { reply: network, error } = useNetwork();
   const isOfValue = info.kind === "value" || (network && hasValue(network));
@@ -236,7 +275,7 @@ export function WalletPage({ name, info }: { name: string; info: NodeInfo }) {
           Use <code>smt-node wallet</code>.
         </Notice>
       ) : network ? (
-        <Chosen name={name} info={info} network={network} />
+        <SelectedWallet name={name} info={info} network={network} />
       ) : (
         <Unverified of={error} what="The network's genesis" />
       )}

@@ -1,3 +1,5 @@
+// The Budgets card of the Operators page. It compares the fuel and bytes that each shard uses with
+// the shard's budget. On a network with prices, it also shows how much storage has been sold.
 import { connection, type Reply, useAsked } from "../net.js";
 import { type Activity, type ShardActivity } from "../overview/activity.js";
 import { perSecond } from "../overview/figures.js";
@@ -14,18 +16,23 @@ import {
   Trouble,
   useSlice,
 } from "../ui.js";
-import { indexOf } from "./replicas.js";
+import { partnerSeat } from "./replicas.js";
 
 const PER_PAGE = 27;
 const REFRESH_MS = 15_000;
 
+/** A shard's recent usage, and its limits if they are known. */
 type Row = ShardActivity & { limits?: NodeInfo["limits"] };
 
-/** Operators can change the budgets of their shard, so each row needs the word of one of its own replicas. */
+/**
+ * Returns `shards` with each shard's limits added. Operators can change their shard's budgets, so
+ * the limits in this node's `info` hold only for its own shard. Those of every other shard are
+ * polled from one of that shard's replicas.
+ */
 function useRows(shards: ShardActivity[], info: NodeInfo): Row[] {
   const others = shards.map(({ shard }) => shard).filter((shard) => shard !== info.shard);
   const ask = (shard: string) =>
-    connection.call<NodeInfo>("smt_getReplica", { shard, replica: indexOf(info) }).then(
+    connection.call<NodeInfo>("smt_getReplica", { shard, replica: partnerSeat(info) }).then(
       ({ limits }) => limits,
       () => undefined,
     );
@@ -36,7 +43,11 @@ function useRows(shards: ShardActivity[], info: NodeInfo): Row[] {
   }));
 }
 
-function budget(
+/**
+ * Returns a table column that shows the usage of one resource, with a meter if the limit is known.
+ * `used` returns `undefined` on a closed network, which keeps the activity of objects private.
+ */
+function budgetColumn(
   name: string,
   used: (row: Row) => number | undefined,
   limitOf: (row: Row) => string | number | undefined,
@@ -60,15 +71,16 @@ function budget(
   return { name, cell };
 }
 
+/** Returns the table's columns. The storage column exists only on a network with prices. */
 const columnsOf = (activity: Activity, { prices }: NodeInfo["limits"]): Column<Row>[] => [
   { name: "Shard", cell: ({ shard }) => <ShardLink word={shard} /> },
-  budget(
+  budgetColumn(
     "Fuel a second",
     ({ fuel }) => (fuel ? perSecond(fuel, activity) : undefined),
     ({ limits }) => limits?.fuel_per_second,
     grouped,
   ),
-  budget(
+  budgetColumn(
     "Bytes a second",
     ({ bytes }) => (bytes ? perSecond(bytes, activity) : undefined),
     ({ limits }) => limits?.bytes_per_second,
@@ -76,7 +88,7 @@ const columnsOf = (activity: Activity, { prices }: NodeInfo["limits"]): Column<R
   ),
   ...(prices
     ? [
-        budget(
+        budgetColumn(
           "Storage units sold",
           ({ units }) => Number(units ?? 0),
           () => prices.units_max,
@@ -86,6 +98,7 @@ const columnsOf = (activity: Activity, { prices }: NodeInfo["limits"]): Column<R
     : []),
 ];
 
+/** Renders the card, with one row for each shard that has reported its activity. */
 export function Budgets({
   activity: { reply, error },
   info,

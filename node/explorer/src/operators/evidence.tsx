@@ -1,3 +1,8 @@
+// The Evidence card of the Operators page. *Evidence* proves that a replica has misbehaved: it
+// consists of conflicting records that the replica has signed.
+//
+// The card lists the evidence for the node's own shard. For other shards, it shows only whether
+// they report any.
 import { type Reply, useReply } from "../net.js";
 import { type Activity } from "../overview/activity.js";
 import { type NodeInfo } from "../rpc.js";
@@ -18,11 +23,13 @@ import {
 } from "../ui.js";
 import { ReplicaLink } from "./replicas.js";
 
+/** One piece of evidence against a replica, from `smt_getEvidence`. */
 interface EvidenceRecord {
   id: string;
   kind: string;
   shard: string;
   replica: number;
+  /** The conflicting signed records, in hex. Empty if the network keeps them private. */
   record: string;
 }
 
@@ -33,6 +40,7 @@ interface Props {
 
 const PAGE_ROWS = 10;
 
+/** Renders a kind of misbehaviour as a red badge. */
 export const Offence = ({ kind }: { kind: string }) => (
   <Badge tone="bad">{foreign(kind.replaceAll("_", " "))}</Badge>
 );
@@ -55,6 +63,7 @@ const COLUMNS: Column<EvidenceRecord>[] = [
   },
 ];
 
+/** Renders a warning and a table of the evidence, or nothing if there is no evidence. */
 function Records({ records }: { records: EvidenceRecord[] }) {
   const { slice, pager } = useSlice(records, PAGE_ROWS, "record");
   if (records.length === 0) return null;
@@ -70,10 +79,15 @@ function Records({ records }: { records: EvidenceRecord[] }) {
   );
 }
 
-const named = (shards: string[]) =>
+/** Formats a list of shards for a sentence, such as "shards 0, 2". */
+const shardsText = (shards: string[]) =>
   `${shards.length === 1 ? "shard" : "shards"} ${foreign(shards.join(", "))}`;
 
-/** What the other shards report. One replica answers for each. */
+/**
+ * Renders which other shards report evidence, which report none, and which have not answered. The
+ * node asks one replica of each shard in its district, so this also counts the shards beyond the
+ * district, about which nothing is known.
+ */
 function OtherShards({ activity: { reply, error }, info }: Props) {
   if (!reply || error)
     return (
@@ -98,7 +112,7 @@ function OtherShards({ activity: { reply, error }, info }: Props) {
       ))}
       {silent.length > 0 && (
         <Notice tone="warn">
-          No answer from {named(silent)}: there may be evidence that this page cannot see.
+          No answer from {shardsText(silent)}: there may be evidence that this page cannot see.
         </Notice>
       )}
       {unasked > 0 && (
@@ -106,13 +120,14 @@ function OtherShards({ activity: { reply, error }, info }: Props) {
       )}
       {clear.length > 0 && (
         <Notice>
-          No evidence is reported from {named(clear)}. One replica answers for each shard.
+          No evidence is reported from {shardsText(clear)}. One replica answers for each shard.
         </Notice>
       )}
     </>
   );
 }
 
+/** Polls the node's evidence and renders the card. At level 0 there are no other shards. */
 export function Evidence({ activity, info }: Props) {
   const { reply, error } = useReply<{ records: EvidenceRecord[] }>("smt_getEvidence", {}, 10_000);
   return (

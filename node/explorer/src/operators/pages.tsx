@@ -1,3 +1,5 @@
+// The two tabs of the explorer's section for node operators, "This node" and "Replicas". This file
+// only arranges their cards, which are defined in the other files of this folder.
 import { type ComponentChildren } from "preact";
 import { useActivity } from "../overview/activity.js";
 import { Incomplete } from "../overview/notices.js";
@@ -16,6 +18,7 @@ const TABS = [
   { id: "replicas", name: "Replicas", to: href("replicas") },
 ];
 
+/** Renders the title, the tab bar and any reasons why the node is not ready, above `children`. */
 const Frame = ({
   tab,
   info,
@@ -36,6 +39,7 @@ const Frame = ({
   </Page>
 );
 
+/** Renders the tab "This node", with the health of the node and of its shard. */
 export function OperatorsPage({ info }: { info: NodeInfo }) {
   const activity = useActivity();
   return (
@@ -53,6 +57,7 @@ export function OperatorsPage({ info }: { info: NodeInfo }) {
   );
 }
 
+/** Renders the tab "Replicas", with the status of the replicas that the node can query. */
 export const ReplicasPage = ({ info }: { info: NodeInfo }) => (
   <Frame tab="replicas" info={info}>
     <Replicas info={info} />

@@ -1,3 +1,4 @@
+// The Peers card of the Operators page, which shows the node's connections to other nodes.
 import { useReply } from "../net.js";
 import {
   Amount,
@@ -13,9 +14,11 @@ import {
 } from "../ui.js";
 import { ReplicaLink } from "./replicas.js";
 
+/** A peer in the reply of `smt_getPeers`. Only a peer with a seat has `shard` and `replica`. */
 interface Peer {
   peer_id: string;
   connected: boolean;
+  /** The number of messages that are queued for sending to the peer. */
   waiting: number;
   multiaddr?: string;
   shard?: string;
@@ -55,13 +58,14 @@ const COLUMNS: Column<Peer>[] = [
   { name: "Wire version", cell: ({ wire_version }) => wire_version, align: "right" },
 ];
 
-/** Disconnected peers come first. */
-const rank = ({ connected, shard, replica }: Peer) =>
+/** Returns a sort key that puts disconnected peers first, and then orders by shard and seat. */
+const sortKey = ({ connected, shard, replica }: Peer) =>
   `${Number(connected)} ${shard} ${String(replica).padStart(3, "0")}`;
 
+/** Polls the node's peers, and renders them as a table. */
 export function Peers() {
   const { reply, error } = useReply<{ peers: Peer[] }>("smt_getPeers", {}, 4000);
-  const peers = reply?.peers.toSorted((one, other) => rank(one).localeCompare(rank(other)));
+  const peers = reply?.peers.toSorted((one, other) => sortKey(one).localeCompare(sortKey(other)));
   const note = peers?.length
     ? `${peers.filter(({ connected }) => connected).length} of ${peers.length} are connected.`
     : undefined;

@@ -1,6 +1,12 @@
+// The Provers card of the Operators page. Provers are separate processes that compute recursive
+// proofs and submit them to a node.
 import { useProofStatus } from "../overview/activity.js";
 import { Ago, Amount, Card, Facts, Foreign, href, Notice, Reported, Time, Trouble } from "../ui.js";
 
+/**
+ * Renders how recent the node's newest proof is, or why it has none, and how many proofs it has
+ * accepted from provers. The browser does not verify these figures.
+ */
 export function Provers() {
   const { reply, error } = useProofStatus();
   if (!reply)

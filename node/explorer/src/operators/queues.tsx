@@ -1,3 +1,5 @@
+// The card "Queues and errors" of the Operators page, which shows where payments are waiting in
+// this node and why it has refused others.
 import { useReply } from "../net.js";
 import {
   Amount,
@@ -11,20 +13,26 @@ import {
   Trouble,
 } from "../ui.js";
 
+/** The number of payments that the node has refused with one kind of error. */
 interface Refused {
   kind: string;
   count: string;
 }
 
+/** Reply of `smt_getCounters`. Totals count from the start of the node's process. */
 interface Counters {
+  /** Received payments that the core thread has not answered yet. */
   waiting: string;
+  /** Payments in the mempool. */
   pool: string;
+  /** Payments in batches that are still in progress. */
   live_payments: string;
   contested_slots: string;
   payments_received: string;
   payments_refused: Refused[];
 }
 
+/** Polls the node's counters and renders them, with a table of refusals by kind of error. */
 export function Queues() {
   const { reply, error } = useReply<Counters>("smt_getCounters", {}, 4000);
   if (!reply)

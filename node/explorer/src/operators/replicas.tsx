@@ -1,3 +1,7 @@
+// The table of replicas and their health, on the Operators page and on a shard's page.
+//
+// The browser talks to one node only, which forwards `smt_getReplica` to the replica in question.
+// So the table is limited to the replicas that this node can reach.
 import { connection, useAsked } from "../net.js";
 import { DISTRICT_LEVELS, districtOf, wordsAt } from "../overview/hierarchy.js";
 import { type NodeInfo } from "../rpc.js";
@@ -16,17 +20,25 @@ import {
   Table,
 } from "../ui.js";
 
+/** A replica's shard and seat, and its status (`info`) if it has answered. */
 interface Replica {
   shard: string;
   replica: number;
   info?: NodeInfo;
 }
 
-/** The index of the replicas that a node knows in other shards. Followers have an index that no replica has. */
-export const indexOf = ({ replica, committee_size }: NodeInfo) =>
+/**
+ * Returns the seat number of the node's partners in other shards, which equals its own. A follower
+ * has no seat, and reports a number beyond the committee, so it uses seat 0.
+ */
+export const partnerSeat = ({ replica, committee_size }: NodeInfo) =>
   replica < committee_size ? replica : 0;
 
-/** The replicas of these shards that a node can query. In networks of more than 27 it knows those of its shard and of its index. */
+/**
+ * Lists the replicas of `shards` that the node can query. In a network of up to 27 replicas, it can
+ * query them all. In a larger network, it can query its own committee and its partner in each other
+ * shard.
+ */
 function reachable(info: NodeInfo, shards: string[]): Replica[] {
   const all = shards.flatMap((shard) =>
     Array.from({ length: Math.min(info.committee_size, 255) }, (_, replica) => ({
@@ -36,17 +48,18 @@ function reachable(info: NodeInfo, shards: string[]): Replica[] {
   );
   const isSmall = 3 ** info.level * info.committee_size <= 27;
   return all.filter(
-    ({ shard, replica }) => isSmall || shard === info.shard || replica === indexOf(info),
+    ({ shard, replica }) => isSmall || shard === info.shard || replica === partnerSeat(info),
   );
 }
 
+/** Polls the status of the `wanted` replicas. Returns `undefined` until the first poll ends. */
 function useReplicas(wanted: Replica[]): Replica[] | undefined {
   const ask = (seat: Replica) =>
     connection.call<NodeInfo>("smt_getReplica", seat).then(
       (info) => ({ ...seat, info }),
       () => seat,
     );
-  // Five calls a second at most.
+  // The interval grows with the list, so that the average stays within five calls a second.
   return useAsked(
     () => Promise.all(wanted.map(ask)),
     JSON.stringify(wanted),
@@ -54,10 +67,12 @@ function useReplicas(wanted: Replica[]): Replica[] | undefined {
   ).reply;
 }
 
+/** Renders a replica's name, such as `0.2/1`, as a link to its shard. */
 export const ReplicaLink = ({ shard, replica }: { shard: string; replica: number }) => (
   <a href={href("shard", shard)}>{foreign(`${shard}/${replica}`)}</a>
 );
 
+/** Renders a badge that shows whether a replica is ready, with its reasons if it is not. */
 function Readiness({ info }: Replica) {
   if (!info) return <Badge tone="bad">does not answer</Badge>;
   const tone =
@@ -78,6 +93,10 @@ function Readiness({ info }: Replica) {
   );
 }
 
+/**
+ * Returns the table's columns. "Behind" is the number of epochs by which a replica trails the most
+ * advanced replica of its shard among `replicas`.
+ */
 function columnsOf(replicas: Replica[]): Column<Replica>[] {
   const newest = (shard: string) =>
     Math.max(
@@ -113,7 +132,7 @@ function columnsOf(replicas: Replica[]): Column<Replica>[] {
   ];
 }
 
-/** What the replicas of one shard, or of the node's district, report about themselves. */
+/** Renders the status of the replicas of `shard`, or by default of the node's whole district. */
 export function Replicas({ info, shard }: { info: NodeInfo; shard?: string }) {
   const shards = wordsAt(info.level, shard ?? districtOf(info.shard));
   const replicas = useReplicas(reachable(info, shards));

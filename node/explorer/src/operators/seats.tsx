@@ -1,3 +1,5 @@
+// The Seats card of the Operators page. It shows the committee of the node's shard, and the changes
+// to the shard that its operators are approving.
 import { useReply } from "../net.js";
 import { type NodeInfo } from "../rpc.js";
 import {
@@ -22,6 +24,10 @@ interface Budgets {
   bytes_per_second: string;
 }
 
+/**
+ * A change that needs the approval of a quorum of operators. It is one of three things: a new `key`
+ * for the seat `replica`, new `rules`, or new `budgets`.
+ */
 interface Change {
   replica?: number;
   key?: string;
@@ -33,25 +39,34 @@ interface Seat {
   replica: number;
   operator?: string;
   key: string;
+  /** The first epoch in which the seat had its current key. */
   since: string;
+  /** Whether the seat has signed a report recently. Absent if this node is a follower. */
   signs?: boolean;
+  /** The time since this node last received a report from the seat. */
   silent_ms?: string;
   approves: Change[];
+  /** The kinds of misbehaviour that this node can prove against the seat. */
   evidence: string[];
 }
 
+/** Reply of `smt_getSeats`. */
 interface Committee {
   rules: number;
+  /** The newest rules that this node's software supports. */
   rules_known: number;
   budgets: Budgets;
   seats: Seat[];
+  /** The nodes that are waiting to take over a seat with their own key. */
   candidates: { replica: number; key: string }[];
+  /** The approved change that the next cut will apply. */
   announced?: Change;
 }
 
 const budgetsText = ({ fuel_per_second, bytes_per_second }: Budgets) =>
   `budgets of ${grouped(foreign(fuel_per_second))} fuel and ${size(bytes_per_second)} a second`;
 
+/** Renders a change as a phrase, such as "key … for seat 2" or "rules 3". */
 function ChangeText({ of: { replica, key, rules, budgets } }: { of: Change }) {
   if (key)
     return (
@@ -62,7 +77,7 @@ function ChangeText({ of: { replica, key, rules, budgets } }: { of: Change }) {
   return <>{budgets ? budgetsText(budgets) : `rules ${rules}`}</>;
 }
 
-/** Whether a seat has signed lately. A follower cannot tell. */
+/** Renders whether a seat has signed recently, or "unknown here" if this node is a follower. */
 function Signing({ of: { signs, silent_ms } }: { of: Seat }) {
   if (signs === undefined) return <span class="quiet">unknown here</span>;
   if (signs) return <>yes</>;
@@ -73,6 +88,7 @@ function Signing({ of: { signs, silent_ms } }: { of: Seat }) {
   );
 }
 
+/** Returns the columns of the table of seats. `info` identifies the node's own seat. */
 const columnsOf = (info: NodeInfo): Column<Seat>[] => [
   {
     name: "Seat",
@@ -109,6 +125,7 @@ const columnsOf = (info: NodeInfo): Column<Seat>[] => [
   { name: "Signs", cell: (seat) => <Signing of={seat} />, align: "right" },
 ];
 
+/** Polls the committee and renders its seats, below any announced change and any candidates. */
 export function Seats({ info }: { info: NodeInfo }) {
   const { reply, error } = useReply<Committee>("smt_getSeats", {}, 4000);
   const title = `Seats of shard ${foreign(info.shard)}`;

@@ -1,3 +1,5 @@
+// The page of a shard. `#/shard/0.2` shows the current state and activity of shard 0.2, and
+// `#/shard/0.2/42` shows only its snapshot header of epoch 42.
 import { useActivity } from "../overview/activity.js";
 import { FinalChart, RateChart } from "../overview/charts.js";
 import { isWord, tritsOf } from "../overview/hierarchy.js";
@@ -10,6 +12,10 @@ import { Amount, Card, Columns, Facts, grouped, href, Id, Money, Page, Time } fr
 import { Claim, Unverified, useSnapshot } from "../verify.js";
 import { Replicas } from "./replicas.js";
 
+/**
+ * Renders the shard's snapshot header for `epoch`, or by default its newest header, once the
+ * browser has verified the signatures. Buttons lead to the neighbouring epochs.
+ */
 function Snapshot({ shard, epoch }: { shard: string; epoch?: string }) {
   const { reply, error } = useSnapshot(shard, epoch);
   const shown = BigInt(epoch ?? reply?.value.epoch ?? 0);
@@ -60,6 +66,7 @@ function Snapshot({ shard, epoch }: { shard: string; epoch?: string }) {
   );
 }
 
+/** Renders the shard's newest header, its replicas and its recent traffic, and refreshes them. */
 function Live({ shard, info }: { shard: string; info: NodeInfo }) {
   const activity = useActivity(shard);
   return (
@@ -79,6 +86,10 @@ function Live({ shard, info }: { shard: string; info: NodeInfo }) {
   );
 }
 
+/**
+ * Validates the shard and the epoch from the URL, and renders the page. A shard's name must have
+ * one trit for each level of the network.
+ */
 export function ShardPage({
   shard,
   epoch,

@@ -1,3 +1,5 @@
+// The charts of throughput and latency, on the start page, the Payments page and a shard's page.
+// Each point is one *step*: a fixed interval of the time series that the node reports.
 import { Card, Chart, duration, href, rate, Reported } from "../ui.js";
 import { type Activity, type Step } from "./activity.js";
 import { perSecond } from "./figures.js";
@@ -7,12 +9,13 @@ const toPayments = <a href={href("payments")}>Payments</a>;
 
 interface Props {
   activity?: Activity;
-  /** Links to the list of payments. */
+  /** Whether the chart's card has a link to the Payments page. */
   linked?: boolean;
 }
 
+/** Renders a chart of the payments and operations per second. */
 export function RateChart({ activity, linked }: Props) {
-  // The last step is still running, so its count would look like a drop.
+  // Leave out the last step. It is not over yet, so its count would look like a drop in traffic.
   const steps = activity?.series.slice(0, -1) ?? [];
   const lines = [
     {
@@ -47,6 +50,10 @@ export function RateChart({ activity, linked }: Props) {
   );
 }
 
+/**
+ * Renders a chart of the mean and the maximum time that payments took to become final. A step
+ * without measurements has no value.
+ */
 export function FinalChart({ activity, linked }: Props) {
   const steps = activity?.series.slice(0, -1) ?? [];
   const ms = (us?: string) => (us === undefined ? null : Number(us) / 1000);

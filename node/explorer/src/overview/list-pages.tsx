@@ -1,3 +1,5 @@
+// The Payments and Objects pages, which show longer versions of the start page's lists. On a
+// development network, both have a button that generates sample traffic.
 import { type NodeInfo } from "../rpc.js";
 import { Columns, Page } from "../ui.js";
 import { useActivity } from "./activity.js";
@@ -6,6 +8,7 @@ import { BusiestObjects, NewestOperations, NewestPayments } from "./lists.js";
 import { Incomplete } from "./notices.js";
 import { SampleButton, SampleStatus } from "./sample.js";
 
+/** Renders the charts of throughput and latency, and the newest payments. */
 export function PaymentsPage({ info }: { info: NodeInfo }) {
   const activity = useActivity();
   const subtitle =
@@ -23,6 +26,10 @@ export function PaymentsPage({ info }: { info: NodeInfo }) {
   );
 }
 
+/**
+ * Renders the busiest objects and the newest operations. A closed network keeps both private, so
+ * there the first list has only an explanation, and the second is left out.
+ */
 export function ObjectsPage({ info }: { info: NodeInfo }) {
   const activity = useActivity();
   return (

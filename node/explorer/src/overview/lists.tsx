@@ -1,3 +1,5 @@
+// The live tables of the newest payments, the newest operations and the busiest objects. The start
+// page and a shard's page show brief versions, and the Payments and Objects pages full ones.
 import { type ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import { type Reply } from "../net.js";
@@ -27,28 +29,38 @@ import {
 const BRIEF_ROWS = 6;
 const CLOSED =
   "A closed network does not list its objects and operations. Search for an object's address.";
-/** On a touch screen, `:hover` stays where the last tap was. */
+/**
+ * A CSS selector that matches while the user points at a table or has the keyboard focus in it.
+ * Touch screens use only the focus, because there `:hover` stays on the last element tapped.
+ */
 const IN_USE = matchMedia("(hover: hover)").matches
   ? "table:hover, :focus-visible"
   : ":focus-visible";
 
 interface Props {
   activity: Reply<Activity>;
-  /** Few rows and columns, and a link to more. */
+  /** Whether to show only a few rows and columns, with a link to the full list. */
   brief?: boolean;
+  /** Whether the network keeps its objects and operations private. */
   closed?: boolean;
 }
 
 interface ListProps<Row> extends Props {
   id: string;
   title: string;
+  /** The name of the view that has the full list. */
   more: string;
   rows?: Row[];
+  /** A brief list omits the columns that are marked `detail`. */
   columns: (Column<Row> & { detail?: true })[];
+  /** What to show if there are no rows. */
   empty: ComponentChildren;
 }
 
-/** A live table. It pauses under the pointer and the keyboard's focus, because a row that moves cannot be clicked. */
+/**
+ * Renders a card with a live table. The table keeps its old rows while the user points at it or has
+ * the keyboard focus in it, because a moving row is hard to click.
+ */
 function List<Row>({ id, title, more, activity, brief, rows, columns, empty }: ListProps<Row>) {
   const [frame, shown] = [useRef<HTMLDivElement>(null), useRef(rows)];
   const isPaused = Boolean(frame.current?.querySelector(IN_USE));
@@ -104,6 +116,7 @@ const PAYMENT_COLUMNS: ListProps<RecentPayment>["columns"] = [
   },
 ];
 
+/** Renders the payments that have most recently become final. */
 export const NewestPayments = (props: Props) => (
   <List
     {...props}
@@ -116,11 +129,15 @@ export const NewestPayments = (props: Props) => (
   />
 );
 
-/** A stranger chooses the name, and must not fill everybody's start page with it. */
+/**
+ * Renders the name of a program or a method, shortened to 24 characters. Anybody can publish a
+ * program, and must not be able to fill every visitor's start page with a long name.
+ */
 const Name = ({ text }: { text: string }) => (
   <Foreign text={text.replace(/\s+/g, " ").replace(/^(.{23}).{2,}$/u, "$1…")} />
 );
 
+/** Renders a link to an object, labelled with its program's name or else with its address. */
 const ObjectName = ({ object, name }: { object: string; name?: string }) =>
   name?.trim() ? (
     <a href={href("object", object)}>
@@ -130,6 +147,7 @@ const ObjectName = ({ object, name }: { object: string; name?: string }) =>
     <Address of={object} />
   );
 
+/** Renders an operation's method as a link to the operation, with a badge if it has failed. */
 const Method = ({ object, id, method, method_name, failed }: RecentOperation) => (
   <>
     <a href={href("object", object, id)}>
@@ -161,6 +179,7 @@ const OPERATION_COLUMNS: ListProps<RecentOperation>["columns"] = [
   },
 ];
 
+/** Renders the operations that have run most recently. */
 export function NewestOperations(props: Props) {
   const empty = props.closed ? CLOSED : "Calls that change an object appear here.";
   return (
@@ -195,6 +214,7 @@ export const OBJECT_COLUMNS: ListProps<BusyObject>["columns"] = [
   { name: "Calls in 5 min", cell: ({ operations }) => <Amount of={operations} />, align: "right" },
 ];
 
+/** Renders the objects with the most operations in the last five minutes. */
 export function BusiestObjects(props: Props) {
   const empty = props.closed ? CLOSED : "No shard has listed its objects.";
   return (

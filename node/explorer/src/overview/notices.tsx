@@ -1,9 +1,14 @@
+// The warnings above the views that show the network's recent activity. The node collects these
+// statistics from the shards of its district, and lists those that do not answer as `silent`.
 import { type Reply } from "../net.js";
 import { counted, href, Notice, Time } from "../ui.js";
 import { type Activity } from "./activity.js";
 import { districtOf, isWord } from "./hierarchy.js";
 
-/** Warns if the figures are old, or lack some shards. */
+/**
+ * Renders a notice if the statistics are stale, cover only one district of a larger network, or
+ * lack shards that have not answered.
+ */
 export function Incomplete({ activity: { reply, error } }: { activity: Reply<Activity> }) {
   if (reply && error)
     return (
@@ -31,6 +36,7 @@ export function Incomplete({ activity: { reply, error } }: { activity: Reply<Act
   );
 }
 
+/** Renders a warning if any shard reports that a replica has signed conflicting records. */
 export function Misbehaviour({ activity }: { activity?: Activity }) {
   if (!activity?.shards.some(({ evidence }) => evidence > 0)) return null;
   return (

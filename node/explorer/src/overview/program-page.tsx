@@ -1,3 +1,4 @@
+// The page of a program, which is identified by the hash of its WebAssembly module.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { programHash, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { call, useAsked } from "../net.js";
@@ -5,7 +6,11 @@ import { Card, download, Facts, Id, Page, Reported, size, Table, Trouble } from 
 import { useActivity } from "./activity.js";
 import { OBJECT_COLUMNS } from "./lists.js";
 
-/** A program is stored in the shard of its objects. Without an object, the node looks in its own shard. */
+/**
+ * Fetches the module with the hash `program`, and checks that hash. A program is stored in the
+ * shards of the objects that run it, so `object` tells the node which shard to ask. Without
+ * `object`, the node looks in its own shard.
+ */
 async function fetchModule(program: string, object?: string) {
   const module = hexToBytes(
     (await call<{ module: string }>("smt_getProgram", { program, object })).module,
@@ -15,6 +20,11 @@ async function fetchModule(program: string, object?: string) {
   return module;
 }
 
+/**
+ * Renders the module's size, a download button, and those of the busiest objects that run the
+ * program. The module is requested again once such an object is known, because that reveals a shard
+ * which stores it.
+ */
 export function ProgramPage({ hash }: { hash: string }) {
   const objects = useActivity().reply?.objects.filter(({ program }) => program === hash) ?? [];
   const { reply: module, error } = useAsked(

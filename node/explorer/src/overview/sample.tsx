@@ -1,3 +1,6 @@
+// The button and the status message for *sample traffic*, which gives an idle development network
+// something to show. For two minutes, simulated users in this browser tab pay each other and post
+// to a chat room, which is a shared object. `traffic.ts` sends the traffic.
 import { Play, Square } from "lucide";
 import { Key } from "../../../../sdk/typescript/src/index.js";
 import { connection } from "../net.js";
@@ -9,17 +12,24 @@ import { sendTraffic } from "./traffic.js";
 
 const DURATION_MS = 120_000;
 
+/** The state of the current or the last run of sample traffic. */
 interface Run {
-  /** Present while it runs. */
+  /** Stops the traffic. Present only while the traffic is running. */
   stop?: () => void;
+  /** The address of the chat room, once it is ready. */
   room?: string;
   error?: string;
 }
 
-// The traffic goes on while the user looks at other views.
+// This state lives outside the components, because the traffic continues in other views.
 const run = new Signal<Run>({});
 const update = (change: Run) => run.set({ ...run.value, ...change });
 
+/**
+ * Loads the chat program and sends traffic until the time is up, the user stops it, or an error
+ * occurs. The network's first funded account owns the room, or a new key if there is no such
+ * account. The page keeps its full refresh rate meanwhile, even if the user is idle.
+ */
 async function start() {
   const control = new AbortController();
   const { signal } = control;
@@ -33,7 +43,8 @@ async function start() {
     const {
       accounts: [first],
     } = await connection.insist<{ accounts: DevelopmentAccount[] }>("smt_getDevelopmentAccounts");
-    // This connection names no genesis, so it refuses to sign for anything but a development network.
+    // `connection` was opened without a trusted genesis, so the client library refuses to sign
+    // through it for anything but a development network.
     await sendTraffic({
       connection,
       module,
@@ -47,6 +58,7 @@ async function start() {
   }
 }
 
+/** Renders the button that starts or stops the traffic, on a development network with a faucet. */
 export function SampleButton({ info }: { info: NodeInfo }) {
   const { stop } = useSignal(run);
   if (info.kind !== "development" || !info.faucet) return null;
@@ -66,6 +78,7 @@ export function SampleButton({ info }: { info: NodeInfo }) {
   );
 }
 
+/** Renders the progress of the sample traffic with a link to its chat room, or its error. */
 export function SampleStatus({ info }: { info: NodeInfo }) {
   const { stop, room, error } = useSignal(run);
   if (error)
@@ -74,7 +87,8 @@ export function SampleStatus({ info }: { info: NodeInfo }) {
         The sample traffic has stopped: <Foreign text={error} />
       </Notice>
     );
-  // A closed network lists no objects, so this link is the only way to the room.
+  // A closed network does not list its objects. So keep the link there after the traffic has ended,
+  // or the user could not find the room again.
   if (!stop)
     return room && info.closed ? (
       <Notice>

@@ -1,3 +1,5 @@
+// The explorer's start page: key figures, a diagram of the shards, charts, and lists of recent
+// activity. The node reports all of this without proof.
 import { type VNode } from "preact";
 import { type NodeInfo } from "../rpc.js";
 import {
@@ -24,12 +26,14 @@ import { useShards } from "./shards.js";
 import { Triangle } from "./triangle.js";
 import { FaucetButton, Welcome } from "./welcome.js";
 
+/** For each kind of network, the page's title and the end of its subtitle. */
 const KINDS = {
   development: { title: "Development network", money: "with play money that anybody can spend" },
   test: { title: "Test network", money: "with worthless money for testing" },
   value: { title: "Network", money: "with money of real value" },
 };
 
+/** Renders a label with the badge "reported", which marks a figure as unverified. */
 const reported = (label: string) => (
   <>
     {label}
@@ -37,6 +41,10 @@ const reported = (label: string) => (
   </>
 );
 
+/**
+ * Renders the age of the oldest shard state in the node's newest recursive proof. It shows
+ * "Genesis" if that state is still the genesis, and "No proof" if the node has none.
+ */
 function ProofAge() {
   const { reply } = useProofStatus();
   return (
@@ -58,6 +66,10 @@ function ProofAge() {
   );
 }
 
+/**
+ * Renders the row of figures at the top: latency, throughput, the connected replicas of `shards`,
+ * and the age of the proof.
+ */
 function KeyFigures({
   activity,
   shards,
@@ -93,6 +105,7 @@ function KeyFigures({
   );
 }
 
+/** Renders the content of the start page, once the node's `info` has arrived. */
 function Overview({
   info,
   activity,
@@ -102,6 +115,8 @@ function Overview({
 }) {
   const shards = useShards(info, activity);
   const district = districtOf(info.shard);
+  // The diagram covers the whole network, but the key figures cover only the node's district,
+  // because the node collects statistics only there. Up to 27 shards, that is the whole network.
   const reporting =
     district === "root"
       ? shards
@@ -157,7 +172,10 @@ function Overview({
   );
 }
 
-/** It requests the activity without waiting for `info`, which saves the first view a round trip. */
+/**
+ * Renders the start page, or the placeholder `connecting` until `info` has arrived. It requests the
+ * activity without waiting for `info`, which saves a round trip when the page loads.
+ */
 export function StartPage({ info, connecting }: { info?: NodeInfo; connecting: VNode }) {
   const activity = useActivity();
   return info ? <Overview info={info} activity={activity} /> : connecting;

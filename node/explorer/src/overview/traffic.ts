@@ -1,4 +1,8 @@
-// Sample traffic for a development network: real payments, and calls to the chat room of sdk/fixtures/chat.
+// Generates sample traffic, so that an idle development network has something to show. The button
+// in `sample.tsx` starts it.
+//
+// Eight simulated users get money from the faucet, make real payments to each other, and post to a
+// chat *room*: a shared object that runs the program in `sdk/fixtures/chat`.
 import {
   type Address,
   type Connection,
@@ -12,7 +16,9 @@ import { type GasInfo, purchaseMemo } from "../gas.js";
 import { moneyText } from "../ui/money.js";
 import { type Activity } from "./activity.js";
 
+/** The ids of the chat program's methods. */
 const [SET_NAME, POST, SET_TOPIC] = [3, 4, 5];
+/** The argument type of all three methods: a single string. */
 const TEXT = t.tuple(t.string);
 const NAMES = ["Ada", "Ben", "Cleo", "Dev", "Elif", "Finn", "Gus", "Hana"];
 const PURCHASES = [
@@ -24,9 +30,9 @@ const PURCHASES = [
   "groceries",
   "a bike repair",
 ];
-/** Storage that is bought where it has a price: for the program, and again for the room. */
+/** The free storage that the owner needs for the program, and the room for its posts. */
 const STORAGE_BYTES = 1_500_000;
-/** Gas that is enough to publish the program, or for the calls of one run. */
+/** Enough gas to publish the program, or to pay for all calls of one run of sample traffic. */
 const GAS = 500_000_000n;
 
 interface User {
@@ -36,27 +42,38 @@ interface User {
   address: Address;
 }
 
+/** The parameters of a run of sample traffic. */
 export interface Traffic {
   connection: Connection;
+  /** The chat program's WebAssembly module. */
   module: Uint8Array;
-  /** Owns the room. */
+  /** The key that publishes the program and owns the room. */
   owner: Key;
   signal: AbortSignal;
+  /** Called once the room and the users are ready. */
   opened: (room: Address) => void;
 }
 
 const pick = <T>(list: T[]) => list[Math.floor(Math.random() * list.length)]!;
 
-/** Users have new keys, so their payments never compete for a seq with those that a developer makes from a funded account. */
+/**
+ * Creates a user with a new key, and funds it from the faucet. The network's pre-funded accounts
+ * are not used, because a developer may be paying from them, and the payments would compete for the
+ * same seq.
+ */
 async function makeUser(connection: Connection, name: string): Promise<User> {
   const key = Key.make();
   const wallet = new Wallet(connection, key, Journal.inMemory());
-  // A retry may pay twice, which does no harm here.
+  // `insist` retries the request, so the faucet may pay twice, which does no harm here.
   await connection.insist("smt_faucet", { address: await wallet.address() });
   return { name, key, wallet, address: await wallet.address() };
 }
 
-/** Spends a payment of the faucet at the registry, unless that is not needed. */
+/**
+ * Buys the gas or storage that `memo` orders, unless `isEnough` is already true. A throwaway user
+ * gets money from the faucet and pays it all to the registry. The function then waits about ten
+ * seconds at most for the purchase to take effect.
+ */
 async function buy({ connection }: Traffic, memo: string, isEnough: () => Promise<boolean>) {
   if (await isEnough()) return;
   const { wallet } = await makeUser(connection, "sponsor");
@@ -64,12 +81,16 @@ async function buy({ connection }: Traffic, memo: string, isEnough: () => Promis
     memo,
     wait: "credited",
   });
-  // If the registry refuses, the call that needs the purchase fails and explains why.
+  // Giving up is not an error. If the registry has refused the purchase, the later call that needs
+  // the gas or storage fails with a message that explains what is missing.
   for (let tries = 0; tries < 40 && !(await isEnough()); tries++) await pause(250);
 }
 
-/** Buys storage and gas, where they have a price. */
-async function supply(traffic: Traffic, address: Address) {
+/**
+ * Tops up a key or an object, so that it has `STORAGE_BYTES` of free storage and `GAS` gas. Does
+ * nothing on a network without prices.
+ */
+async function topUp(traffic: Traffic, address: Address) {
   const { connection, signal } = traffic;
   const { limits } = await connection.info();
   if (!limits?.prices) return;
@@ -88,6 +109,7 @@ async function supply(traffic: Traffic, address: Address) {
       { address },
       { signal },
     );
+    // `kept` is the gas that guests, such as the sample users, cannot spend.
     return BigInt(balance) - BigInt(kept) >= GAS;
   };
   await Promise.all([
@@ -98,17 +120,20 @@ async function supply(traffic: Traffic, address: Address) {
 
 const pause = (ms: number) => new Promise((wake) => setTimeout(wake, ms));
 
-/** The room of an earlier run, or a new one. */
+/**
+ * Publishes the chat program, and returns the address of a room that has gas and storage. It reuses
+ * the room of an earlier run if the node still lists it, and otherwise creates one.
+ */
 async function openRoom(traffic: Traffic): Promise<Address> {
   const { connection, module, owner } = traffic;
   const address = owner.address((await connection.network()).address_prefix);
-  await supply(traffic, address);
+  await topUp(traffic, address);
   const program = await connection.publish(module, owner);
   const { objects } = await connection.insist<Activity>("smt_getActivity");
   const earlier = objects.find((object) => object.program === program && object.owner === address)
     ?.object as Address | undefined;
   const room = earlier ?? (await connection.create(program, owner));
-  await supply(traffic, room);
+  await topUp(traffic, room);
   if (!earlier)
     await new SharedObject(connection, room, owner).change(
       SET_TOPIC,
@@ -119,7 +144,16 @@ async function openRoom(traffic: Traffic): Promise<Address> {
   return room;
 }
 
-async function act({ connection, signal }: Traffic, user: User, others: User[], room: Address) {
+/**
+ * Simulates one user until `signal` aborts. About once a second, the user pays one of `others` a
+ * random amount from 10 to 3,000, and announces every third payment in the room.
+ */
+async function simulateUser(
+  { connection, signal }: Traffic,
+  user: User,
+  others: User[],
+  room: Address,
+) {
   const chat = new SharedObject(connection, room, user.key);
   const { currency } = await connection.network();
   await chat.change(SET_NAME, TEXT, [user.name], t.unit);
@@ -141,7 +175,10 @@ async function act({ connection, signal }: Traffic, user: User, others: User[], 
   }
 }
 
-/** Runs until the signal, or the first failure. */
+/**
+ * Sets up the room and the users, and sends traffic until `traffic.signal` aborts. It rejects at
+ * the first failure, and the caller must then abort the signal to stop the remaining users.
+ */
 export async function sendTraffic(traffic: Traffic) {
   const [room, ...users] = await Promise.all([
     openRoom(traffic),
@@ -150,7 +187,7 @@ export async function sendTraffic(traffic: Traffic) {
   traffic.opened(room);
   await Promise.all(
     users.map((user) =>
-      act(
+      simulateUser(
         traffic,
         user,
         users.filter((other) => other !== user),

@@ -1,3 +1,8 @@
+// The page of a triangle, with the health of its shards and its newest summary. For the top
+// triangle, that summary is the global cut.
+//
+// A *word* is the name of a shard or triangle: its trits joined by dots, such as `0.2`, or `root`
+// for the top triangle. A shard's word has `level` trits, and a triangle's has fewer.
 import { useReply } from "../net.js";
 import { type Cut, type NodeInfo, type Part } from "../rpc.js";
 import { NotFound } from "../shell/fallbacks.js";
@@ -24,7 +29,7 @@ import { isWord, kindOf, parentOf, type Shard, tritsOf } from "./hierarchy.js";
 import { useShards } from "./shards.js";
 import { HealthBadge, Triangle } from "./triangle.js";
 
-/** The way up from a shard or triangle. */
+/** Renders breadcrumb links to the triangles that contain the shard or triangle `of`. */
 export function Ancestors({ of }: { of: string }) {
   const parent = parentOf(of);
   return parent === "root" ? (
@@ -36,10 +41,16 @@ export function Ancestors({ of }: { of: string }) {
   );
 }
 
+/** Renders a link to a shard. The word may come from the node, so an invalid one shows as "?". */
 export const ShardLink = ({ word }: { word: string }) => (
   <a href={href("shard", word)}>{isWord(word) ? word : "?"}</a>
 );
 
+/**
+ * Polls and renders a triangle's newest summary, with a table of its three parts. `open` counts the
+ * shards and triangles that are *silent*, meaning that they have sent no state for the round, or
+ * whose clock is ahead.
+ */
 function CutCard({ triangle, level }: { triangle: string; level: number }) {
   const { reply: cut, error } = useReply<Cut>("smt_getGlobalCut", { triangle }, 2000);
   const kind = tritsOf(triangle).length + 1 < level ? "triangle" : "shard";
@@ -102,7 +113,11 @@ const TRIANGLE_COLUMNS: Column<Shard>[] = [
   { name: "State", cell: ({ health }) => <HealthBadge of={health} /> },
 ];
 
-function Inside({ word, info }: { word: string; info: NodeInfo }) {
+/**
+ * Renders a triangle's diagram, its summary, and a table of its shards. If it has more than 27
+ * shards, the diagram and the table show 27 smaller triangles instead.
+ */
+function TriangleDetails({ word, info }: { word: string; info: NodeInfo }) {
   const shards = useShards(info, useActivity(), word);
   const [cells, columns] =
     kindOf(shards[0]!.word, info.level) === "shard"
@@ -129,10 +144,11 @@ function Inside({ word, info }: { word: string; info: NodeInfo }) {
   );
 }
 
+/** Renders the page of the triangle `word` from the URL, or "not found" if it does not exist. */
 export function TrianglePage({ word, info }: { word: string; info: NodeInfo }) {
   const exists = word === "root" || (isWord(word) && tritsOf(word).length < info.level);
   return exists ? (
-    <Inside word={word} info={info} />
+    <TriangleDetails word={word} info={info} />
   ) : (
     <NotFound>This network has no such triangle.</NotFound>
   );

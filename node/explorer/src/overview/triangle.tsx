@@ -1,35 +1,51 @@
-// The network as a Sierpinski triangle. A committee repeats the pattern inside its shard.
+// Draws the network's shards as a Sierpinski triangle in SVG, for the start page and the page of a
+// triangle.
+//
+// The diagram has up to 27 *cells*. A cell is usually a shard, with a dot for each replica. If
+// there are more shards than that, each cell stands for a whole triangle of shards.
+//
+// A *word*, such as `0.2`, names a shard or triangle by its trits, and also gives its position:
+// each trit selects the top (0), left (1) or right (2) part of the enclosing triangle. `wordsAt(n)`
+// lists the words with n trits.
 import { type NodeInfo } from "../rpc.js";
 import { Badge, counted, href, rate, type Tone } from "../ui.js";
 import { type Health, type Shard, tritsOf, wordsAt } from "./hierarchy.js";
 import "./triangle.css";
 
 type Point = [number, number];
+/** A triangle's top, bottom left and bottom right corners. */
 type Corners = [Point, Point, Point];
 
+/** The outline of the diagram: an equilateral triangle with sides of 100. */
 const WHOLE: Corners = [
   [50, 0],
   [0, 86.6],
   [100, 86.6],
 ];
 
+/** Returns the point at the fraction `share` of the way from the first point to the second. */
 const between = ([ax, ay]: Point, [bx, by]: Point, share = 0.5): Point => [
   ax + (bx - ax) * share,
   ay + (by - ay) * share,
 ];
 const middleOf = ([a, b, c]: Corners) => between(between(a, b), c, 1 / 3);
+/** Formats corners for the `points` attribute of an SVG polygon. */
 const points = (corners: Corners) =>
   corners.map(([x, y]) => `${x.toFixed(2)},${y.toFixed(2)}`).join(" ");
 
-/** A triangle's part at one of its corners: half as large. */
+/** Returns the triangle of half the width that lies in the corner `trit` of the given triangle. */
 const part = (corners: Corners, trit: number) =>
   corners.map((corner) => between(corner, corners[trit]!)) as Corners;
 
-/** A little smaller, so that neighbours do not touch. */
+/** Shrinks a triangle slightly towards its centre, so that neighbours do not touch. */
 const shrunk = (corners: Corners) =>
   corners.map((corner) => between(corner, middleOf(corners), 0.06)) as Corners;
 
-/** Where the replicas of a committee are drawn. The fourth of four lies between the lower two, because the middle has the shard's name. */
+/**
+ * Returns the positions of the dots for a committee of `size` replicas. The cell is subdivided into
+ * 3, 9 or 27 triangles, with a dot at the centre of each. In a committee of four, the fourth dot
+ * goes between the lower two, because the shard's name occupies the cell's centre.
+ */
 function seatsOf(size: number, corners: Corners): Point[] {
   const level = size <= 4 ? 1 : size <= 9 ? 2 : 3;
   const seats = wordsAt(level).map((seat) => middleOf(tritsOf(seat).reduce(part, corners)));
@@ -45,7 +61,11 @@ const TONES: Record<Health, Tone> = {
 
 export const HealthBadge = ({ of }: { of: Health }) => <Badge tone={TONES[of]}>{of}</Badge>;
 
-/** One shard. Its colour is its health, and the colour's strength its load. */
+/**
+ * Draws one shard as a link, with a dot for each replica, and with its name if there is room. The
+ * colour shows the shard's health. The opacity shows its load relative to `loadMax`, the load of
+ * the busiest shard.
+ */
 function Cell({
   shard: { word, health, report, load = 0 },
   corners,
@@ -90,7 +110,10 @@ function Cell({
   );
 }
 
-/** A whole triangle of shards as one cell, which repeats the pattern twice at most. */
+/**
+ * Draws a whole triangle of shards as one cell, which links to that triangle's page. Up to two
+ * levels of smaller triangles inside the cell hint at its shards.
+ */
 function Region({
   shard: { word, health },
   corners,
@@ -118,7 +141,7 @@ function Region({
   );
 }
 
-/** The gap in the middle of a triangle leads into it. */
+/** Draws the hole in the middle of a triangle as a link to that triangle's page. */
 const Gap = ({ word, corners: [a, b, c] }: { word: string; corners: Corners }) => (
   <a href={href("triangle", word)} aria-label={`Triangle ${word}`} class="gap">
     <title>Triangle {word}</title>
@@ -126,6 +149,7 @@ const Gap = ({ word, corners: [a, b, c] }: { word: string; corners: Corners }) =
   </a>
 );
 
+/** Renders the diagram's legend. `perCell` is the number of shards that a cell stands for. */
 const Legend = ({ perCell }: { perCell: number }) => (
   <figcaption class="legend">
     <div>
@@ -159,6 +183,10 @@ const Legend = ({ perCell }: { perCell: number }) => (
   </figcaption>
 );
 
+/**
+ * Draws the triangle `within`, by default the whole network. `shards` has one element for each
+ * cell.
+ */
 export function Triangle({
   shards,
   info,

@@ -1,4 +1,7 @@
-// How a visitor can take part, by the kind of network.
+// The parts of the start page that help a visitor to begin using the network.
+//
+// A development network lists the accounts that it has funded at genesis. Other networks show the
+// command for joining with a node, and a test network also links to its faucet.
 import { Droplet } from "lucide";
 import { endpoint, endpointOf, useReply } from "../net.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
@@ -37,6 +40,10 @@ const COLUMNS: Column<DevelopmentAccount>[] = [
   },
 ];
 
+/**
+ * Renders a development network's funded accounts, each with a link to its wallet. If the node
+ * lists none, it renders the command for joining instead.
+ */
 function FundedAccounts({ info }: { info: NodeInfo }) {
   const { reply, error } = useReply<{ accounts: DevelopmentAccount[] }>(
     "smt_getDevelopmentAccounts",
@@ -63,7 +70,13 @@ function FundedAccounts({ info }: { info: NodeInfo }) {
   );
 }
 
-/** The command goes into a shell, and a stranger may have chosen the URL and the hash. */
+/**
+ * Returns the `smt-node join` command for the current endpoint and the genesis hash `hash`.
+ *
+ * The user will paste the command into a shell, and an attacker may have chosen both values. So a
+ * URL with special characters is quoted, with its own quotes and backslashes percent-encoded, and a
+ * malformed hash is replaced with a placeholder.
+ */
 function joinCommand(hash: string): string {
   const url = /^[\w.:/-]+$/.test(endpoint)
     ? endpoint
@@ -71,6 +84,10 @@ function joinCommand(hash: string): string {
   return `smt-node join ${url} --genesis-hash ${hashOf(String(hash)) ?? "HASH"}`;
 }
 
+/**
+ * Renders the command for joining the network. It uses the genesis hash that is pinned as trusted
+ * in this browser, or else the node's hash with a reminder to compare it.
+ */
 const Join = ({ info }: { info: NodeInfo }) => (
   <Card title="Join this network" id="join" actions={<Reported />}>
     <p>
@@ -86,9 +103,14 @@ const Join = ({ info }: { info: NodeInfo }) => (
   </Card>
 );
 
+/** Renders the funded accounts on a development network, and otherwise the command to join. */
 export const Welcome = ({ info }: { info: NodeInfo }) =>
   info.kind === "development" ? <FundedAccounts info={info} /> : <Join info={info} />;
 
+/**
+ * Renders a link to a test network's faucet, which is on the Wallet page. If this node has no
+ * faucet but names a node that has one, the link leads to that node's explorer.
+ */
 export function FaucetButton({ info }: { info: NodeInfo }) {
   if (info.kind !== "test") return null;
   if (info.faucet)

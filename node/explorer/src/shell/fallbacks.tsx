@@ -1,8 +1,10 @@
+// The pages that the explorer shows when the requested view does not exist or has crashed.
 import { Compass } from "lucide";
 import { type ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary } from "preact/hooks";
 import { Card, Empty, Foreign, Notice, Page } from "../ui.js";
 
+/** Renders a "not found" page. `children` explains what does not exist. */
 export const NotFound = ({
   children = "The explorer has no such view.",
 }: {
@@ -17,6 +19,10 @@ export const NotFound = ({
   </Page>
 );
 
+/**
+ * Warns a user who has put a viewing key into the URL or the search box. Such a key looks like an
+ * address, but it is a secret that reveals an account's private payments.
+ */
 export const ViewingKeyRefused = () => (
   <NotFound>
     That was a viewing key, so keep it secret. The explorer has not sent it anywhere, and cannot
@@ -24,7 +30,10 @@ export const ViewingKeyRefused = () => (
   </NotFound>
 );
 
-/** An endpoint can send anything, so a view can trip over a reply. */
+/**
+ * Renders its children, or an error page if they throw. A node can send arbitrary data, so any view
+ * can crash on a malformed reply. The error is cleared when the user retries or navigates.
+ */
 export function Boundary({ children }: { children: ComponentChildren }) {
   const [error, retry] = useErrorBoundary((error) => console.error(error));
   useEffect(() => {

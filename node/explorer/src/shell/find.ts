@@ -1,3 +1,5 @@
+// The logic behind the search box. `find` tells from the form of the text what it could be, such as
+// a hash, an address or a number, queries the node if necessary, and returns links to views.
 import { addressBytes, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { call } from "../net.js";
 import { type Activity } from "../overview/activity.js";
@@ -5,12 +7,16 @@ import { isWord, tritsOf } from "../overview/hierarchy.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
 import { hashOf, hasViewingKey, href, isObject } from "../ui.js";
 
+/** A search result: its label, and the link to its view. */
 export interface Match {
   name: string;
   to: string;
 }
 
-/** The reply, unless the node knows no such thing. A node that does not answer has not said that, so this throws. */
+/**
+ * Calls an RPC method, and treats an error reply as "not found" by returning `undefined`. Throws if
+ * the node does not reply at all, because the item might still exist.
+ */
 const lookUp = <T>(method: string, params: object = {}) =>
   call<T>(method, params).catch((error) =>
     error instanceof SmtError && !error.is("disconnected", "no_answer")
@@ -18,8 +24,13 @@ const lookUp = <T>(method: string, params: object = {}) =>
       : Promise.reject(error),
   );
 
+/** Fetches the 20 busiest objects. Other objects cannot be found by their program's name. */
 const listedObjects = async () => (await lookUp<Activity>("smt_getActivity"))?.objects ?? [];
 
+/**
+ * Returns the link to the payment, operation or program with this id or hash. All three look alike,
+ * so they are looked up in parallel, and the first success wins.
+ */
 function byHash(id: string): Promise<string> {
   return Promise.any([
     call("smt_getTransaction", { id }).then(() => href("payment", id)),
@@ -32,23 +43,29 @@ function byHash(id: string): Promise<string> {
           objects.some(({ program }) => program === id) || call("smt_getProgram", { program: id }),
       )
       .then(() => href("program", id)),
-    // The view of a payment explains that the node does not know it, and waits for it.
+    // If nothing is found, open the payment view, which reports the unknown id and keeps polling.
   ]).catch(() => href("payment", id));
 }
 
-/** A shard (`0.2`), a triangle (`0`), or a replica (`0.2/1`). */
+/**
+ * Matches the name of a shard (`0.2` in a network of nine shards), a triangle (`0`) or a replica
+ * (`0.2/1`). A replica has no view of its own, so it leads to its shard.
+ */
 function byPlace(text: string, { level, committee_size }: NodeInfo): Match[] {
-  const [, word = "", replica] = /^([^/]+)(?:\/(\d+))?$/.exec(text) ?? [];
-  if (!isWord(word)) return [];
-  const depth = tritsOf(word).length;
+  const [, place = "", replica] = /^([^/]+)(?:\/(\d+))?$/.exec(text) ?? [];
+  if (!isWord(place)) return [];
+  const depth = tritsOf(place).length;
   if (depth === level && Number(replica ?? 0) < committee_size)
-    return [{ name: `Shard ${word}`, to: href("shard", word) }];
+    return [{ name: `Shard ${place}`, to: href("shard", place) }];
   return depth < level && !replica
-    ? [{ name: `Triangle ${word}`, to: href("triangle", word) }]
+    ? [{ name: `Triangle ${place}`, to: href("triangle", place) }]
     : [];
 }
 
-/** Each shard counts for itself. The node answers with the first shard that has the ordinal. */
+/**
+ * Finds the operation with this ordinal. Each shard numbers its operations separately, so several
+ * may match. The node returns the operation from the first shard that has the ordinal.
+ */
 async function byOrdinal(ordinal: bigint): Promise<Match[]> {
   const operation = await lookUp<{ id: string; object: string }>("smt_getOperationAt", {
     ordinal: String(ordinal),
@@ -58,6 +75,7 @@ async function byOrdinal(ordinal: bigint): Promise<Match[]> {
     : [];
 }
 
+/** Matches an epoch of the node's own shard, if the node has that epoch's snapshot header. */
 async function byEpoch(epoch: bigint, { shard }: NodeInfo): Promise<Match[]> {
   const snapshot = await lookUp("smt_getSnapshot", { shard, epoch: String(epoch) });
   return snapshot
@@ -65,7 +83,10 @@ async function byEpoch(epoch: bigint, { shard }: NodeInfo): Promise<Match[]> {
     : [];
 }
 
-/** Anybody can give a program any name, so built-in objects and development accounts come first. */
+/**
+ * Finds a built-in object, a funded account of a development network, or the busy objects whose
+ * program has this name. Programs are tried last, because anybody can give a program any name.
+ */
 async function byName(name: string, info: NodeInfo): Promise<Match[]> {
   const builtIn = name === "table" ? info.object : name === "registry" ? info.registry : undefined;
   if (builtIn) return [{ name, to: href("object", builtIn) }];
@@ -83,19 +104,25 @@ async function byName(name: string, info: NodeInfo): Promise<Match[]> {
     }));
 }
 
-/** All that a text may stand for. Throws what is wrong with a mistyped address. */
+/**
+ * Returns everything that the search text could refer to. Throws if the text is a mistyped address,
+ * or if a lookup by name or number gets no reply.
+ */
 export async function find(typed: string, info: NodeInfo): Promise<Match[]> {
-  // The page shows numbers in groups, and they may be pasted like that.
+  // Remove all spaces, because a number that is copied from the page has them between its digits.
   const text = typed.toLowerCase().replace(/\s/g, "");
+  // A viewing key reveals an account's private payments, so it must not be sent to the node.
   if (hasViewingKey(text)) return [{ name: "", to: href("secret") }];
   const hash = hashOf(text);
   if (hash)
     return [{ name: text, to: hash === info.genesis_hash ? href("proof") : await byHash(hash) }];
   if (/^smt(dev|test)?1/.test(text)) {
+    // Called only to validate the address.
     addressBytes(text, info.address_prefix);
     return [{ name: text, to: href(isObject(text) ? "object" : "account", text) }];
   }
   const places = byPlace(text, info);
+  // `#42` is always an ordinal. A bare number could also be an epoch, a shard or a triangle.
   if (/^#\d{1,19}$/.test(text)) return byOrdinal(BigInt(text.slice(1)));
   if (/^\d{1,19}$/.test(text))
     return (

@@ -1,19 +1,27 @@
+// The search box in the page's header. `find.ts` does the searching.
 import { Search as SearchIcon } from "lucide";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type NodeInfo } from "../rpc.js";
 import { Foreign, Icon, Notice } from "../ui.js";
 import { find, type Match } from "./find.js";
 
-const NOTHING =
+const NO_MATCH =
   "Nothing has this name. Try an id, an address, a program's hash, an object's name, a shard, a replica such as 0/1, an ordinal or an epoch.";
 
+/**
+ * Renders the search box. A single match opens directly, and several matches or an error appear
+ * below the box. The box is disabled until the node's `info` has arrived.
+ */
 export function Search({ info }: { info?: NodeInfo }) {
   const [outcome, setOutcome] = useState<Match[] | Error>();
   const input = useRef<HTMLInputElement>(null);
-  /** Counts searches, so that a late answer does not take the user away from where they have gone since. */
-  const turn = useRef(0);
+  /**
+   * Incremented by each search and each dismissal. A result is ignored if this has changed during
+   * its search, so that a late result cannot redirect a user who has moved on.
+   */
+  const generation = useRef(0);
   const dismiss = () => {
-    turn.current++;
+    generation.current++;
     setOutcome(undefined);
   };
   useEffect(() => {
@@ -29,11 +37,11 @@ export function Search({ info }: { info?: NodeInfo }) {
 
   const submit = async (event: Event) => {
     event.preventDefault();
-    const own = ++turn.current;
+    const ownGeneration = ++generation.current;
     const found = await find(input.current!.value, info!).catch((error: Error) => error);
-    if (own !== turn.current) return;
+    if (ownGeneration !== generation.current) return;
     if (found instanceof Error || found.length > 1) return setOutcome(found);
-    if (!found[0]) return setOutcome(new Error(NOTHING));
+    if (!found[0]) return setOutcome(new Error(NO_MATCH));
     input.current!.value = "";
     location.hash = found[0].to;
   };

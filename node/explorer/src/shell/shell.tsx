@@ -1,3 +1,5 @@
+// The frame around every view: the header with navigation and search, the warnings, and the footer.
+// `app.tsx` renders the current view inside it.
 import { type ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { type Reply, useConnected } from "../net.js";
@@ -6,7 +8,10 @@ import { Badge, foreign, href, Notice } from "../ui.js";
 import { Search } from "./search.js";
 import "./shell.css";
 
-/** Each section links to its first view. */
+/**
+ * The entries of the navigation bar. An entry links to the first of its `views`, and is highlighted
+ * while any of them is open. The empty name is the start page.
+ */
 const SECTIONS: { name: string; views: [string, ...string[]] }[] = [
   { name: "Network", views: ["", "triangle", "shard"] },
   { name: "Payments", views: ["payments", "payment", "account"] },
@@ -16,6 +21,7 @@ const SECTIONS: { name: string; views: [string, ...string[]] }[] = [
   { name: "Wallet", views: ["wallet"] },
 ];
 
+/** Renders the logo, which links to the start page. */
 const Brand = () => (
   <a class="brand" href="#/">
     <svg viewBox="0 0 24 22" aria-hidden="true">
@@ -25,7 +31,8 @@ const Brand = () => (
   </a>
 );
 
-const Kind = ({ info }: { info: NodeInfo }) => (
+/** Renders badges if the network's money is worthless, or its objects' contents are private. */
+const NetworkBadges = ({ info }: { info: NodeInfo }) => (
   <>
     {info.kind !== "value" && (
       <Badge tone="warn" title="Its money is worthless.">
@@ -38,10 +45,14 @@ const Kind = ({ info }: { info: NodeInfo }) => (
   </>
 );
 
+/** Describes the node for the footer. `foreign` makes untrusted text safe to display. */
 const roleOf = ({ shard, replica, committee_size }: NodeInfo) =>
   foreign(replica < committee_size ? `Replica ${shard}/${replica}` : `Follower of shard ${shard}`);
 
-/** Why the page's figures may be out of date. */
+/**
+ * Returns a warning if the page's data may be stale: because the node now runs another network, the
+ * connection is lost, or the node does not answer. Otherwise returns `undefined`.
+ */
 function useOutage({ error }: Reply<NodeInfo>): ComponentChildren {
   const connected = useConnected();
   if (error?.kind === "wrong_network")
@@ -59,16 +70,17 @@ function useOutage({ error }: Reply<NodeInfo>): ComponentChildren {
 }
 
 interface ShellProps {
+  /** The parts of the URL after `#/`: the view's name, and then what it shows, such as an id. */
   route: string[];
   node: Reply<NodeInfo>;
-  /** The state of the proof, in the header. */
+  /** The header's badge that shows whether the network's recursive proof has been verified. */
   chip: ComponentChildren;
   /** Warnings above every view. */
   alerts: ComponentChildren;
   children: ComponentChildren;
 }
 
-/** What surrounds every view. */
+/** Renders the frame around the view in `children`, and scrolls to the top for a new view. */
 export function Shell({ route, node, chip, alerts, children }: ShellProps) {
   const [[view = "", subject], info] = [route, node.reply];
   const outage = useOutage(node);
@@ -79,7 +91,7 @@ export function Shell({ route, node, chip, alerts, children }: ShellProps) {
         <div class="bar">
           <div class="row">
             <Brand />
-            {info && <Kind info={info} />}
+            {info && <NetworkBadges info={info} />}
           </div>
           <nav aria-label="Sections">
             {SECTIONS.map(({ name, views }) => (

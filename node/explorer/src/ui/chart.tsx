@@ -1,53 +1,72 @@
+// The explorer's line chart for measurements over time. It wraps the library uPlot, which draws on
+// a canvas.
 import { useEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import "./chart.css";
 
 interface ChartProps {
-  /** What it shows, for screen readers. */
+  /** A description of the chart for screen readers. */
   label: string;
-  /** In seconds since 1970. */
+  /** The time of each sample, in seconds since 1970. */
   times: number[];
-  /** The first line is filled. `colour` is a variable of the theme. */
+  /**
+   * Each line has a value for each of `times`, or `null` for a gap. `colour` names a CSS variable.
+   * The area below the first line is filled.
+   */
   lines: { name: string; colour: string; values: (number | null)[] }[];
+  /** Formats a value for the y-axis and the legend. */
   format: (value: number) => string;
-  /** Shown while there is no value above zero. */
+  /** The message to show while all values are zero or missing. */
   empty: string;
 }
 
 const SPAN_SECONDS_MIN = 60;
 const CLOCK = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 const CLOCK_WITH_ZONE = new Intl.DateTimeFormat("en-GB", { timeStyle: "long" });
-/** Steps between the lines of the grid. The library's own include 2.5, which the labels would round. */
+/**
+ * The allowed distances between grid lines: 1, 2, 5, 10, 20 and so on. uPlot's defaults include
+ * 2.5, which the axis labels would round.
+ */
 const GRID_STEPS = Array.from({ length: 12 }, (_, power) =>
   [1, 2, 5].map((digit) => digit * 10 ** power),
 ).flat();
 
-/** A canvas understands neither variables nor `light-dark()`, so an element resolves them to `rgb(…)`. */
-function resolve(element: HTMLElement, variable: string): string {
+/**
+ * Returns the colour of a CSS variable as `rgb(…)`, by applying it to `element`. A canvas needs
+ * this because it understands neither CSS variables nor `light-dark()`.
+ */
+function resolveColour(element: HTMLElement, variable: string): string {
   element.style.color = `var(${variable})`;
   return getComputedStyle(element).color;
 }
 
-/** A young network has a short history, which grows from the right. */
-function spanOf(times: number[]): [number, number] {
+/**
+ * Returns the start and end of the time axis. The axis covers at least `SPAN_SECONDS_MIN`, so the
+ * few samples of a new network appear at the right edge instead of being stretched.
+ */
+function timeRange(times: number[]): [number, number] {
   const last = times.at(-1) ?? Date.now() / 1000;
   return [Math.min(times[0] ?? last, last - SPAN_SECONDS_MIN), last];
 }
 
-function optionsOf(
+/**
+ * Builds uPlot's options for a chart that fills `element`. The chart calls `setHoveredIndex` with
+ * the index of the sample under the pointer, or with `undefined` when the pointer leaves.
+ */
+function plotOptions(
   element: HTMLElement,
   { lines, format }: ChartProps,
-  point: (index?: number) => void,
+  setHoveredIndex: (index?: number) => void,
 ): uPlot.Options {
   const axis = {
-    stroke: resolve(element, "--quiet"),
+    stroke: resolveColour(element, "--quiet"),
     font: "11px Inter, sans-serif",
     ticks: { show: false },
   };
   const series = lines.map(({ colour }, index): uPlot.Series => {
-    const stroke = resolve(element, colour);
-    // A value without neighbours has no line, so it gets a dot.
+    const stroke = resolveColour(element, colour);
+    // A value between two gaps is not part of any line segment, so draw a dot for it.
     const filter = ({ data }: uPlot) =>
       [...data[index + 1]!].flatMap((value, at, all) =>
         value != null && all[at - 1] == null && all[at + 1] == null ? [at] : [],
@@ -66,8 +85,8 @@ function optionsOf(
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false } },
     scales: {
-      x: { range: ({ data: [times] }) => spanOf([...times]) },
-      y: { range: (_, __, most) => [0, Math.max(most * 1.1, 2)] },
+      x: { range: ({ data: [times] }) => timeRange([...times]) },
+      y: { range: (_, __, max) => [0, Math.max(max * 1.1, 2)] },
     },
     axes: [
       {
@@ -82,45 +101,47 @@ function optionsOf(
         size: 52,
         space: 22,
         incrs: GRID_STEPS,
-        grid: { stroke: resolve(element, "--line"), width: 1 },
+        grid: { stroke: resolveColour(element, "--line"), width: 1 },
         values: (_, values) => values.map(format),
       },
     ],
     series: [{}, ...series],
-    hooks: { setCursor: [({ cursor }) => point(cursor.idx ?? undefined)] },
+    hooks: { setCursor: [({ cursor }) => setHoveredIndex(cursor.idx ?? undefined)] },
   };
 }
 
-/** Lines over time. The legend has the values under the pointer, or else the newest. */
+/** Renders a line chart. The legend shows the values under the pointer, or else the newest ones. */
 export function Chart(props: ChartProps) {
   const { label, times, lines, format, empty } = props;
   const frame = useRef<HTMLDivElement>(null);
   const [plot, setPlot] = useState<uPlot>();
-  const [pointed, point] = useState<number>();
+  const [hoveredIndex, setHoveredIndex] = useState<number>();
   const [isDark, setDark] = useState<boolean>();
 
+  // The colours are resolved when the plot is created, so recreate the plot whenever the browser
+  // switches between light and dark mode.
   useEffect(() => {
     const element = frame.current!;
-    const made = new uPlot(optionsOf(element, props, point), undefined, element);
+    const newPlot = new uPlot(plotOptions(element, props, setHoveredIndex), undefined, element);
     const observer = new ResizeObserver(() =>
-      made.setSize({ width: element.clientWidth, height: element.clientHeight }),
+      newPlot.setSize({ width: element.clientWidth, height: element.clientHeight }),
     );
     const scheme = matchMedia("(prefers-color-scheme: dark)");
     const recolour = ({ matches }: MediaQueryListEvent) => setDark(matches);
     observer.observe(element);
     scheme.addEventListener("change", recolour);
-    setPlot(made);
+    setPlot(newPlot);
     return () => {
       scheme.removeEventListener("change", recolour);
       observer.disconnect();
-      made.destroy();
+      newPlot.destroy();
     };
   }, [isDark]);
 
   const data: uPlot.AlignedData = [times, ...lines.map(({ values }) => values)];
   useEffect(() => plot?.setData(data), [plot, JSON.stringify(data)]);
 
-  const at = pointed ?? times.length - 1;
+  const at = hoveredIndex ?? times.length - 1;
   return (
     <figure class="chart">
       <figcaption>
@@ -130,7 +151,7 @@ export function Chart(props: ChartProps) {
             {name} <b>{values[at] == null ? "–" : format(values[at])}</b>
           </span>
         ))}
-        <span>{CLOCK_WITH_ZONE.format(1000 * (times[at] ?? spanOf(times)[1]))}</span>
+        <span>{CLOCK_WITH_ZONE.format(1000 * (times[at] ?? timeRange(times)[1]))}</span>
       </figcaption>
       <div ref={frame} role="img" aria-label={label} />
       {!lines.some(({ values }) => values.some(Boolean)) && <p>{empty}</p>}

@@ -1,9 +1,11 @@
+// Small controls that all views of the explorer share: icons, copy buttons, form fields and tabs.
+// Untrusted text passes through `foreign`, which replaces invisible control characters.
 import { Check, Copy as CopyIcon, type IconNode, X } from "lucide";
 import { type ComponentChildren, h } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { foreign } from "./format.js";
 
-/** An icon of the package `lucide`. Screen readers skip it. */
+/** Renders an icon from the package `lucide`, hidden from screen readers. */
 export const Icon = ({ of }: { of: IconNode }) =>
   useMemo(
     () => (
@@ -14,9 +16,11 @@ export const Icon = ({ of }: { of: IconNode }) =>
     [of],
   );
 
+/** Copies `text` to the clipboard. Throws if the browser refuses. */
 async function writeClipboard(text: string) {
   if (navigator.clipboard) return navigator.clipboard.writeText(text);
-  // A page that another machine serves over plain HTTP has no Clipboard API.
+  // The Clipboard API is missing if another machine serves the page over plain HTTP. In that case,
+  // trigger a copy event and supply the text in its handler.
   const fill = (event: ClipboardEvent) => {
     event.clipboardData?.setData("text/plain", text);
     event.preventDefault();
@@ -27,7 +31,10 @@ async function writeClipboard(text: string) {
   if (!isCopied) throw new Error("the browser refuses to copy");
 }
 
-/** A button that copies a text. `what` names the text for screen readers. */
+/**
+ * Renders a button that copies `text`, and then briefly shows whether that worked. `what` completes
+ * the button's tooltip and its label for screen readers, as in "Copy the command".
+ */
 export function Copy({ text, what = "" }: { text: string; what?: string }) {
   const [outcome, setOutcome] = useState<{ icon: IconNode; label: string }>();
   useEffect(() => {
@@ -47,7 +54,7 @@ export function Copy({ text, what = "" }: { text: string; what?: string }) {
   );
 }
 
-/** A command for a terminal. */
+/** Renders a shell command with a button that copies it. */
 export const Command = ({ text }: { text: string }) => (
   <div class="command">
     <pre>{foreign(text)}</pre>
@@ -55,7 +62,7 @@ export const Command = ({ text }: { text: string }) => (
   </div>
 );
 
-/** One input with its label. */
+/** Wraps an input with its label, an optional hint and an optional error message. */
 export const Field = ({
   label,
   hint,
@@ -80,7 +87,7 @@ export const Field = ({
   </label>
 );
 
-/** Links to the parts of a view. */
+/** Renders a row of tabs. Each links to its URL `to`, and `current` is the active tab's id. */
 export const Tabs = ({
   label,
   current,
@@ -99,7 +106,10 @@ export const Tabs = ({
   </nav>
 );
 
-/** The state of something that the user starts. `run` catches the error, and `error` is its message. */
+/**
+ * Tracks an action that the user starts, such as loading a file. Pass the action to `run`. `busy`
+ * is true while it runs. If it throws, `run` catches the exception and `error` holds the message.
+ */
 export function useAction() {
   const [state, setState] = useState<{ busy: boolean; error?: string }>({ busy: false });
   const run = async (action: () => unknown) => {

@@ -1,20 +1,25 @@
+// Text helpers for all views of the explorer. They format numbers, sizes, durations and memos, and
+// recognise hashes and the addresses of objects.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { addressBytes, foreign } from "../../../../sdk/typescript/src/index.js";
 
+// `foreign` sanitises untrusted text. It replaces invisible characters that could reorder or
+// disguise the text around them.
 export { foreign };
 
-/** A whole number with its digits in groups. */
+/** Formats an integer with a no-break space between groups of three digits, as in "1 234 567". */
 export const grouped = (number: string | number | bigint) =>
   String(number).replace(/\B(?=(\d{3}){1,26}$)/g, "\u00a0");
 
-/** "1 shard", "3 shards". */
+/** Formats a count with the singular or plural of a noun, as in "1 shard" and "3 shards". */
 export const counted = (count: string | number | bigint, noun: string, plural = `${noun}s`) =>
   `${grouped(count)} ${String(count) === "1" ? noun : plural}`;
 
-/** A measured number, with a decimal only where it matters. */
+/** Formats a measurement, rounded to one decimal place below 10 and to an integer otherwise. */
 export const rate = (value: number) =>
   value < 10 ? String(Number(value.toFixed(1))) : grouped(Math.round(value));
 
+/** Formats a number of bytes in the largest decimal unit that it reaches, as in "1.5 MB". */
 export function size(bytes: string | number | bigint): string {
   const units: [number, string][] = [
     [1e12, "TB"],
@@ -26,6 +31,10 @@ export function size(bytes: string | number | bigint): string {
   return `${rate(Number(bytes) / unit)}\u00a0${name}`;
 }
 
+/**
+ * Formats a duration in the largest unit that it reaches, as in "2.5 s" or "3 h". Minutes, hours
+ * and days are rounded down.
+ */
 export function duration(ms: number): string {
   const units: [number, string][] = [
     [86_400_000, "d"],
@@ -37,10 +46,13 @@ export function duration(ms: number): string {
   return ms >= 1000 ? `${rate(ms / 1000)}\u00a0s` : `${rate(ms)}\u00a0ms`;
 }
 
-/** A memo, which may be any bytes. */
+/** Decodes a payment's memo as UTF-8 and sanitises it, because the payer can choose any bytes. */
 export const memo = (hex: string) => foreign(new TextDecoder().decode(hexToBytes(hex)));
 
-/** The second half of an object's address is the complement of the first. */
+/**
+ * Returns whether `address` is a valid address of a shared object. In such an address, the last 16
+ * bytes are the bitwise complement of the first 16.
+ */
 export function isObject(address: string): boolean {
   try {
     return addressBytes(address).every((byte, index, all) => byte + all[index ^ 16]! === 255);
@@ -49,6 +61,9 @@ export function isObject(address: string): boolean {
   }
 }
 
-/** The hash that somebody has typed or pasted, in lower case and without `0x`. */
+/**
+ * Normalises a 32-byte hash that the user has entered to lower-case hex without `0x`. Returns
+ * `undefined` if the text is not such a hash.
+ */
 export const hashOf = (text: string) =>
   /^(?:0x)?([0-9a-f]{64})$/.exec(text.trim().toLowerCase())?.[1];

@@ -1,16 +1,18 @@
+// The components that lay out the explorer's views: pages, cards, columns, tiles with key figures,
+// and lists of labelled values.
 import { type ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 
 interface PageProps {
   title: ComponentChildren;
-  /** Above the title: what this is, or a link to what it belongs to. */
+  /** A line above the title with the kind of page, such as "Shared object", or a parent link. */
   kind?: ComponentChildren;
   subtitle?: ComponentChildren;
   actions?: ComponentChildren;
   children?: ComponentChildren;
 }
 
-/** A whole view. Its title also names the browser's tab. */
+/** Renders a whole view below its heading, and copies the title to the browser's tab. */
 export function Page({ title, kind, subtitle, actions, children }: PageProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
@@ -36,14 +38,15 @@ interface CardProps {
   title?: ComponentChildren;
   /** A sentence below the title. */
   note?: ComponentChildren;
-  /** Beside the title: marks, links and small buttons. */
+  /** Badges, links and small buttons to show beside the title. */
   actions?: ComponentChildren;
-  /** The content reaches the edges, as a table should. */
+  /** Removes the padding around the content, so that a table reaches the card's edges. */
   flush?: boolean;
   id?: string;
   children?: ComponentChildren;
 }
 
+/** Renders a boxed section of a page. `note` and `actions` appear only if there is a title. */
 export const Card = ({ title, note, actions, flush, id, children }: CardProps) => (
   <section class="card" id={id}>
     {title && (
@@ -57,7 +60,10 @@ export const Card = ({ title, note, actions, flush, id, children }: CardProps) =
   </section>
 );
 
-/** Two columns on a wide screen, one on a narrow one. Put several cards into one column with `<div class="stack">`. */
+/**
+ * Renders two columns on a wide screen, and one on a narrow screen. `wide` selects the column that
+ * gets more room. To put several cards into one column, wrap them in `<div class="stack">`.
+ */
 export const Columns = ({
   wide,
   children,
@@ -70,12 +76,12 @@ export const Columns = ({
   </div>
 );
 
-/** A row of `Stat`s. */
+/** Renders a row of `Stat` tiles. */
 export const Stats = ({ children }: { children: ComponentChildren }) => (
   <div class="stats">{children}</div>
 );
 
-/** A key figure. With `to` (see `href`), all of it is a link. */
+/** Renders a tile with a key figure, such as a balance. Given a URL `to`, the tile is a link. */
 export function Stat({
   label,
   note,
@@ -107,7 +113,7 @@ export function Stat({
   );
 }
 
-/** Names and their values. Those without a value are left out. */
+/** Renders pairs of a label and a value, except pairs whose value is `undefined` or `false`. */
 export const Facts = ({ of }: { of: [string, ComponentChildren][] }) => (
   <dl class="facts">
     {of

@@ -1,10 +1,14 @@
-// Amounts in the name and decimals that the genesis gives money. They are converted as text, so nothing is ever rounded.
+// Formats and parses amounts of money for the explorer's views.
+//
+// The ledger counts money in integer base units. A network's genesis can also define a currency,
+// with a name and a number of decimals: with two decimals, 150 base units are "1.5 GOLD". The
+// conversions work on strings of digits, so they never round.
 import { type Currency } from "../../../../sdk/typescript/src/index.js";
 import { grouped } from "./format.js";
 
 const AMOUNT_MAX = 2n ** 64n - 1n;
 
-/** Base units as "1 234.5 GOLD". Without a currency they stay a whole number. */
+/** Formats base units as in "1 234.5 GOLD", or as a plain integer if there is no currency. */
 export function moneyText(units: string | bigint, currency?: Currency): string {
   if (!currency) return grouped(units);
   const digits = String(units).padStart(currency.decimals + 1, "0");
@@ -13,7 +17,10 @@ export function moneyText(units: string | bigint, currency?: Currency): string {
   return `${grouped(digits.slice(0, point))}${fraction && `.${fraction}`}\u00a0${currency.name}`;
 }
 
-/** The base units of an amount that the user has typed. It throws a `RangeError` unless the text is exactly an amount that can be paid. */
+/**
+ * Converts an amount that the user has typed to base units. Throws a `RangeError` if the amount is
+ * malformed, is zero, has more decimals than the currency, or does not fit in 64 bits.
+ */
 export function parseMoney(text: string, currency?: Currency): bigint {
   const decimals = currency?.decimals ?? 0;
   const [, whole, fraction = ""] = /^(\d{1,20})(?:\.(\d+))?$/.exec(text.trim()) ?? [];

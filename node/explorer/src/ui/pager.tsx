@@ -1,17 +1,21 @@
+// Pagination for the explorer's tables. `Pager` renders the buttons. `useSlice` tracks the page of
+// a list that is entirely in memory, and `useCursors` the page of a list that is fetched from the
+// node one page at a time.
 import { type ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { counted, grouped } from "./format.js";
 
 interface PagerProps {
-  /** Absent on the first page. */
+  /** Goes to the previous page. Absent on the first page. */
   back?: () => void;
-  /** Absent on the last page. */
+  /** Goes to the next page. Absent on the last page. */
   next?: () => void;
+  /** The labels of the two buttons. */
   names?: [back: string, next: string];
   children?: ComponentChildren;
 }
 
-/** The foot of a table that has pages. */
+/** Renders a table's footer, with `children` as a caption and buttons to change the page. */
 export function Pager({ back, next, names = ["Newer", "Older"], children }: PagerProps) {
   if (!back && !next && !children) return null;
   return (
@@ -27,10 +31,14 @@ export function Pager({ back, next, names = ["Newer", "Older"], children }: Page
   );
 }
 
-/** One page of a list that is here as a whole, and the buttons that turn it. */
+/**
+ * Splits `all` into pages of `size` items. Returns the current page as `slice`, and its footer as
+ * `pager`, which is `false` if one page is enough. `noun` names an item in the footer's caption.
+ */
 export function useSlice<T>(all: T[], size: number, noun: string) {
-  const [wanted, setStart] = useState(0);
-  const start = wanted < all.length ? wanted : 0;
+  const [requestedStart, setStart] = useState(0);
+  // Show the first page if the list has shrunk so much that the requested page is gone.
+  const start = requestedStart < all.length ? requestedStart : 0;
   const end = Math.min(start + size, all.length);
   const pager = all.length > size && (
     <Pager
@@ -44,16 +52,24 @@ export function useSlice<T>(all: T[], size: number, noun: string) {
   return { slice: all.slice(start, end), pager };
 }
 
-/** The way through pages that are found by cursors. It returns to the first page when `query` changes. */
+/**
+ * Tracks the position in a list that is paginated by cursors. It keeps a stack of the cursors of
+ * visited pages, so that the user can go back. `query` identifies the list, and changing it resets
+ * the position to the first page.
+ */
 export function useCursors<Cursor>(query: string) {
-  const [kept, keep] = useState({ query, cursors: [] as Cursor[] });
-  const cursors = kept.query === query ? kept.cursors : [];
-  if (kept.query !== query) keep({ query, cursors });
+  const [visited, setVisited] = useState({ query, cursors: [] as Cursor[] });
+  const cursors = visited.query === query ? visited.cursors : [];
+  if (visited.query !== query) setVisited({ query, cursors });
   return {
+    /** The cursor with which to fetch the current page, or `undefined` on the first page. */
     cursor: cursors.at(-1),
+    /** The number of the current page, counted from 0. */
     page: cursors.length,
-    back: cursors.length > 0 ? () => keep({ query, cursors: cursors.slice(0, -1) }) : undefined,
+    back:
+      cursors.length > 0 ? () => setVisited({ query, cursors: cursors.slice(0, -1) }) : undefined,
+    /** Returns the `next` handler for `Pager`, given the cursor of the next page, if any. */
     towards: (next: Cursor | undefined) =>
-      next === undefined ? undefined : () => keep({ query, cursors: [...cursors, next] }),
+      next === undefined ? undefined : () => setVisited({ query, cursors: [...cursors, next] }),
   };
 }

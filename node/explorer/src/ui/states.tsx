@@ -1,12 +1,15 @@
+// The components with which the explorer's views show a status: badges, notices, usage bars, and
+// placeholders for data that is empty, loading or unavailable.
 import { CircleAlert, type IconNode, Inbox, Info, Server, TriangleAlert } from "lucide";
 import { type ComponentChildren } from "preact";
 import { type SmtError } from "../../../../sdk/typescript/src/index.js";
 import { Icon } from "./controls.js";
 import { foreign } from "./format.js";
 
-/** None of these is green, which is reserved for what this browser has verified. */
+/** The colour of a badge or notice. Green is missing because it is reserved for verified data. */
 export type Tone = "neutral" | "info" | "warn" | "bad";
 
+/** Renders a short status, such as "failed", as a coloured label. `title` is its tooltip. */
 export const Badge = ({
   tone = "neutral",
   title,
@@ -21,7 +24,7 @@ export const Badge = ({
   </span>
 );
 
-/** Marks a figure, or a card of figures, as the endpoint's word. */
+/** Renders the label for data that comes from the node and that the browser has not verified. */
 export const Reported = () => (
   <span class="mark reported" title="The node reports this. This browser has not verified it.">
     <Icon of={Server} />
@@ -31,7 +34,7 @@ export const Reported = () => (
 
 const ICONS = { neutral: Info, info: Info, warn: TriangleAlert, bad: CircleAlert };
 
-/** A message in a box. Only a bad one interrupts a screen reader. */
+/** Renders a message in a box. Only the tone `bad` interrupts a screen reader. */
 export const Notice = ({
   tone = "neutral",
   children,
@@ -45,7 +48,7 @@ export const Notice = ({
   </div>
 );
 
-/** In place of a list without entries. Say what would fill it. */
+/** Renders the placeholder for an empty list. `children` should explain what would appear in it. */
 export const Empty = ({
   icon = Inbox,
   children,
@@ -59,6 +62,7 @@ export const Empty = ({
   </div>
 );
 
+/** Renders the placeholder for data that is loading. Only screen readers get the text `what`. */
 export const Loading = ({ what = "Loading" }: { what?: string }) => (
   <div class="loading" aria-busy="true">
     <span class="unseen">{what} …</span>
@@ -68,6 +72,7 @@ export const Loading = ({ what = "Loading" }: { what?: string }) => (
   </div>
 );
 
+/** Friendlier messages for temporary errors, by the kind of error. */
 const EXPLANATIONS = new Map([
   ["not_yet", "There is nothing yet. This page keeps looking."],
   [
@@ -79,7 +84,10 @@ const EXPLANATIONS = new Map([
   ["shard_unavailable", "The shard does not answer. This page retries."],
 ]);
 
-/** In place of a reply: why it is missing, or that it is still loading. */
+/**
+ * Explains why a reply from the node is missing. Renders the error `of`, or a loading placeholder
+ * if there is no error. `what` names the missing data, as in "The state".
+ */
 export function Trouble({ of, what }: { of?: SmtError; what: string }) {
   if (!of) return <Loading what={what} />;
   return (
@@ -89,7 +97,7 @@ export function Trouble({ of, what }: { of?: SmtError; what: string }) {
   );
 }
 
-/** How much of a limit is used. */
+/** Renders a bar that shows how much of a limit is used, in the warning colour from 90% on. */
 export function Meter({ label, used, limit }: { label: string; used: number; limit: number }) {
   const percent = limit > 0 ? Math.min(100, Math.max(0, Math.ceil((100 * used) / limit))) : 0;
   return (

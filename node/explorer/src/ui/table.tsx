@@ -1,30 +1,39 @@
+// The table component of all views of the explorer. If the columns do not fit side by side, as on a
+// phone, it switches to a stacked layout, in which each row is a block of labelled cells.
 import { type ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { Empty } from "./states.js";
 
+/** A column's heading, and how to render its cell in each row. */
 export interface Column<Row> {
   name: string;
   cell: (row: Row) => ComponentChildren;
-  /** Numbers go to the right. */
+  /** Right-aligns the column, which suits numbers. */
   align?: "right";
-  /** Long text: it wraps, and gets a whole line on a phone. */
+  /** Marks a column of long text, which wraps and gets a whole line in the stacked layout. */
   wide?: boolean;
 }
 
 interface TableProps<Row> {
-  /** Its name for screen readers. */
+  /** The table's name for screen readers. */
   label: string;
   columns: Column<Row>[];
   rows: readonly Row[];
+  /** Returns the key by which Preact identifies a row. The default is the row's index. */
   keyOf?: (row: Row) => string;
+  /** The message to show if there are no rows. */
   empty?: ComponentChildren;
 }
 
 /**
- * Turns the rows of a table into blocks if its columns do not fit, so that nothing is cut off or scrolls out of sight.
- * New rows never turn it back, because a live table would flicker. A new width does.
+ * Returns a ref for the element around a table. When the table is wider than that element, the hook
+ * sets `data-stacked` on the element, and the stylesheet switches to the stacked layout. That way
+ * nothing is cut off or scrolls out of sight.
+ *
+ * The normal layout is tried again only when the element's width changes. Trying it whenever the
+ * rows change would make a live table flicker.
  */
-function useFit() {
+function useStackOnOverflow() {
   const frame = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const element = frame.current!;
@@ -35,7 +44,7 @@ function useFit() {
       if (element.firstElementChild!.clientWidth > width + 1)
         element.setAttribute("data-stacked", "");
     };
-    // An observer must not resize what it observes within the same frame.
+    // A `ResizeObserver` must not resize its targets in its callback, so wait for the next frame.
     const observer = new ResizeObserver(() => (request = requestAnimationFrame(fit)));
     observer.observe(element);
     observer.observe(element.firstElementChild!);
@@ -48,9 +57,10 @@ function useFit() {
   return frame;
 }
 
-function Rows<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
+/** Renders the table itself. A cell's `data-name` is its label in the stacked layout. */
+function NonEmptyTable<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
   return (
-    <div class="table" ref={useFit()}>
+    <div class="table" ref={useStackOnOverflow()}>
       <table aria-label={label}>
         <thead>
           <tr>
@@ -77,9 +87,10 @@ function Rows<Row>({ label, columns, rows, keyOf }: TableProps<Row>) {
   );
 }
 
+/** Renders `rows` as a table, or a placeholder if there are none. */
 export function Table<Row>(props: TableProps<Row>) {
   return props.rows.length > 0 ? (
-    <Rows key={props.label} {...props} />
+    <NonEmptyTable key={props.label} {...props} />
   ) : (
     <Empty>{props.empty ?? "Nothing is here yet."}</Empty>
   );

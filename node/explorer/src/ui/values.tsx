@@ -1,3 +1,6 @@
+// The components with which the explorer's views show numbers, money, text, ids and addresses.
+// These values come from the node or from other users, so each passes through `foreign`, which
+// replaces invisible characters that could reorder or disguise text.
 import { createContext } from "preact";
 import { useContext, useMemo } from "preact/hooks";
 import { type Network } from "../../../../sdk/typescript/src/index.js";
@@ -5,17 +8,23 @@ import { Copy } from "./controls.js";
 import { foreign, grouped, isObject } from "./format.js";
 import { moneyText } from "./money.js";
 
-/** The network whose genesis has been verified. It is absent until then, and if another one is pinned. */
+/**
+ * The network's parameters, read from its verified genesis. The value is absent until the genesis
+ * has been verified. It stays absent if this browser is pinned to another network's genesis hash.
+ */
 export const NetworkContext = createContext<Network | undefined>(undefined);
 
 export const useCurrency = () => useContext(NetworkContext)?.currency;
 
-/** A whole number with all its digits. */
+/** Renders an integer without rounding, with its digits in groups of three. */
 export const Amount = ({ of }: { of: string | number | bigint }) => (
   <data value={String(of)}>{grouped(foreign(String(of)))}</data>
 );
 
-/** Base units in the network's currency. A figure without the currency's name is in base units. */
+/**
+ * Renders an amount that is given in base units, the ledger's smallest unit of money. If the
+ * network's currency is known, the result reads like "1.5 GOLD". Otherwise it is the plain integer.
+ */
 export const Money = ({ of, sign }: { of: string | bigint; sign?: "+" | "−" }) => (
   <data value={String(of)}>
     {sign}
@@ -23,35 +32,38 @@ export const Money = ({ of, sign }: { of: string | bigint; sign?: "+" | "−" })
   </data>
 );
 
-/** What a stranger has written. It cannot reorder, cover or push away the text around it. */
+/** Renders untrusted text so that it cannot reorder, cover or displace the text around it. */
 export const Foreign = ({ text }: { text: string }) => <bdi class="foreign">{foreign(text)}</bdi>;
 
-/** The ends of an id. All addresses begin alike, so they keep more of their start. */
-function short(id: string): string {
+/**
+ * Shortens a long id to its first and last characters. All addresses of a network have the same
+ * prefix, such as `smtdev1`, so an address keeps the prefix and three more characters.
+ */
+function abbreviate(id: string): string {
   const start = /^smt[a-z]{0,4}1.{3}/.exec(id)?.[0] ?? id.slice(0, 6);
   return id.length > 20 ? `${start}…${id.slice(-4)}` : id;
 }
 
 interface IdProps {
   of: string;
-  /** The view that it links to, such as `payment`. The id is appended. */
+  /** The view to link to. For example, `payment` links to `#/payment/ID`. */
   to?: string;
-  /** Shows all of it. */
+  /** Shows the whole id instead of abbreviating it. */
   full?: boolean;
 }
 
-/** An id or hash, with a button that copies all of it. */
+/** Renders an id or hash, abbreviated by default, with a button that copies the whole id. */
 export function Id({ of, to, full }: IdProps) {
   const id = foreign(of);
-  const text = <code title={full ? undefined : id}>{full ? id : short(id)}</code>;
+  const text = <code title={full ? undefined : id}>{full ? id : abbreviate(id)}</code>;
   return (
     <span class={full ? "id full" : "id"}>
       {to ? <a href={`#/${to}/${id}`}>{text}</a> : text}
-      <Copy text={id} what={short(id)} />
+      <Copy text={id} what={abbreviate(id)} />
     </span>
   );
 }
 
-/** An address that links to its account or object. */
+/** Renders an address as a link to the page of its account or object. */
 export const Address = ({ of, full }: { of: string; full?: boolean }) =>
   useMemo(() => <Id of={of} to={isObject(of) ? "object" : "account"} full={full} />, [of, full]);

@@ -1,4 +1,8 @@
-// What the header shows in every view.
+// The badge and the warnings at the top of every view that tell the user how far the node can be
+// trusted.
+//
+// To *pin* a genesis hash is to store it in the browser as the trusted one. Without a pin, checks
+// rely on the genesis that the node itself has sent.
 import { useEffect } from "preact/hooks";
 import { badEndpoint, endpoint, usualEndpoint } from "../net.js";
 import { foreign, href, Notice, size } from "../ui.js";
@@ -7,6 +11,10 @@ import { Mark } from "./marks.js";
 import { pinned } from "./pin.js";
 import { isFalse, useGlobalProof, useNetwork } from "./verified.js";
 
+/**
+ * Renders the header's link to the Proof page. It shows whether the newest recursive proof has been
+ * checked, and points out a missing pin. With a pin but no proof, it renders nothing.
+ */
 export function ProofChip() {
   const { reply: proof } = useGlobalProof();
   if (proof)
@@ -22,7 +30,10 @@ export function ProofChip() {
   );
 }
 
-/** A lying node could call its network a development network, so this leaves the judgement to the user. */
+/**
+ * Suggests a harmless reason why the node's genesis differs from the pin. The page leaves that
+ * judgement to the user, because a dishonest node could claim to run a development network.
+ */
 const RestartHint = () => (
   <p>
     Have you restarted <code>smt-node dev</code>? Without <code>--state</code> it creates a new
@@ -30,10 +41,15 @@ const RestartHint = () => (
   </p>
 );
 
+/**
+ * Renders the notices that concern all views: an invalid or non-default endpoint in the link, the
+ * progress of the genesis download, a genesis that differs from the pin, and an invalid proof.
+ */
 export function TrustAlerts() {
-  const { error: misfit } = useNetwork();
+  const { error: networkError } = useNetwork();
   const { error } = useGlobalProof();
   const progress = useGenesisProgress();
+  // The CSS class `false` tints the whole page red while the node's proof is invalid.
   useEffect(() => void document.documentElement.classList.toggle("false", isFalse(error)), [error]);
   return (
     <>
@@ -53,9 +69,9 @@ export function TrustAlerts() {
           {size(progress.total)}.
         </Notice>
       )}
-      {misfit?.is("wrong_network") && (
+      {networkError?.is("wrong_network") && (
         <Notice tone="bad">
-          Nothing here is verified: {foreign(misfit.message)}.{" "}
+          Nothing here is verified: {foreign(networkError.message)}.{" "}
           <a href={href("proof")}>Compare the genesis hash.</a>
           <RestartHint />
         </Notice>

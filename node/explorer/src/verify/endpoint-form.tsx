@@ -1,7 +1,13 @@
+// The form for connecting the explorer to another node. It appears on the Proof page, and in place
+// of a view when no node answers.
 import { type ComponentChildren } from "preact";
 import { endpoint, endpointOf } from "../net.js";
 import { Card, Field, Notice, useAction } from "../ui.js";
 
+/**
+ * Renders a card that asks for a node's URL, with `children` above the form. Submitting a valid URL
+ * reloads the page with `?endpoint=URL`.
+ */
 export function EndpointForm({ children }: { children?: ComponentChildren }) {
   const { error, run } = useAction();
   const submit = (event: Event) => {

@@ -1,8 +1,15 @@
+// The card on the Proof page in which the user *pins* a genesis hash, that is, stores it in the
+// browser as the trusted one. The explorer shows only data of the pinned network as verified.
 import { Badge, Card, Facts, Field, hashOf, Id, Notice, useAction } from "../ui.js";
 import { Unverified } from "./marks.js";
 import { ownPin, pin, pinned } from "./pin.js";
 import { useOfferedNetwork } from "./verified.js";
 
+/**
+ * Renders the node's genesis hash and the pinned hash for comparison. Unless they match, the user
+ * can pin the node's hash or paste another. The user can remove their own pin, but not a default
+ * pin that is set in the page's files.
+ */
 export function GenesisCard() {
   const { reply: network, error: missing } = useOfferedNetwork();
   const { error, run } = useAction();

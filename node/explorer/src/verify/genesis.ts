@@ -1,10 +1,17 @@
+// Downloads the genesis file from the node and parses it into a `Network`, which has the keys that
+// all other verification in the explorer starts from.
+//
+// A dishonest node could invent a genesis. So the user can *pin* the genesis hash that they trust
+// (`pin.ts`), and `acceptedNetwork` then rejects any other network.
+//
+// A small file arrives in one reply. A large file is downloaded in parts.
 import { GenesisDownload, type GenesisReply } from "../../../../sdk/typescript/src/download.js";
 import { type Network, SmtError, verifyGenesis } from "../../../../sdk/typescript/src/index.js";
 import { call, connection } from "../net.js";
 import { Signal, useSignal } from "../signal.js";
 import { pinChanges, pinned } from "./pin.js";
 
-/** Bytes of a long genesis file. */
+/** The progress of a download in parts, in bytes. */
 interface Progress {
   done: number;
   total: number;
@@ -12,10 +19,15 @@ interface Progress {
 
 const download = new GenesisDownload();
 const progress = new Signal<Progress | undefined>(undefined);
+/** The latest request for the network, and how often the pin had changed when it began. */
 let fetched: { network: Promise<Network>; pinChanges: number } | undefined;
-/** The last network whose file came in parts. */
+/** The network of the last large file, cached so that the file is not downloaded again. */
 let large: Network | undefined;
 
+/**
+ * Downloads a large genesis file in parts and verifies it. `head` is the node's first reply, which
+ * has the file's hash and size.
+ */
 async function fetchLarge(head: GenesisReply): Promise<Network> {
   const reply = await download.finish(head, (params) => {
     progress.set({ done: params.offset, total: Number(head.file_bytes) });
@@ -26,7 +38,10 @@ async function fetchLarge(head: GenesisReply): Promise<Network> {
   return verifyGenesis(reply);
 }
 
-/** `earlier` may still be fetching the same file. */
+/**
+ * Fetches and verifies the node's genesis file. `earlier` is the previous request, which may still
+ * be downloading the same large file. This waits for that download, and reuses its result.
+ */
 async function fetchNetwork(earlier?: Promise<Network>): Promise<Network> {
   const head = await call<GenesisReply>("smt_getGenesis");
   if (head.file !== undefined) return verifyGenesis(head);
@@ -36,10 +51,14 @@ async function fetchNetwork(earlier?: Promise<Network>): Promise<Network> {
   return large;
 }
 
-/** How far the download of a long genesis file has come, while it runs. */
+/** Returns the progress of a large file's download, or `undefined` if none is running. */
 export const useGenesisProgress = () => useSignal(progress);
 
-/** The network whose genesis file the endpoint sends. Its hash is computed from that file, and need not be the pinned one. */
+/**
+ * Returns the network whose genesis file the node sends. Its hash is computed from that file, but
+ * is not compared with the pinned hash. The result is cached until the pin changes. A failure is
+ * not cached, so the next call tries again.
+ */
 export function offeredNetwork(): Promise<Network> {
   if (fetched?.pinChanges !== pinChanges()) {
     const attempt = (fetched = {
@@ -51,7 +70,7 @@ export function offeredNetwork(): Promise<Network> {
   return fetched.network;
 }
 
-/** The same, but it fails with `wrong_network` if another one is pinned. */
+/** Returns the node's network, or fails with `wrong_network` if another network is pinned. */
 export async function acceptedNetwork(): Promise<Network> {
   const network = await offeredNetwork();
   if ((pinned() ?? network.hash) === network.hash) return network;

@@ -1,17 +1,21 @@
-// Recursive proofs, checked by the light client's WebAssembly.
+// Verifies recursive proofs in the browser, with the light client (`zk/verify`) compiled to
+// WebAssembly. The hooks in `verified.ts` call it.
+//
+// A *proof file* contains a recursive proof about a global cut. It may also contain a *path*: a
+// Merkle path from that cut, through one shard's snapshot header, to an account or a payment.
 import { type Network, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { bytesOf } from "../../../../sdk/typescript/src/reader.js";
 import { GapError, lightClient } from "../../../../zk/verify/wasm/light.mjs";
 
-/** What a proof file shows. Numbers are decimal, and addresses are in hex. */
-export interface Shown {
+/** The facts that a valid proof file proves. Numbers are decimal, and addresses are in hex. */
+export interface ProvenFacts {
   /** The sum of all shards' epochs. */
   epochs: string;
-  /** The time of the header in the file's path, or else of its oldest header. It is 0 at genesis. */
+  /** The time of the header in the path, or `oldest_us` without a path. It is 0 at genesis. */
   time_us: string;
-  /** The time of the proof's oldest header. The sums of money are only as recent as this. */
+  /** The time of the cut's oldest header. The proven totals of money are only this recent. */
   oldest_us: string;
-  /** Whether the secrets of its key are public. */
+  /** Whether the setup secrets of the verifying key are public, so anybody can forge proofs. */
   forgeable: boolean;
   supply: string;
   global_root: string;
@@ -19,9 +23,12 @@ export interface Shown {
   payment?: { id: string; payer: string; payee: string; amount: string; epoch: string };
 }
 
-/** The file's dates are too far apart. A shard that has stopped causes this too, so it does not show that the node lies. */
+/**
+ * The error for a file whose path has a header that is much newer than the cut's oldest header. It
+ * does not prove that the node is dishonest, because a shard that has stopped causes it too.
+ */
 export class DatesApart extends SmtError {
-  constructor(readonly dates: Pick<Shown, "time_us" | "oldest_us">) {
+  constructor(readonly dates: Pick<ProvenFacts, "time_us" | "oldest_us">) {
     super("dates_apart", "its shard's header is much newer than the proof's oldest header");
   }
 }
@@ -29,12 +36,19 @@ export class DatesApart extends SmtError {
 /** The size of a proof without a path, for a network of any size. */
 export const PROOF_BYTES = 326;
 
-const REMEMBERED_MAX = 8;
-/** By genesis hash and file. Views ask more often than proofs change, and a check takes some 20 ms. */
-const remembered = new Map<string, Shown>();
+const CACHED_MAX = 8;
+/**
+ * The results for recently verified files, by genesis hash and file contents. Views poll more often
+ * than proofs change, and a verification takes about 20 ms.
+ */
+const cache = new Map<string, ProvenFacts>();
+/** The light client, which is loaded on first use. */
 let loaded: ReturnType<typeof lightClient> | undefined;
 
-/** The module comes from where the page does, never from the endpoint. */
+/**
+ * Loads the light client from the server of this page, never from the RPC endpoint whose replies it
+ * is to verify. A failure clears `loaded`, so that the next verification tries again.
+ */
 async function load(): ReturnType<typeof lightClient> {
   try {
     const answer = await fetch("light.wasm");
@@ -50,11 +64,17 @@ async function load(): ReturnType<typeof lightClient> {
   }
 }
 
-/** Checks the proof file that `fetchFile` returns in hex, under the key that the network's genesis names. */
+/**
+ * Verifies a proof file with the verifying key from the network's genesis, and returns what the
+ * file proves. A development network may use the light client's built-in key instead.
+ *
+ * `fetchFile` returns the file in hex, or `undefined` if the node has no proof yet. It is not
+ * called on a network without recursive proofs.
+ */
 export async function checkProof(
   network: Network,
   fetchFile: () => Promise<string | undefined>,
-): Promise<Shown> {
+): Promise<ProvenFacts> {
   const key = network.verifyingKey ?? (network.kind === "development" && "development");
   if (!network.hasProofs || !key)
     throw new SmtError("no_proofs", "this network has no recursive proofs");
@@ -63,14 +83,13 @@ export async function checkProof(
   const verify = await (loaded ??= load());
   const name = network.hash + file;
   try {
-    const shown: Shown =
-      remembered.get(name) ??
-      verify(bytesOf(file), network.hash, key, { epochMs: network.epochMs });
-    if (shown.forgeable && network.kind !== "development")
+    const facts: ProvenFacts =
+      cache.get(name) ?? verify(bytesOf(file), network.hash, key, { epochMs: network.epochMs });
+    if (facts.forgeable && network.kind !== "development")
       throw new Error("anybody can forge proofs under its key");
-    if (remembered.size >= REMEMBERED_MAX) remembered.clear();
-    remembered.set(name, shown);
-    return shown;
+    if (cache.size >= CACHED_MAX) cache.clear();
+    cache.set(name, facts);
+    return facts;
   } catch (error) {
     if (error instanceof GapError) throw new DatesApart(error.dates);
     throw new SmtError("bad_proof", (error as Error).message);

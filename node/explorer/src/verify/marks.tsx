@@ -1,38 +1,48 @@
-// The only components that show green. Each has `data-claim` around all that it vouches for, which is what the tests compare.
+// The components that label data as verified by this browser, or as merely *reported* by the node.
+// No other file may render green.
+//
+// A value that has passed its check is still not green if it has a `doubt`. For example, the user
+// may not have *pinned* the genesis hash, that is, stored it in the browser as the trusted one.
+//
+// The attribute `data-claim` encloses everything that a component presents as checked. Tests use it
+// to make sure that a dishonest node cannot alter such content.
 import { ShieldCheck, ShieldQuestionMark } from "lucide";
 import { type ComponentChildren } from "preact";
 import { type SmtError } from "../../../../sdk/typescript/src/index.js";
 import { foreign, href, Icon, Notice, Reported, Trouble, useNow } from "../ui.js";
 import { type Doubt, isFalse, type Verified } from "./verified.js";
 
-const DOUBTS: Record<Doubt, { word: string; tone: string; why: string }> = {
+/** The label, colour and explanation for each reason not to show a checked value in green. */
+const DOUBTS: Record<Doubt, { label: string; tone: string; why: string }> = {
   unpinned: {
-    word: "not pinned",
+    label: "not pinned",
     tone: "info",
     why: "This rests on the genesis that the node has sent.",
   },
   outdated: {
-    word: "outdated",
+    label: "outdated",
     tone: "warn",
     why: "By this computer's clock the signed state is not recent, so this may have changed.",
   },
   replaced: {
-    word: "old keys",
+    label: "old keys",
     tone: "warn",
     why: "The committee that signed this has been replaced, and its keys may have leaked since.",
   },
 };
 const FORGEABLE = "The keys of a development network are public, so anybody could forge this.";
 
-function useLook({ doubt, network }: Verified<unknown>) {
-  // A state becomes outdated without any new answer.
+/** Returns the label, colour, icon and caveat (`why`, possibly empty) for a checked value. */
+function useAppearance({ doubt, network }: Verified<unknown>) {
+  // Re-render as time passes, because a value can become outdated without any new reply.
   useNow();
-  // Developers see a new genesis at each start, so for them only the header says that it is not pinned.
+  // A development network usually has a new genesis at each start. So only the page's header points
+  // out the missing pin there, instead of every value.
   if (doubt === "unpinned" && network.kind === "development")
-    return { word: "checked", tone: "info", icon: ShieldQuestionMark, why: "" };
+    return { label: "checked", tone: "info", icon: ShieldQuestionMark, why: "" };
   if (doubt) return { ...DOUBTS[doubt], icon: ShieldQuestionMark };
   return {
-    word: "verified",
+    label: "verified",
     tone: "good",
     icon: ShieldCheck,
     why: network.kind === "development" ? FORGEABLE : "",
@@ -45,9 +55,9 @@ interface Props<T> {
   show: (value: T) => ComponentChildren;
 }
 
-/** A pill that says "verified", or what `show` returns. */
+/** Renders a badge with the value's status, such as "verified", or with the output of `show`. */
 export function Mark<T>({ of, show }: { of: Verified<T>; show?: Props<T>["show"] }) {
-  const { word, tone, icon, why } = useLook(of);
+  const { label, tone, icon, why } = useAppearance(of);
   return (
     <span
       class={`mark ${tone}`}
@@ -55,12 +65,15 @@ export function Mark<T>({ of, show }: { of: Verified<T>; show?: Props<T>["show"]
       data-claim={show && ""}
     >
       <Icon of={icon} />
-      {show ? show(of.value) : word}
+      {show ? show(of.value) : label}
     </span>
   );
 }
 
-/** A figure with its mark. Without a verified value it is `otherwise`, marked as reported. */
+/**
+ * Renders the verified value `of`, followed by its status badge. If `of` is absent, it renders
+ * `otherwise` with the badge "reported", or nothing if that is absent too.
+ */
 export function Claim<T>({
   of,
   show,
@@ -83,9 +96,9 @@ export function Claim<T>({
   );
 }
 
-/** A sentence in a box, with what limits it. */
+/** Renders a sentence about a verified value in a coloured box, followed by any caveat. */
 export function Statement<T>({ of, show }: Props<T>) {
-  const { tone, icon, why } = useLook(of);
+  const { tone, icon, why } = useAppearance(of);
   return (
     <div class={`notice ${tone}`} data-claim="">
       <Icon of={icon} />
@@ -106,7 +119,10 @@ export function Statement<T>({ of, show }: Props<T>) {
   );
 }
 
-/** In place of a verified value: why there is none. `what` begins a sentence, such as "The receipt". */
+/**
+ * Explains why a verified value is missing, given the error `of`. Without an error it renders a
+ * loading indicator. `what` names the value at the start of a sentence, such as "The receipt".
+ */
 export function Unverified({ of, what }: { of?: SmtError; what: string }) {
   if (of && isFalse(of))
     return (

@@ -1,25 +1,35 @@
-// The genesis hash that everything is verified against. It belongs to the page's origin and not to an endpoint, and no URL can set it:
-// otherwise a link could bring its own network along.
-import { kept, preset } from "../net.js";
+// Stores the *pin*: the genesis hash that the user trusts. A dishonest node could invent a genesis,
+// so the explorer shows data as verified only if its network has the pinned hash.
+//
+// There is one pin for the page's origin, whichever node the page connects to, and no URL parameter
+// can set it. Otherwise an attacker's link could make a fake network appear verified.
+import { preset, readStored } from "../net.js";
 import { Signal, useSignal } from "../signal.js";
 
-const PLACE = "smt genesis";
+const STORAGE_KEY = "smt genesis";
 const changes = new Signal(0);
 
-/** The hash that the user has pinned. */
-export const ownPin = () => kept(PLACE);
+/** Returns the hash that the user has pinned in this browser, if any. */
+export const ownPin = () => readStored(STORAGE_KEY);
 
-/** That one, or else the one that the publisher of the page's files has put into them. */
+/** Returns the pin in effect: the user's own, or else a default that is set in `index.html`. */
 export const pinned = () => ownPin() ?? preset("smt-genesis")?.toLowerCase();
 
-/** How often the pin has changed, in any tab, since this page was loaded. What was verified before a change is verified again. */
+/**
+ * Returns how often the pin has changed, in any tab, since this page was loaded. Callers use the
+ * count as a cache key, so that everything is verified again after a change.
+ */
 export const pinChanges = () => changes.value;
 
 const changed = () => changes.set(changes.value + 1);
 
-addEventListener("storage", ({ key }) => (key === PLACE || key === null) && changed());
+// This event reports changes by other tabs. A null key means that the storage was cleared.
+addEventListener("storage", ({ key }) => (key === STORAGE_KEY || key === null) && changed());
 
-/** Pins a hash, or forgets the pin. Asks before it replaces another one. Throws if the browser stores nothing. */
+/**
+ * Pins `hash`, or removes the user's pin if `hash` is `undefined`. Asks the user for confirmation
+ * before replacing a different pin. Throws if the browser blocks storage.
+ */
 export function pin(hash: string | undefined): void {
   const replaces = hash !== undefined && (pinned() ?? hash) !== hash;
   if (
@@ -27,9 +37,10 @@ export function pin(hash: string | undefined): void {
     !confirm("Replace the pinned genesis hash? This page will then verify another network.")
   )
     return;
-  if (hash) localStorage.setItem(PLACE, hash);
-  else localStorage.removeItem(PLACE);
+  if (hash) localStorage.setItem(STORAGE_KEY, hash);
+  else localStorage.removeItem(STORAGE_KEY);
   changed();
 }
 
+/** Returns `pinChanges()`, and re-renders the calling component when the pin changes. */
 export const usePinChanges = () => useSignal(changes);

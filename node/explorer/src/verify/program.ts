@@ -1,4 +1,11 @@
-// The program that an object really runs: its committee vouches for the hash, the hash for the module, and the module has the description.
+// Verifies which program an object runs, so that the object's view need not trust the node.
+//
+// A Merkle proof under a certified header yields the object's record in the registry, which has the
+// program's hash. That hash authenticates the WebAssembly module. The module contains the program's
+// *description*, which lists its methods and the types of its state.
+//
+// Each shard also has two built-in objects without a module: the registry, and a key-value *table*.
+// Their addresses are computed here, and their descriptions are bundled with the page.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import TABLE from "../../../../consensus/ledger/src/objects/key_value.json";
@@ -14,20 +21,29 @@ import {
 import { digest, little } from "../../../../sdk/typescript/src/key.js";
 import { bytesOf, need, Reader } from "../../../../sdk/typescript/src/reader.js";
 import { connection } from "../net.js";
-import { checkEntry, type Finding, shardIndex } from "./signed.js";
+import { checkEntry, type CheckResult, shardIndex } from "./signed.js";
 
-/** A built-in object has neither hash nor owner. */
+/** The verified program and owner of an object. A built-in object has only a description. */
 export interface Program {
+  /** The hash of the module, in hex. */
   program?: string;
   owner?: string;
-  /** As JSON text. */
+  /** The program's description, as JSON text. */
   description: string;
 }
 
-/** By level and shard. Finding an address takes as many hashes as the network has shards, on average. */
+/**
+ * The addresses that `builtIns` has found, by level and shard. They are cached because finding one
+ * takes, on average, as many hashes as the network has shards.
+ */
 const knownBuiltIns = new Map<string, Uint8Array[]>();
 
-/** The addresses of a shard's table and registry. An endpoint that could name the registry would name an object of its own. */
+/**
+ * Computes the addresses of a shard's table and registry, in a network of 3^level shards. It hashes
+ * a counter, and takes the first two addresses that belong to the shard.
+ *
+ * The node is not asked, because it could pass off an object that it controls as the registry.
+ */
 function builtIns(level: number, shard: number): { table: Uint8Array; registry: Uint8Array } {
   const name = `${level} ${shard}`;
   const found = knownBuiltIns.get(name) ?? [];
@@ -37,6 +53,7 @@ function builtIns(level: number, shard: number): { table: Uint8Array; registry: 
       "smt 2026-12-22 built-in object",
       concatBytes(little(1, level), little(4, shard), little(4, number)),
     ).subarray(0, 16);
+    // In an object's address, the second half is the bitwise complement of the first.
     const address = concatBytes(
       half,
       half.map((byte) => ~byte),
@@ -46,21 +63,29 @@ function builtIns(level: number, shard: number): { table: Uint8Array; registry: 
   return { table: found[0]!, registry: found[1]! };
 }
 
-/** The address that a link means: its own, or that of the `table` or `registry` of the shard with this word. Throws if it is none. */
+/**
+ * Resolves the name of an object in a URL to its address. `name` is an address, or else `table` or
+ * `registry` for a built-in object of the shard `shardName`, such as `0.2`. Throws if the address
+ * or the shard is invalid.
+ */
 export function objectAddress(
   { level, address_prefix }: Network,
   name: string,
-  word: string,
+  shardName: string,
 ): string {
   if (name !== "table" && name !== "registry")
     return addressText(addressBytes(name, address_prefix), address_prefix);
-  return addressText(builtIns(level, shardIndex(word, level))[name], address_prefix);
+  return addressText(builtIns(level, shardIndex(shardName, level))[name], address_prefix);
 }
 
-/** The registry of an object's shard. */
+/** Returns the address of the registry in the shard of `object`. */
 export const registryOf = ({ level, address_prefix }: Network, object: string) =>
   addressText(builtIns(level, shardOf(addressBytes(object), level)).registry, address_prefix);
 
+/**
+ * Fetches the module with the hash `program` from the shard of `object`, checks the hash, and
+ * returns the description from the module's custom section. The module is never run.
+ */
 async function descriptionOf(program: string, object: string): Promise<string> {
   const module = bytesOf((await connection.call("smt_getProgram", { program, object })).module);
   need(programHash(module) === program, "the node has sent another module");
@@ -70,12 +95,18 @@ async function descriptionOf(program: string, object: string): Promise<string> {
   return new TextDecoder().decode(WebAssembly.Module.customSections(compiled, "smt.object")[0]);
 }
 
-/** `before` is what the last check has found. It saves fetching the same module again. */
+/**
+ * Returns the verified program and owner of an object, with the header that proves them. `before`
+ * is the previous result: if the program is unchanged, its module is not fetched again.
+ *
+ * A closed network keeps the state of objects private, including the registry's. There, this
+ * succeeds only for built-in objects.
+ */
 export async function checkProgram(
   network: Network,
   object: string,
   before?: Program,
-): Promise<Finding<Program>> {
+): Promise<CheckResult<Program>> {
   const address = addressBytes(object, network.address_prefix);
   const { table, registry } = builtIns(network.level, shardOf(address, network.level));
   if (equalBytes(address, table)) return { value: { description: JSON.stringify(TABLE) } };

@@ -1,3 +1,7 @@
+// The Proof page. It shows the network's newest recursive proof, which the browser verifies, and
+// lets the user choose the node and *pin* the genesis hash that they trust.
+//
+// The views of accounts and payments also use `ProofDates` and `Unproven` from this file.
 import { ShieldOff } from "lucide";
 import { type Reply, useReply } from "../net.js";
 import {
@@ -18,14 +22,14 @@ import {
 } from "../ui.js";
 import { EndpointForm } from "./endpoint-form.js";
 import { GenesisCard } from "./genesis-card.js";
-import { DatesApart, PROOF_BYTES, type Shown } from "./light.js";
+import { DatesApart, PROOF_BYTES, type ProvenFacts } from "./light.js";
 import { Claim, Statement, Unverified } from "./marks.js";
 import { useGlobalProof, type Verified } from "./verified.js";
 
-/** The age from which a state is called old, as in `smt-node light verify`. */
+/** The age at which a proven state gets a warning, the same as in `smt-node light verify`. */
 const OLD_MS = 3_600_000;
 
-/** A date in a recursive proof, with a warning if that is long ago. */
+/** Renders a time from a proof, in microseconds since 1970, with a warning if it is long ago. */
 function ProofDate({ us }: { us: string }) {
   const isOld = Date.now() - Number(us) / 1000 >= OLD_MS;
   return (
@@ -42,7 +46,10 @@ function ProofDate({ us }: { us: string }) {
   );
 }
 
-/** Both dates of a file with a path, as sentences. */
+/**
+ * Renders the two dates of a proof about an account or a payment: that of its own shard's state,
+ * and that of the oldest shard state which the proof covers.
+ */
 export const ProofDates = ({ of: { time_us, oldest_us } }: { of: DatesApart["dates"] }) => (
   <>
     The shard's state is from <ProofDate us={time_us} />. The oldest shard state in the proof is
@@ -50,14 +57,19 @@ export const ProofDates = ({ of: { time_us, oldest_us } }: { of: DatesApart["dat
   </>
 );
 
-function forgers({ value, network }: Verified<Shown>): string {
+/**
+ * Returns a sentence on who could forge this proof. Forging requires the secrets from the trusted
+ * setup of a circuit's key. In a setup *ceremony*, each participant knows only a part of them.
+ */
+function forgers({ value, network }: Verified<ProvenFacts>): string {
   if (value.forgeable) return "Anybody, because the secrets of its key are public.";
   if (network.kind === "test")
     return "Whoever made a key in the genesis. On a test network that may be the coordinator alone.";
   return "All participants of a key's ceremony together. Only its transcript shows that there was a ceremony.";
 }
 
-function Proof({ proof }: { proof: Verified<Shown> }) {
+/** Renders what a verified recursive proof states, and the limits of that guarantee. */
+function Proof({ proof }: { proof: Verified<ProvenFacts> }) {
   const says = () =>
     "This browser has checked the proof: each shard's committee has signed its state, and the totals which they declare add up. It proves no single payment or call.";
   return (
@@ -84,7 +96,7 @@ function Proof({ proof }: { proof: Verified<Shown> }) {
   );
 }
 
-/** Why the node has no proof, if it says so. */
+/** Renders the node's explanation of why it has no proof, if it gives one. */
 function NoProofReason() {
   const reason = useReply<{ reason?: string }>("smt_getProofStatus", {}, 5000).reply?.reason;
   return reason ? (
@@ -94,7 +106,10 @@ function NoProofReason() {
   ) : null;
 }
 
-/** Why a payment or an account is not shown under a recursive proof. */
+/**
+ * Explains why no recursive proof is shown for a payment or an account. `of` is the error of the
+ * check, and `what` is "payment" or "account".
+ */
 export function Unproven({ of: error, what }: { of: Reply<unknown>["error"]; what: string }) {
   if (error instanceof DatesApart) {
     return (
@@ -119,11 +134,12 @@ export function Unproven({ of: error, what }: { of: Reply<unknown>["error"]; wha
   );
 }
 
-function NoProof({ isForGood }: { isForGood: boolean }) {
+/** Renders the placeholder for a missing proof. `isPermanent` means that none will ever come. */
+function NoProof({ isPermanent }: { isPermanent: boolean }) {
   return (
     <Empty icon={ShieldOff}>
       <p>
-        {isForGood ? "This network has no recursive proofs." : "There is no proof yet."} Receipts
+        {isPermanent ? "This network has no recursive proofs." : "There is no proof yet."} Receipts
         and signed states are verified without one.
       </p>
       <NoProofReason />
@@ -131,6 +147,7 @@ function NoProof({ isForGood }: { isForGood: boolean }) {
   );
 }
 
+/** Renders the legend for the badges that the explorer puts beside values. */
 const Marks = () => (
   <Card title="What the marks mean">
     <Facts
@@ -157,6 +174,7 @@ const Marks = () => (
   </Card>
 );
 
+/** Renders the newest proof and the legend, beside the forms for the genesis and the node. */
 export function ProofPage() {
   const { reply: proof, error } = useGlobalProof();
   return (
@@ -173,7 +191,7 @@ export function ProofPage() {
             {proof ? (
               <Proof proof={proof} />
             ) : error?.is("not_yet", "no_proofs") ? (
-              <NoProof isForGood={error.is("no_proofs")} />
+              <NoProof isPermanent={error.is("no_proofs")} />
             ) : (
               <Unverified of={error} what="The proof" />
             )}

@@ -1,4 +1,10 @@
-// Checks of what committees have signed. Each is told what the view asks about, and takes nothing else from a reply than bytes to verify.
+// Fetches data from the node and verifies it against the signatures of a shard's committee:
+// balances, the state of objects, snapshot headers and receipts. `verified.ts` wraps these checks
+// in hooks for the views.
+//
+// The node is not trusted. So each check reads its result only from bytes that it has verified, and
+// makes sure that they concern the account or payment that the caller asked about. A check that
+// fails throws, often through `need(condition, message)`.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { Certifier, type SignedHeader, whole } from "../../../../sdk/typescript/src/certifier.js";
@@ -25,26 +31,34 @@ import { bytesOf, need, Reader } from "../../../../sdk/typescript/src/reader.js"
 import { connection } from "../net.js";
 import { isWord, tritsOf } from "../overview/hierarchy.js";
 
-/** What a check has found. */
-export interface Finding<T> {
+/** The result of a successful check. */
+export interface CheckResult<T> {
   value: T;
-  /** For what can change: the signed state that it is from. */
+  /** For a value that can change, such as a balance: the header that tells how recent it is. */
   state?: Header;
-  /** Only a committee that has been replaced vouches for it, and its keys may have leaked. */
+  /** Whether only a replaced committee has signed the value. Its keys may have leaked since. */
   isOfReplaced?: boolean;
 }
 
+/** A reply with a signed header, and a Merkle proof under that header in hex. */
 interface Proof extends SignedHeader {
   proof: string;
 }
 
 const OUTCOME_WAIT_MS = 5000;
-const REMEMBERED_MAX = 16;
-/** Certified headers. The proofs of one view mostly share theirs, and its signatures take most of the time. */
-const remembered = new Map<string, Header>();
+const CACHED_HEADERS_MAX = 16;
+/**
+ * Recently verified headers. The proofs in one view usually have the same header, and verifying its
+ * signatures is the slowest part of a check.
+ */
+const headerCache = new Map<string, Header>();
 let journal: Promise<Journal> | undefined;
 
-/** Hand-overs are remembered in the wallet's journal, or until the next reload in a browser that stores nothing. */
+/**
+ * Returns a `Certifier`, which verifies a shard's headers and tracks its hand-overs. Hand-overs are
+ * stored in the wallet's journal, so that a replaced committee is not trusted again after a reload.
+ * If a trial read shows that the browser blocks storage, they are kept in memory.
+ */
 async function certifierOf(network: Network, shard: number): Promise<Certifier> {
   const durable = Journal.inBrowser();
   journal ??= durable.listCalls(network.hash).then(
@@ -54,6 +68,10 @@ async function certifierOf(network: Network, shard: number): Promise<Certifier> 
   return new Certifier(connection, network, shard, await journal);
 }
 
+/**
+ * Updates the shard's list of committees, `network.succession(shard)`. It loads the hand-overs from
+ * the journal, then fetches and verifies the node's, and stores any that are new.
+ */
 async function learnHandOvers(network: Network, shard: number): Promise<void> {
   const certifier = await certifierOf(network, shard);
   await certifier.recall();
@@ -61,65 +79,82 @@ async function learnHandOvers(network: Network, shard: number): Promise<void> {
   await certifier.keep();
 }
 
-async function certified(network: Network, shard: number, reply: SignedHeader): Promise<Header> {
+/**
+ * Verifies that the shard's committee has certified the header in `reply`, and returns the decoded
+ * header. Rejects headers from before the newest known committee.
+ */
+async function verifyHeader(network: Network, shard: number, reply: SignedHeader): Promise<Header> {
   const certifier = await certifierOf(network, shard);
   await certifier.recall();
-  // An honest node has such headers too, so they are no reason for an alarm.
+  // An honest node also serves the genesis header and the headers of replaced committees. So report
+  // these as `unverifiable`, which does not accuse the node of lying.
   const { epoch } = whole(reply.header, readHeader);
   if (epoch === 0n)
     throw new SmtError("unverifiable", "no committee signs the state at genesis", true);
   if (epoch < network.succession(shard).newest.since)
     throw new SmtError("unverifiable", "the committee that signed it has been replaced", true);
   const name = JSON.stringify([network.hash, shard, reply.header, reply.signatures]);
-  const header = remembered.get(name) ?? (await certifier.header(reply));
-  if (remembered.size >= REMEMBERED_MAX) remembered.clear();
-  remembered.set(name, header);
+  const header = headerCache.get(name) ?? (await certifier.header(reply));
+  if (headerCache.size >= CACHED_HEADERS_MAX) headerCache.clear();
+  headerCache.set(name, header);
   await certifier.keep();
   return header;
 }
 
+/** Fetches and verifies an account's balance and next seq under the node's newest header. */
 export async function checkBalance(network: Network, address: string) {
   const account = addressBytes(address, network.address_prefix);
   const reply = await connection.call<Proof>("smt_getProof", { address });
-  const state = await certified(network, shardOf(account, network.level), reply);
+  const state = await verifyHeader(network, shardOf(account, network.level), reply);
   const { balance, nextSeq } = provenAccount(bytesOf(reply.proof), state, account, network.level);
   return { value: { balance, nextSeq, epoch: state.epoch, timeUs: state.timeUs }, state };
 }
 
-/** `key` is in hex. */
+/**
+ * Fetches and verifies the value under `key`, given in hex, in an object's state. The inner `value`
+ * is absent if the proof shows that the key does not exist.
+ */
 export async function checkEntry(
   network: Network,
   object: Uint8Array,
   key: string,
-): Promise<Finding<{ value?: Uint8Array }>> {
+): Promise<CheckResult<{ value?: Uint8Array }>> {
   const reply = await connection.call<Proof>("smt_getObjectProof", {
     object: addressText(object, network.address_prefix),
     key,
   });
-  const state = await certified(network, shardOf(object, network.level), reply);
+  const state = await verifyHeader(network, shardOf(object, network.level), reply);
   return {
     value: { value: provenEntry(bytesOf(reply.proof), state, object, hexToBytes(key)) },
     state,
   };
 }
 
-export function shardIndex(word: string, level: number): number {
-  if (!isWord(word) || tritsOf(word).length !== level)
+/**
+ * Converts a shard's name to its index by reading the trits as a base-3 number: `1.2` gives 5.
+ * Throws if a network of 3^level shards has no such shard.
+ */
+export function shardIndex(shardName: string, level: number): number {
+  if (!isWord(shardName) || tritsOf(shardName).length !== level)
     throw new SmtError("invalid_value", "this network has no such shard");
-  return tritsOf(word).reduce((index, trit) => 3 * index + trit, 0);
+  return tritsOf(shardName).reduce((index, trit) => 3 * index + trit, 0);
 }
 
-/** A shard's header of an epoch, or its newest. */
-export async function checkSnapshot(network: Network, word: string, wanted?: string) {
-  const shard = shardIndex(word, network.level);
+/**
+ * Fetches and verifies a shard's snapshot header for the epoch `wanted`, or else its newest header.
+ * Only the newest header is returned with `state`, because a header that was requested by its epoch
+ * cannot become outdated.
+ */
+export async function checkSnapshot(network: Network, shardName: string, wanted?: string) {
+  const shard = shardIndex(shardName, network.level);
   const reply = await connection.call<SignedHeader>("smt_getSnapshot", {
-    shard: word,
+    shard: shardName,
     epoch: wanted,
   });
   if (wanted) await learnHandOvers(network, shard);
-  // It may come with more signatures than it needs.
+  // The reply may have more signatures than necessary. Verify and list only a quorum.
   const signatures = reply.signatures.slice(0, network.succession(shard).newest.quorum);
-  const header = await certified(network, shard, { header: reply.header, signatures });
+  const header = await verifyHeader(network, shard, { header: reply.header, signatures });
   const { epoch, timeUs, supply } = header;
   need(!wanted || epoch === BigInt(wanted), "it is of another epoch");
   const signers = signatures.map(({ replica }) => replica);
@@ -134,7 +169,10 @@ export async function checkSnapshot(network: Network, word: string, wanted?: str
   return { value, state: wanted ? undefined : header };
 }
 
-/** A receipt in hex. Most errors are worth a retry, because a payment that is unknown or waiting may still become final. */
+/**
+ * Calls an RPC method that returns a receipt, and returns the receipt in hex, unverified. Most
+ * errors are marked retryable, because an unknown or pending payment may still become final.
+ */
 async function fetchReceipt(method: string, params: object): Promise<string> {
   const { receipt } = await connection
     .call<{ receipt: string }>(method, params)
@@ -144,13 +182,17 @@ async function fetchReceipt(method: string, params: object): Promise<string> {
   return receipt;
 }
 
+/** The id, payer and payee of a payment or a credit. */
 export type Parties = Pick<FinalPayment, "id" | "payer" | "payee">;
 
-/** The reply of an object to a payment. The node waits a while for it. */
+/**
+ * Fetches and verifies an object's reply to a payment, which tells whether the object has accepted
+ * or refused the payment. The node waits up to `OUTCOME_WAIT_MS` for that reply.
+ */
 export async function checkOutcome(
   network: Network,
   payment: Parties,
-): Promise<Finding<FinalPayment>> {
+): Promise<CheckResult<FinalPayment>> {
   const receipt = await fetchReceipt("smt_getOutcome", {
     id: payment.id,
     object: payment.payee,
@@ -158,14 +200,15 @@ export async function checkOutcome(
   });
   await learnHandOvers(network, shardOf(addressBytes(payment.payee), network.level));
   const value = verifyReply(network, payment, receipt);
+  // `served.until` is the last epoch of the signing committee, and is set only if it was replaced.
   return { value, isOfReplaced: value.served.until !== undefined };
 }
 
-/** That a credit has reached the shard of its payee. */
+/** Verifies, with a history receipt, that a credit has reached its payee's shard. */
 export async function checkArrival(
   network: Network,
   { id, payer, payee }: Parties,
-): Promise<Finding<FinalPayment>> {
+): Promise<CheckResult<FinalPayment>> {
   const receipt = await fetchReceipt("smt_getHistoryReceipt", { id, address: payee });
   await learnHandOvers(network, shardOf(addressBytes(payee), network.level));
   const value = readHistoryReceipt(bytesOf(receipt), network, addressBytes(payee));
@@ -176,14 +219,25 @@ export async function checkArrival(
   return { value, isOfReplaced: value.served.until !== undefined };
 }
 
-export async function checkReceipt(network: Network, id: string): Promise<Finding<FinalPayment>> {
+/**
+ * Fetches and verifies the receipt of a payment, which proves that the payment is final. If a
+ * replaced committee has signed the receipt, this also tries to confirm the payment under a header
+ * of the current committee, and sets `isOfReplaced` if that fails.
+ */
+export async function checkReceipt(
+  network: Network,
+  id: string,
+): Promise<CheckResult<FinalPayment>> {
   const receipt = await fetchReceipt("smt_getReceipt", { id });
-  // An archived payment has a history receipt, which has a mark in front of its header.
+  // Peek at the receipt's shard, which follows the network's number (4 bytes) and level (1 byte).
+  // In an ordinary receipt, the committee's digest comes next. An archived payment has a history
+  // receipt instead, which begins with an extra 4-byte tag.
   const [head, isArchived] = [new Reader(bytesOf(receipt)), isHistoryReceipt(bytesOf(receipt))];
   head.take((isArchived ? 4 : 0) + 4 + 1);
   const [shard, committee] = [head.number(4), head.take(32)];
   need(shard < 3 ** network.level, "it is of another network");
-  // A receipt brings hand-overs of its own, which must not come before the remembered ones.
+  // A receipt contains hand-overs too, which could be forged with leaked keys. If two hand-overs
+  // conflict, the first one seen wins, so load the stored hand-overs before reading the receipt.
   await learnHandOvers(network, shard);
   const paid = isArchived
     ? readHistoryReceipt(bytesOf(receipt), network, undefined, true)
@@ -196,7 +250,10 @@ export async function checkReceipt(network: Network, id: string): Promise<Findin
   return { value: paid, isOfReplaced };
 }
 
-/** Whether the present committee has the payment in its history. */
+/**
+ * Returns whether the shard's history, under a header of the current committee, has this payment at
+ * the payer's seq. Throws if the node provides no valid proof.
+ */
 async function isConfirmed(
   network: Network,
   shard: number,
@@ -205,7 +262,7 @@ async function isConfirmed(
   const reply = await connection.call<Proof>("smt_getSeqProof", { id });
   const consumer = provenConsumer(
     bytesOf(reply.proof),
-    await certified(network, shard, reply),
+    await verifyHeader(network, shard, reply),
     addressBytes(payer),
     seq,
   );

@@ -1,4 +1,12 @@
-// The only source of `Verified` values. Neither their constructor nor `useVerified` leaves this file.
+// The hooks with which views get data that the browser has verified.
+//
+// Each hook fetches data from the node, checks it, and returns it as a `Verified` value, which a
+// view needs in order to show anything in green. Neither that class's constructor nor `useVerified`
+// is exported, so no other file can pass off unchecked data as verified.
+//
+// All checks start from the genesis file that the node sends. A dishonest node could invent that
+// file, so the user *pins* the genesis hash that they trust (`pin.ts`). A *signed state* is a
+// shard's state under a certified snapshot header.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { addressBytes, type Network, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { need } from "../../../../sdk/typescript/src/reader.js";
@@ -14,11 +22,11 @@ import {
   checkOutcome,
   checkReceipt,
   checkSnapshot,
-  type Finding,
+  type CheckResult,
   type Parties,
 } from "./signed.js";
 
-/** A signed state stands for the present until it is older than both of these. */
+/** A signed state is outdated once its age exceeds both `RECENT_MS` and `RECENT_EPOCHS` epochs. */
 const RECENT_MS = 60_000;
 const RECENT_EPOCHS = 3;
 
@@ -26,26 +34,31 @@ const STATE_POLL_MS = 2000;
 const PROGRAM_POLL_MS = 30_000;
 const PROOF_POLL_MS = 5000;
 
-/** Why something is not shown in green although its check has passed. */
+/**
+ * Why a value is not shown in green although its check has passed. `unpinned`: its genesis is not
+ * pinned. `outdated`: the time of its signed state is too far from this computer's clock.
+ * `replaced`: the committee that signed it has been replaced, so its keys may have leaked.
+ */
 export type Doubt = "unpinned" | "outdated" | "replaced";
 
 /** A value that this browser has read from verified bytes. */
 class Verified<T> {
-  readonly #finding: Finding<T>;
+  readonly #result: CheckResult<T>;
 
   constructor(
-    finding: Finding<T>,
+    result: CheckResult<T>,
     readonly network: Network,
   ) {
-    this.#finding = finding;
+    this.#result = result;
   }
 
   get value(): T {
-    return this.#finding.value;
+    return this.#result.value;
   }
 
+  /** Returns the reason not to show the value in green at this moment, if there is one. */
   get doubt(): Doubt | undefined {
-    const { state, isOfReplaced } = this.#finding;
+    const { state, isOfReplaced } = this.#result;
     if (isOfReplaced) return "replaced";
     const ageMs = state ? Math.abs(Date.now() - Number(state.timeUs / 1000n)) : 0;
     if (ageMs > Math.max(RECENT_MS, RECENT_EPOCHS * this.network.epochMs)) return "outdated";
@@ -55,14 +68,20 @@ class Verified<T> {
 
 export type { Verified };
 
-/** Whether the node has sent something that fails its check. */
+/** Returns whether the error means that the node has sent invalid data, rather than no data. */
 export const isFalse = (error?: SmtError) =>
   error?.is("bad_proof", "bad_receipt", "bad_reply") ?? false;
 
-/** Runs a check about a subject, once or every `everyMs`. */
+/**
+ * Runs `check`, once or every `everyMs`, and returns its result as a `Verified` value. `check`
+ * receives its own previous value. `subject` lists what is being checked, such as an address. The
+ * hook starts over when the subject or the pin changes.
+ *
+ * The previous result survives a transient error, but not invalid data or a permanent error.
+ */
 function useVerified<T>(
   subject: unknown[],
-  check: (network: Network, before?: T) => Promise<Finding<T>>,
+  check: (network: Network, before?: T) => Promise<CheckResult<T>>,
   everyMs?: number,
 ): Reply<Verified<T>> {
   const ask = async (before?: Verified<T>) => {
@@ -77,31 +96,31 @@ function useVerified<T>(
   return { reply: error && (isFalse(error) || !error.retryable) ? undefined : reply, error };
 }
 
-/** The endpoint's network, whatever is pinned. */
+/** Returns the node's network, even if another network is pinned. */
 export const useOfferedNetwork = (): Reply<Network> =>
   useAsked(offeredNetwork, String(usePinChanges()));
 
-/** The endpoint's network, unless another one is pinned. */
+/** Returns the node's network, or the error `wrong_network` if another network is pinned. */
 export const useNetwork = (): Reply<Network> => useAsked(acceptedNetwork, String(usePinChanges()));
 
-/** A final payment. */
+/** Verifies the receipt of a payment, and returns the final payment. */
 export const useReceipt = (id: string) => useVerified([id], (network) => checkReceipt(network, id));
 
-/** The reply of an object to a payment, with its answer or refusal. */
+/** Verifies an object's reply to a payment, which contains the object's answer or refusal. */
 export const useOutcome = (payment: Parties) =>
   useVerified([payment.id, payment.payer, payment.payee], (network) =>
     checkOutcome(network, payment),
   );
 
-/** An object's credit in the history of its payee's shard. */
+/** Verifies that a credit from an object, such as a refund, has reached its payee's shard. */
 export const useArrival = (credit: Parties) =>
   useVerified([credit.id], (network) => checkArrival(network, credit));
 
-/** An account in the newest signed state. */
+/** Polls and verifies an account's balance and next seq in the newest signed state. */
 export const useBalance = (address: string) =>
   useVerified([address], (network) => checkBalance(network, address), STATE_POLL_MS);
 
-/** An entry of an object in the newest signed state. `key` is in hex. */
+/** Polls and verifies an object's value under `key` (in hex) in the newest signed state. */
 export const useEntry = (object: string, key: string) =>
   useVerified(
     [object, key],
@@ -109,26 +128,33 @@ export const useEntry = (object: string, key: string) =>
     PROOF_POLL_MS,
   );
 
-/** An object's program, owner and description in a recent signed state. It is checked less often while the node's `reported` hash agrees. */
+/**
+ * Polls and verifies an object's program, owner and interface description.
+ *
+ * `reported` is the program hash that the node reports without proof. While the verified hash
+ * equals it, the check runs only every `PROGRAM_POLL_MS`. While they differ, as they do just after
+ * an upgrade, the check runs at every poll.
+ */
 export function useProgram(object: string, reported?: string) {
-  let last: { finding: Finding<Program>; at: number } | undefined;
+  // This persists between polls, because polling keeps using the closure with which it began.
+  let last: { result: CheckResult<Program>; at: number } | undefined;
   return useVerified<Program>(
     [object, reported],
     async (network, before) => {
       if (
         !last ||
-        last.finding.value.program !== reported ||
+        last.result.value.program !== reported ||
         Date.now() - last.at > PROGRAM_POLL_MS
       ) {
-        last = { finding: await checkProgram(network, object, before), at: Date.now() };
+        last = { result: await checkProgram(network, object, before), at: Date.now() };
       }
-      return last.finding;
+      return last.result;
     },
     STATE_POLL_MS,
   );
 }
 
-/** A shard's header of an epoch, or its newest. */
+/** Verifies a shard's snapshot header for `epoch`, or polls its newest header without `epoch`. */
 export const useSnapshot = (shard: string, epoch?: string) =>
   useVerified(
     [shard, epoch],
@@ -136,14 +162,18 @@ export const useSnapshot = (shard: string, epoch?: string) =>
     epoch ? undefined : STATE_POLL_MS,
   );
 
-/** The node's newest recursive proof. Such a proof may be of any age, so show its date with what it says. */
+/**
+ * Polls and verifies the node's newest recursive proof. A recursive proof is never marked as
+ * outdated, however old it is, so callers should show its date beside its values.
+ */
 export const useGlobalProof = () =>
   useVerified(
     [],
     async (network) => {
       const value = await checkProof(network, async () => {
         const { bundle } = await connection.call<{ bundle: string }>("smt_getGlobalProof");
-        // A longer one could have a path, whose date is that of one shard only.
+        // A longer file could include a Merkle path into one shard. The result would then have that
+        // shard's date instead of the date of the whole proof.
         need(bundle.length === 2 * PROOF_BYTES, `it does not have ${PROOF_BYTES} bytes`);
         return bundle;
       });
@@ -152,11 +182,15 @@ export const useGlobalProof = () =>
     PROOF_POLL_MS,
   );
 
+/**
+ * Polls and verifies an account's state under a recursive proof. The field `light` of the node's
+ * reply has that proof and the Merkle path to the account, in the light client's format.
+ */
 export const useProvenAccount = (address: string) =>
   useVerified(
     [address],
     async (network) => {
-      const { account, ...shown } = await checkProof(
+      const { account, ...facts } = await checkProof(
         network,
         async () => (await connection.call("smt_getProof", { address })).light,
       );
@@ -164,21 +198,22 @@ export const useProvenAccount = (address: string) =>
         account?.address === bytesToHex(addressBytes(address, network.address_prefix)),
         "it is about something else",
       );
-      return { value: { ...shown, account } };
+      return { value: { ...facts, account } };
     },
     PROOF_POLL_MS,
   );
 
+/** Polls for a recursive proof with a Merkle path to this payment, and verifies both. */
 export const useProvenPayment = (id: string) =>
   useVerified(
     [id],
     async (network) => {
-      const { payment, ...shown } = await checkProof(
+      const { payment, ...facts } = await checkProof(
         network,
         async () => (await connection.call("smt_getPaymentProof", { id })).light,
       );
       need(payment?.id === id, "it is about something else");
-      return { value: { ...shown, payment } };
+      return { value: { ...facts, payment } };
     },
     PROOF_POLL_MS,
   );

@@ -1,3 +1,6 @@
+// The "Activity" card of the workbench, the explorer's page for one shared object. The card lists
+// the object's operations, newest first, in one of four views: all operations, failures, events or
+// log lines. `useBench` supplies the object and the connection to the node.
 import { Pause } from "lucide";
 import { useEffect, useState } from "preact/hooks";
 import { type Emitted, type Operation } from "../../../../sdk/typescript/src/index.js";
@@ -19,8 +22,17 @@ import {
   Trouble,
   useCursors,
 } from "../ui.js";
-import { announceChange, type Bench, fetchOf, useBench, useLive } from "./bench.js";
-import { answerOf, argumentsOf, Call, eventOf, Events, isBare, Log, nameOf } from "./call.js";
+import { announceChange, type Bench, operationFetcher, useBench, useLive } from "./bench.js";
+import {
+  answerOf,
+  argumentsOf,
+  Call,
+  eventOf,
+  Events,
+  hasNoArgumentsOrAnswer,
+  Log,
+  nameOf,
+} from "./call.js";
 import { Failure } from "./failure.js";
 import { type Found, NEWEST, search } from "./history.js";
 import { textOf } from "./notation.js";
@@ -28,22 +40,27 @@ import { Switch } from "./switch.js";
 import { Value } from "./value.js";
 
 const POLL_MS = 1000;
-const TYPING_MS = 250;
-/** Of one operation's events or log lines. Its own page has all. */
+const DEBOUNCE_MS = 250;
+/** The maximum number of events or log lines in a row. The operation's own page shows them all. */
 const LINES_MAX = 8;
 
-/** Tells the other parts when there is a new operation. A subscription would cost as much as the object is busy. */
-export function Pulse() {
+/**
+ * Polls for the object's newest operation, and makes the workbench's cards refresh when it changes.
+ * Renders nothing. Polling has a fixed cost, whereas the cost of a subscription would grow with the
+ * object's traffic.
+ */
+export function OperationPoller() {
   const bench = useBench();
-  const look = async (known?: bigint) => {
-    const newest = (await fetchOf(bench)(NEWEST, 1)).operations[0]?.ordinal ?? 0n;
+  const poll = async (known?: bigint) => {
+    const newest = (await operationFetcher(bench)(NEWEST, 1)).operations[0]?.ordinal ?? 0n;
     if (newest !== known) announceChange(bench);
     return newest;
   };
-  useAsked(look, bench.owner?.address ?? "", POLL_MS);
+  useAsked(poll, bench.owner?.address ?? "", POLL_MS);
   return null;
 }
 
+/** Renders an operation's error, or else its return value unless that is absent or `()`. */
 function Outcome({ of }: { of: Operation }) {
   const answer = answerOf(useBench(), of);
   if (of.error)
@@ -60,8 +77,13 @@ function Outcome({ of }: { of: Operation }) {
   ) : null;
 }
 
+/** Labels for the causes of an operation, other than a signed call or a scheduled call. */
 const ORIGINS = { payment: "payment", message: "message", reply: "reply", call: "nested call" };
 
+/**
+ * Renders what caused an operation: the schedule, or the caller's address. Unless the caller signed
+ * the operation directly, a badge adds how it arrived and how much money came with it.
+ */
 function Cause({ of: { origin, caller, amount } }: { of: Operation }) {
   if (origin === "schedule") return <Badge>scheduled</Badge>;
   if (origin === "signed") return <Address of={caller} />;
@@ -83,95 +105,111 @@ function Cause({ of: { origin, caller, amount } }: { of: Operation }) {
   );
 }
 
-const GAS: Column<Operation> = {
+const GAS_COLUMN: Column<Operation> = {
   name: "Gas",
   align: "right",
   cell: ({ gas }) => (gas ? <Amount of={gas} /> : null),
 };
 
-const More = ({ than }: { than: unknown[] }) =>
-  than.length > LINES_MAX ? <small class="quiet">and {than.length - LINES_MAX} more</small> : null;
+/** Renders "and N more" if a list is longer than the `LINES_MAX` items that are shown. */
+const OmittedCount = ({ all }: { all: unknown[] }) =>
+  all.length > LINES_MAX ? <small class="quiet">and {all.length - LINES_MAX} more</small> : null;
 
-/** For each view, which operations it lists and what it shows of them. */
+/**
+ * Returns the card's four views by name. In each, `isMatch` selects the operations to list,
+ * `columns` renders them, and `emptyText` is shown if there are none. `filter` is the user's search
+ * text in lower case.
+ */
 function viewsOf(bench: Bench, filter: string) {
-  const has = (text: string) => text.toLowerCase().includes(filter);
+  const matchesFilter = (text: string) => text.toLowerCase().includes(filter);
   const link = ({ id }: Operation) => href("object", bench.address, id);
-  const name = (one: Operation) => nameOf(bench, one);
-  const linked = (one: Operation) => (
-    <a href={link(one)}>
+  const name = (operation: Operation) => nameOf(bench, operation);
+  const methodLink = (operation: Operation) => (
+    <a href={link(operation)}>
       <code>
-        <Foreign text={name(one)} />
+        <Foreign text={name(operation)} />
       </code>
     </a>
   );
-  const callText = (one: Operation) => {
-    if (isBare(one)) return `${name(one)} ${one.caller}`;
-    const outcome = one.error
-      ? `${one.error.kind}: ${one.error.message}`
-      : textOf(answerOf(bench, one)!, bench.prefix);
-    return `${name(one)}${textOf(argumentsOf(bench, one), bench.prefix)} ${outcome} ${one.caller}`;
+  // Returns the text that the filter searches: the method, arguments, outcome and caller.
+  const callText = (operation: Operation) => {
+    if (hasNoArgumentsOrAnswer(operation)) return `${name(operation)} ${operation.caller}`;
+    const outcome = operation.error
+      ? `${operation.error.kind}: ${operation.error.message}`
+      : textOf(answerOf(bench, operation)!, bench.prefix);
+    return `${name(operation)}${textOf(argumentsOf(bench, operation), bench.prefix)} ${outcome} ${operation.caller}`;
   };
   const eventText = (event: Emitted) =>
     `${event.name} ${textOf(eventOf(bench, event), bench.prefix)}`;
-  const isCall = (one: Operation) => filter === "" || has(callText(one));
-  const events = (one: Operation) =>
-    one.events.filter((event) => has(name(one)) || has(eventText(event)));
-  const lines = (one: Operation) => one.log.filter((line) => has(name(one)) || has(line));
+  const callMatches = (operation: Operation) => filter === "" || matchesFilter(callText(operation));
+  const events = (operation: Operation) =>
+    operation.events.filter(
+      (event) => matchesFilter(name(operation)) || matchesFilter(eventText(event)),
+    );
+  const lines = (operation: Operation) =>
+    operation.log.filter((line) => matchesFilter(name(operation)) || matchesFilter(line));
   const calls: Column<Operation>[] = [
     {
       name: "Call",
       wide: true,
-      cell: (one) => (
+      cell: (operation) => (
         <>
-          {isBare(one) ? <span class="call">{linked(one)}</span> : <Call of={one} to={link(one)} />}
-          <Outcome of={one} />
+          {hasNoArgumentsOrAnswer(operation) ? (
+            <span class="call">{methodLink(operation)}</span>
+          ) : (
+            <Call of={operation} to={link(operation)} />
+          )}
+          <Outcome of={operation} />
         </>
       ),
     },
-    { name: "Caller", cell: (one) => <Cause of={one} /> },
-    ...(bench.network.prices ? [GAS] : []),
+    { name: "Caller", cell: (operation) => <Cause of={operation} /> },
+    ...(bench.network.prices ? [GAS_COLUMN] : []),
   ];
-  const beside = (title: string, cell: Column<Operation>["cell"]): Column<Operation>[] => [
+  const withMethodColumn = (
+    title: string,
+    cell: Column<Operation>["cell"],
+  ): Column<Operation>[] => [
     { name: title, wide: true, cell },
-    { name: "Method", cell: linked },
+    { name: "Method", cell: methodLink },
   ];
   return {
     Operations: {
-      isMatch: isCall,
+      isMatch: callMatches,
       columns: calls,
-      none: "No operations are here yet. Call a mutator to make one.",
+      emptyText: "No operations are here yet. Call a mutator to make one.",
     },
     Failures: {
-      isMatch: (one: Operation) => one.error !== undefined && isCall(one),
+      isMatch: (operation: Operation) => operation.error !== undefined && callMatches(operation),
       columns: calls,
-      none: "No operation has failed.",
+      emptyText: "No operation has failed.",
     },
     Events: {
-      isMatch: (one: Operation) => events(one).length > 0,
-      columns: beside("Events", (one) => (
+      isMatch: (operation: Operation) => events(operation).length > 0,
+      columns: withMethodColumn("Events", (operation) => (
         <>
-          <Events of={events(one).slice(0, LINES_MAX)} />
-          <More than={events(one)} />
+          <Events of={events(operation).slice(0, LINES_MAX)} />
+          <OmittedCount all={events(operation)} />
         </>
       )),
-      none: "The program has emitted no events.",
+      emptyText: "The program has emitted no events.",
     },
     Logs: {
-      isMatch: (one: Operation) => lines(one).length > 0,
-      columns: beside("Log", (one) => (
+      isMatch: (operation: Operation) => lines(operation).length > 0,
+      columns: withMethodColumn("Log", (operation) => (
         <>
-          <Log lines={lines(one).slice(0, LINES_MAX)} />
-          <More than={lines(one)} />
+          <Log lines={lines(operation).slice(0, LINES_MAX)} />
+          <OmittedCount all={lines(operation)} />
         </>
       )),
-      none: "Lines that the program writes with log! appear here.",
+      emptyText: "Lines that the program writes with log! appear here.",
     },
   };
 }
 
 type View = keyof ReturnType<typeof viewsOf>;
 
-const TIME: Column<Operation> = {
+const TIME_COLUMN: Column<Operation> = {
   name: "Time",
   align: "right",
   cell: ({ time }) => (
@@ -181,35 +219,39 @@ const TIME: Column<Operation> = {
   ),
 };
 
-/** A text, once the user has stopped typing. */
-function useSettled(text: string): string {
+/** Returns the last value of `text` that has stayed unchanged for `DEBOUNCE_MS`. */
+function useDebounced(text: string): string {
   const [settled, settle] = useState(text);
   useEffect(() => {
-    const timer = setTimeout(() => settle(text), TYPING_MS);
+    const timer = setTimeout(() => settle(text), DEBOUNCE_MS);
     return () => clearTimeout(timer);
   }, [text]);
   return settled;
 }
 
-/** The object's operations, events and log lines, newest first. */
+/** Renders the card: a choice of view, a filter, a pause button and one page of live results. */
 export function Activity() {
   const [view, setView] = useState<View>("Operations");
   const [text, setText] = useState("");
-  const [top, setTop] = useState(NEWEST);
-  const filter = useSettled(text.trim().toLowerCase());
+  // The first page lists operations with ordinals below this cursor. Pausing sets it just above the
+  // newest known ordinal, which keeps later operations out of the list.
+  const [firstCursor, setFirstCursor] = useState(NEWEST);
+  const filter = useDebounced(text.trim().toLowerCase());
   const views = viewsOf(useBench(), filter);
-  const { isMatch, columns, none } = views[view];
-  const { cursor = top, back, towards } = useCursors<bigint>(`${view} ${filter}`);
+  const { isMatch, columns, emptyText } = views[view];
+  const { cursor = firstCursor, back, towards } = useCursors<bigint>(`${view} ${filter}`);
   const { reply, error } = useLive<Found>(
-    (bench, earlier) => search(fetchOf(bench), isMatch, cursor, earlier),
+    (bench, earlier) => search(operationFetcher(bench), isMatch, cursor, earlier),
     [view, filter, String(cursor)],
   );
-  const togglePause = () => setTop(top === NEWEST ? (reply?.newest ?? 0n) + 1n : NEWEST);
+  const togglePause = () =>
+    setFirstCursor(firstCursor === NEWEST ? (reply?.newest ?? 0n) + 1n : NEWEST);
+  // A search examines a limited number of operations, so even an empty page can have a next page.
   const empty = reply?.next
     ? "Nothing matches in this part of the history. Older searches further back."
     : filter || back
       ? "Nothing matches."
-      : none;
+      : emptyText;
   return (
     <Card id="operations" title="Activity" flush actions={<Reported />}>
       <div class="toolbar">
@@ -230,7 +272,7 @@ export function Activity() {
           type="button"
           class="small"
           disabled={!reply || back !== undefined}
-          aria-pressed={top !== NEWEST}
+          aria-pressed={firstCursor !== NEWEST}
           onClick={togglePause}
         >
           <Icon of={Pause} />
@@ -243,7 +285,7 @@ export function Activity() {
           label={view}
           rows={reply.matches}
           keyOf={({ id }) => id}
-          columns={[...columns, TIME]}
+          columns={[...columns, TIME_COLUMN]}
           empty={empty}
         />
       )}

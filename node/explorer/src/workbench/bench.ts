@@ -1,4 +1,8 @@
-// What all parts of the workbench share.
+// The context and helpers that all components of the workbench share. The workbench is the
+// explorer's page for one shared object, where a user inspects the object and calls its methods.
+//
+// To inspect an object means to read its state and operations directly, without a getter. On an
+// open network anybody may do that. On a closed network only the object's owner may.
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
 import { type Unsigned } from "../../../../sdk/typescript/src/calls.js";
@@ -10,21 +14,25 @@ import { type Caller } from "./callers.js";
 import { type Description } from "./description.js";
 import { type Fetch } from "./history.js";
 
+/** The workbench's context: the object that it shows, the network, and the keys that sign. */
 export interface Bench {
+  /** The object's address. */
   address: string;
-  /** Of the network's addresses. */
+  /** The prefix of the network's addresses, such as `smtdev`. */
   prefix: string;
   network: Network;
-  /** The registry of the object's shard. */
+  /** The address of the registry in the object's shard. */
   registry: string;
+  /** Whether the object is in the shard of the node to which the page is connected. */
   isInNodesShard: boolean;
+  /** The fields, methods and events that the object's program declares. */
   description: Description;
   connection: Connection;
-  /** Signs calls and payments, and logs in for getters. */
+  /** The currently selected key. It signs calls, payments, and the logins for getters. */
   caller: Caller;
-  /** Absent unless this page can sign as the owner. On a closed network, nobody else may inspect the object. */
+  /** The key of the object's owner, if this page can sign with it. */
   owner?: Caller;
-  /** Whether the faucet gives a caller the money that it lacks. */
+  /** Whether to request money from the faucet when the caller cannot afford a payment. */
   mayTopUp: boolean;
   /** Fires `change` when the object has run an operation. */
   changes: EventTarget;
@@ -34,13 +42,22 @@ export const BenchContext = createContext<Bench | undefined>(undefined);
 
 export const useBench = () => useContext(BenchContext)!;
 
+/** Signals that the object may have changed, so that all components refresh their data at once. */
 export const announceChange = ({ changes }: Bench) => changes.dispatchEvent(new Event("change"));
 
 export const isRegistry = ({ address, registry }: Bench) => address === registry;
 
 export const mayInspect = ({ network, owner }: Bench) => !network.isClosed || owner !== undefined;
 
-/** A signature names only the network's number. A node could make up a genesis with that of a real network, and prove anything under it. */
+/**
+ * Throws if the caller's key comes from a key file and the network is not pinned, which means that
+ * its genesis hash is not the one that this browser is set to trust. Development networks are
+ * exempt. Call this before signing.
+ *
+ * A signature covers the network's number, but not its genesis hash. A malicious node could invent
+ * a genesis with the number of a real network, and prove anything under it. The user could then be
+ * misled into signing something that is valid on the real network.
+ */
 export function requirePinForKeyFile({ caller, network }: Bench): void {
   if (caller.source !== "file" || network.isDevelopment || pinned() === network.hash) return;
   throw new SmtError(
@@ -49,21 +66,29 @@ export function requirePinForKeyFile({ caller, network }: Bench): void {
   );
 }
 
-/** The library waits for a used-up rate if that takes less than the timeout. A user should rather see the error than wait for minutes. */
+/**
+ * The timeout for calls on a network that charges gas. If the caller has exhausted its gas rate,
+ * the client library waits for the rate to recover, provided that this fits within the timeout. A
+ * short timeout shows the user the error instead of a wait of several minutes.
+ */
 const PAID_CALL_MS = 20_000;
 
 /** Signs a call as the caller, and waits for its outcome. */
 export const makeCall = ({ connection, caller, network }: Bench, call: Unsigned) =>
   connection.calls().make(caller.signer, call, network.prices && { timeout: PAID_CALL_MS });
 
-/** Calls a method of the node about the object, logged in as its owner where that is needed. */
+/** Calls an RPC method about the object, logged in as its owner if the network requires that. */
 export const inspect = <T>(
   { connection, address, owner }: Bench,
   method: string,
   params: object = {},
 ) => connection.call<T>(method, { object: address, ...params }, { signer: owner?.signer });
 
-export const fetchOf =
+/**
+ * Returns a function that fetches up to `limit` of the object's operations with ordinals below
+ * `before`, newest first. Its result `next` is the value of `before` for the following page.
+ */
+export const operationFetcher =
   (bench: Bench): Fetch =>
   async (before, limit) => {
     const { operations, next } = await inspect<{ operations: unknown[]; next: string }>(
@@ -74,10 +99,17 @@ export const fetchOf =
     return { operations: operations.map(readOperation), next: BigInt(next) };
   };
 
-/** An upgrade changes the state without an operation of this one. */
+/**
+ * How often data is refreshed without a `change` event. That is necessary because an upgrade
+ * changes the object's state without appearing among the object's operations.
+ */
 export const REFRESH_MS = 5000;
 
-/** What `ask` finds out about the object, kept up to date. It starts anew with other `inputs`. */
+/**
+ * Fetches data about the object with `ask`, and returns the latest result or error. It calls `ask`
+ * again, with the previous result, every `REFRESH_MS` and after each `announceChange`. The result
+ * is discarded when `inputs` or the owner's key changes.
+ */
 export function useLive<T>(
   ask: (bench: Bench, before?: T) => Promise<T>,
   inputs: unknown[] = [],

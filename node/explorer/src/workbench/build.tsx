@@ -1,13 +1,20 @@
+// The build status on an object's page. It appears only under `smt-node object dev`, the command
+// that recompiles a program and upgrades its object whenever the developer saves a source file.
 import { useEffect } from "preact/hooks";
 import { useAsked } from "../net.js";
 import { foreign, Notice } from "../ui.js";
 import { announceChange, useBench } from "./bench.js";
 import { developed, devStatus } from "./dev.js";
 
-/** What `object dev` has made of the last save. */
+/**
+ * Polls the server of `object dev`, and shows whether the latest build is running, has succeeded or
+ * has failed. Shows a warning instead if the server is unreachable, or serves another object than
+ * `developed`, the address for which this page was loaded.
+ */
 export function Build() {
   const bench = useBench();
   const { reply, error } = useAsked(devStatus, "", 1000);
+  // `version` counts the upgrades. After each upgrade, make the rest of the page refresh.
   useEffect(() => void announceChange(bench), [reply?.version]);
   if (error || (reply && reply.object !== developed)) {
     return (

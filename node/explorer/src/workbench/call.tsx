@@ -1,4 +1,9 @@
-// The parts of an operation, with the types that the description gives them.
+// Decodes and renders the parts of an operation: its method, arguments, answer, events and log.
+// They appear mainly in the workbench, the explorer's page for one shared object.
+//
+// An operation contains only a method id and CBOR bytes. Names and types come from the object's
+// description, the interface that its program declares. `typed` decodes bytes with such a type, and
+// falls back to untyped CBOR if the type is unknown or does not match.
 import { type Emitted, type Operation } from "../../../../sdk/typescript/src/index.js";
 import { Address, Foreign } from "../ui.js";
 import { type Bench, useBench } from "./bench.js";
@@ -6,32 +11,37 @@ import { type Description, methodName, methodOf } from "./description.js";
 import { typed } from "./notation.js";
 import { Value } from "./value.js";
 
-type Called = Pick<Operation, "method" | "arguments">;
+type MethodCall = Pick<Operation, "method" | "arguments">;
 
-export function argumentsOf({ description }: Pick<Bench, "description">, call: Called) {
+/** Decodes a call's arguments as a tuple of the method's argument types. */
+export function argumentsOf({ description }: Pick<Bench, "description">, call: MethodCall) {
   const method = methodOf(description, call.method);
   return typed(method && { tuple: method.arguments.map(({ type }) => type) }, call.arguments);
 }
 
+/** Decodes an operation's return value. Returns `undefined` if none was recorded. */
 export const answerOf = ({ description }: Bench, of: Operation) =>
-  of.answer && !isBare(of)
+  of.answer && !hasNoArgumentsOrAnswer(of)
     ? typed(methodOf(description, of.method)?.returns, of.answer)
     : undefined;
 
-/** An object that this one calls can emit an event of the same name with another type. */
+/**
+ * Decodes an event's payload. The declared type applies only if this object emitted the event. An
+ * object that it calls could emit an event with the same name but a different type.
+ */
 export const eventOf = ({ description, address }: Bench, { object, name, bytes }: Emitted) =>
   typed(
     description.events?.find((event) => event.name === name && object === address)?.type,
     bytes,
   );
 
-/** As in `add(5)`. The name links to `to`. */
+/** Renders a call as in `add(5)`. The method's name links to the URL `to`, if given. */
 export function CallText({
   of,
   to,
   description,
 }: {
-  of: Called;
+  of: MethodCall;
   to?: string;
   description: Description;
 }) {
@@ -44,18 +54,24 @@ export function CallText({
   );
 }
 
-/** A call of the workbench's object. */
-export const Call = (props: { of: Called; to?: string }) => (
+/** Renders a call of the object that the workbench shows. */
+export const Call = (props: { of: MethodCall; to?: string }) => (
   <CallText {...props} description={useBench().description} />
 );
 
-/** A nested call is listed without arguments and answer, and so is a reply for which the object has named no method. */
-export const isBare = ({ origin, method }: Operation) =>
+/**
+ * Returns whether the node records this operation without arguments and answer. That applies to a
+ * nested call from another object. It also applies to the reply to a message, if this object named
+ * no method to handle the reply (method id 0).
+ */
+export const hasNoArgumentsOrAnswer = ({ origin, method }: Operation) =>
   origin === "call" || (origin === "reply" && method === 0);
 
+/** Returns the name of an operation's method, or "reply" for a reply that no method handles. */
 export const nameOf = ({ description }: Bench, { origin, method }: Operation) =>
   origin === "reply" && method === 0 ? "reply" : methodName(description, method);
 
+/** Renders a line for each event, with the emitter's address if that is another object. */
 export function Events({ of }: { of: Emitted[] }) {
   const bench = useBench();
   const line = (event: Emitted) => (
@@ -75,6 +91,7 @@ export function Events({ of }: { of: Emitted[] }) {
   return <>{of.map(line)}</>;
 }
 
+/** Renders the lines that a program has logged, as untrusted text. */
 export const Log = ({ lines }: { lines: string[] }) => (
   <pre>
     <Foreign text={lines.join("\n")} />

@@ -1,3 +1,5 @@
+// The "Call as" card on the explorer's page for a shared object. Here the user selects the caller:
+// the key that signs the page's calls and payments.
 import { KeyRound } from "lucide";
 import { useRef } from "preact/hooks";
 import { Key } from "../../../../sdk/typescript/src/index.js";
@@ -7,6 +9,7 @@ import { Switch } from "./switch.js";
 
 const KEY_FILE_BYTES_MAX = 1024;
 
+/** The hint that is shown for the selected key, by where the key comes from. */
 const EXPLANATIONS: Record<Caller["source"], string> = {
   guest: "A key of this tab alone. Open a second tab to be a second user.",
   "object dev": "smt-node object dev signs for this page, and keeps the key.",
@@ -15,6 +18,14 @@ const EXPLANATIONS: Record<Caller["source"], string> = {
   file: "The page forgets this key when you reload it.",
 };
 
+/**
+ * Renders the card. Development accounts, the publicly known keys of a development network, go into
+ * a drop-down list. The owner and all other keys get a button each. A further button loads a key
+ * from a file.
+ *
+ * `hasOwner` tells whether the object has an owner at all, whereas `owner` is set only if the page
+ * can sign as that owner. The `datalist` supplies suggestions to the address inputs in editor.tsx.
+ */
 export function CallerChoice({
   callers: { all, current, owner, choose, add },
   hasOwner,
@@ -26,10 +37,11 @@ export function CallerChoice({
   const { run, error } = useAction();
   const accounts = all.filter((caller) => caller.source === "development" && caller !== owner);
   const main = all.filter((caller) => !accounts.includes(caller));
-  const load = async () => {
+  const loadKeyFile = async () => {
     const file = picker.current!.files?.[0];
     if (!file) return;
     const secret = await file.slice(0, KEY_FILE_BYTES_MAX).text();
+    // Reset the input, or choosing the same file again would fire no `change` event.
     picker.current!.value = "";
     add(file.name, Key.import(secret.trim()));
   };
@@ -74,7 +86,7 @@ export function CallerChoice({
           <Icon of={KeyRound} />
           Key file …
         </button>
-        <input ref={picker} id="key-file" type="file" hidden onChange={() => run(load)} />
+        <input ref={picker} id="key-file" type="file" hidden onChange={() => run(loadKeyFile)} />
       </div>
       {error && (
         <small class="trouble" role="alert">

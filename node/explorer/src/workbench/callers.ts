@@ -1,4 +1,5 @@
-// The keys in whose name this page can call.
+// Finds the keys with which the explorer's page for a shared object can sign calls, and tracks
+// which key the user has selected.
 import { useMemo, useState } from "preact/hooks";
 import { addressOf, BrowserKey, Key, type Signer } from "../../../../sdk/typescript/src/index.js";
 import { storedKey } from "../money/key.js";
@@ -6,35 +7,50 @@ import { connection, useAsked } from "../net.js";
 import { type NodeInfo } from "../rpc.js";
 import { developed, devSigner, devStatus } from "./dev.js";
 
+/** A key with which the page can sign, and the name under which the user sees it. */
 export interface Caller {
   name: string;
+  /**
+   * Where the key comes from:
+   * - `guest`: it was generated for this browser tab.
+   * - `object dev`: the local server of `smt-node object dev` holds it and signs on request.
+   * - `development`: it is one of the publicly known accounts of a development network.
+   * - `wallet`: the explorer's wallet has stored it in this browser.
+   * - `file`: the user has opened a key file.
+   */
   source: "guest" | "object dev" | "development" | "wallet" | "file";
   signer: Signer;
   address: string;
 }
 
-type Held = Omit<Caller, "address">;
+/** A caller whose address has not been derived yet. */
+type AvailableKey = Omit<Caller, "address">;
 
-/** A key for this tab, so that two tabs are two users. Where the browser cannot store one, it lasts until the page is reloaded. */
-async function openGuest(): Promise<Held> {
+/**
+ * Loads or creates this tab's own key, so that two tabs act as two users. If the browser cannot
+ * store keys, returns a temporary key that lasts until the page is reloaded.
+ */
+async function openGuest(): Promise<AvailableKey> {
   const open = async () =>
     BrowserKey.open((sessionStorage["smt guest"] ??= `guest ${crypto.randomUUID()}`));
   return { name: "Guest", source: "guest", signer: await open().catch(Key.make) };
 }
 
-function walletKeys(): Held[] {
+function walletKeys(): AvailableKey[] {
   const signer = storedKey();
   return signer ? [{ name: "Your wallet", source: "wallet", signer }] : [];
 }
 
-async function serverKeys(object: string): Promise<Held[]> {
+/** Returns the owner's key if `smt-node object dev` serves this object and signs as its owner. */
+async function devServerKeys(object: string): Promise<AvailableKey[]> {
   const key = object === developed && (await devStatus()).owner_key;
   return key ? [{ name: "object dev", source: "object dev", signer: devSigner(key) }] : [];
 }
 
 const DEVELOPMENT_KEYS_MAX = 100;
 
-async function developmentKeys({ address_prefix }: NodeInfo): Promise<Held[]> {
+/** Fetches the publicly known keys of a development network. Returns none on other networks. */
+async function developmentKeys({ address_prefix }: NodeInfo): Promise<AvailableKey[]> {
   if (address_prefix !== "smtdev") return [];
   const { accounts } = await connection.insist<{ accounts: { name: string; secret: string }[] }>(
     "smt_getDevelopmentAccounts",
@@ -44,30 +60,39 @@ async function developmentKeys({ address_prefix }: NodeInfo): Promise<Held[]> {
     .map(({ name, secret }) => ({ name, source: "development", signer: Key.import(secret) }));
 }
 
-// These outlive a view, so that the caller stays the same on the way to an operation and back.
-let guest: Promise<Held> | undefined;
-let fromFiles: Held[] = [];
+// These three variables live outside the components, so that the caller stays the same when the
+// user navigates to another view and back.
+let guest: Promise<AvailableKey> | undefined;
+let fromFiles: AvailableKey[] = [];
+/** The address of the selected caller, by the object's address. */
 const choices = new Map<string, string>();
 
-async function findKeys(object: string, node: NodeInfo): Promise<Held[]> {
+/** Collects the keys from all sources except key files. A source that fails is skipped. */
+async function findKeys(object: string, node: NodeInfo): Promise<AvailableKey[]> {
   const sources = await Promise.allSettled([
     (guest ??= openGuest()),
     walletKeys(),
     developmentKeys(node),
-    serverKeys(object),
+    devServerKeys(object),
   ]);
   return sources.flatMap((source) => (source.status === "fulfilled" ? source.value : []));
 }
 
+/** The available keys, and the user's selection among them. */
 export interface Callers {
   all: Caller[];
   current: Caller;
+  /** The key of the object's owner, if it is among the available keys. */
   owner?: Caller;
   choose(address: string): void;
-  /** Keeps a key until the page is closed, and chooses it. */
+  /** Adds and selects a key from a file. The key is kept until the page is closed or reloaded. */
   add(name: string, key: Key): void;
 }
 
+/**
+ * Returns the keys that can call `object`, or `undefined` while they are loading. A key that comes
+ * from several sources is listed once.
+ */
 export function useCallers(
   object: string,
   ownerAddress: string | undefined,
@@ -77,14 +102,15 @@ export function useCallers(
   const [choice, setChoice] = useState({ address: choices.get(object) });
   return useMemo(() => {
     if (!found) return undefined;
-    const keys = [...fromFiles, ...found].map((held) => ({
-      ...held,
-      address: addressOf(held.signer.publicKey, node.address_prefix),
+    const keys = [...fromFiles, ...found].map((key) => ({
+      ...key,
+      address: addressOf(key.signer.publicKey, node.address_prefix),
     }));
-    const at = (address?: string) => keys.find((caller) => caller.address === address);
-    const owner = at(ownerAddress);
-    // A key that may be worth something signs calls only after the user has chosen it.
-    const usual =
+    const callerAt = (address?: string) => keys.find((caller) => caller.address === address);
+    const owner = callerAt(ownerAddress);
+    // Default to a key without value: the owner if it is a development account, or else the tab's
+    // own key. Any other key signs calls only after the user has selected it.
+    const defaultCaller =
       owner?.source === "development" ? owner : keys.find(({ source }) => source === "guest")!;
     const choose = (address: string) => {
       choices.set(object, address);
@@ -95,8 +121,8 @@ export function useCallers(
       choose(signer.address(node.address_prefix));
     };
     return {
-      all: keys.filter((caller) => caller === at(caller.address)),
-      current: at(choice.address) ?? usual,
+      all: keys.filter((caller) => caller === callerAt(caller.address)),
+      current: callerAt(choice.address) ?? defaultCaller,
       owner,
       choose,
       add,

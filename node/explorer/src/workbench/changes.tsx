@@ -1,3 +1,8 @@
+// The "Changes" card on the explorer's page for an operation. An object's state consists of
+// key-value entries, and the card lists those that the operation added, changed or removed.
+//
+// `describeEntry` translates an entry's raw key into an `EntryInfo`: the name of the program's
+// field, the key within that field if it is a collection, and a decoder for the entry's value.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { type Reply, useAsked } from "../net.js";
 import {
@@ -13,34 +18,44 @@ import {
   useSlice,
 } from "../ui.js";
 import { inspect, useBench } from "./bench.js";
-import { type Place, placeOf } from "./entries.js";
+import { type EntryInfo, describeEntry } from "./entries.js";
 import { Answer, Value } from "./value.js";
 
-interface Touched {
+/**
+ * An entry that the operation read or wrote, in hex. `before` or `after` is absent if the entry did
+ * not exist at that time.
+ */
+interface TouchedEntry {
   key: string;
   before?: string;
   after?: string;
 }
 
+/** The reply of `smt_replayOperation`. */
 interface Replayed {
   fuel: string;
-  touched: Touched[];
+  touched: TouchedEntry[];
 }
 
-/** The node runs an operation again to find its fuel and its changes. It can do so for some minutes. */
+/**
+ * Asks the node to replay an operation, to obtain its fuel and the entries that it touched. A node
+ * can replay only the operations of the last few minutes, and answers `pruned` for older ones.
+ */
 export function useReplay(ordinal: string): Reply<Replayed> {
   const bench = useBench();
   return useAsked(() => inspect<Replayed>(bench, "smt_replayOperation", { ordinal }), ordinal);
 }
 
-const side = (label: string, { read }: Place, hex?: string) =>
+/** Renders an entry's value from before or after the operation, or "nothing" if it had none. */
+const renderValue = (label: string, { read }: EntryInfo, hex?: string) =>
   hex === undefined ? (
     <span class="quiet">nothing</span>
   ) : (
     <Answer label={label} of={read(hexToBytes(hex))} />
   );
 
-function Entry({ of: { name, key } }: { of: Place }) {
+/** Renders an entry's name as in `count` or `jobs[7]`, or its raw key if it belongs to no field. */
+function EntryName({ of: { name, key } }: { of: EntryInfo }) {
   if (name === "") return <Value of={key!} />;
   return (
     <>
@@ -56,8 +71,8 @@ function Entry({ of: { name, key } }: { of: Place }) {
   );
 }
 
-const COLUMNS: Column<Touched & { place: Place }>[] = [
-  { name: "Entry", wide: true, cell: ({ place }) => <Entry of={place} /> },
+const COLUMNS: Column<TouchedEntry & { info: EntryInfo }>[] = [
+  { name: "Entry", wide: true, cell: ({ info }) => <EntryName of={info} /> },
   {
     name: "Change",
     cell: ({ before, after }) =>
@@ -69,17 +84,18 @@ const COLUMNS: Column<Touched & { place: Place }>[] = [
         <Badge>changed</Badge>
       ),
   },
-  { name: "Before", wide: true, cell: ({ place, before }) => side("Before", place, before) },
-  { name: "After", wide: true, cell: ({ place, after }) => side("After", place, after) },
+  { name: "Before", wide: true, cell: ({ info, before }) => renderValue("Before", info, before) },
+  { name: "After", wide: true, cell: ({ info, after }) => renderValue("After", info, after) },
 ];
 
+/** Renders the card from the result of `useReplay`. Unchanged entries are only counted. */
 export function Changes({ of: { reply, error } }: { of: Reply<Replayed> }) {
   const { description } = useBench();
   const changed = reply?.touched.filter(({ before, after }) => before !== after) ?? [];
   const { slice, pager } = useSlice(changed, 25, "change");
   const rows = slice.map((touched) => ({
     ...touched,
-    place: placeOf(hexToBytes(touched.key), description),
+    info: describeEntry(hexToBytes(touched.key), description),
   }));
   const read = (reply?.touched.length ?? 0) - changed.length;
   return (

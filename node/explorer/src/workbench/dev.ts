@@ -1,15 +1,20 @@
-// The server of `smt-node object dev`, if this page comes from there.
+// The explorer's client for the local server of `smt-node object dev`. That command recompiles a
+// program and upgrades its object whenever the developer saves a file. It also serves this page,
+// reports the build status, and can sign as the object's owner.
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { type Signer, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { preset } from "../net.js";
 
-/** The address of the object that is being developed. */
+/**
+ * The address of the object under development, which the server puts into a `<meta>` tag. It is
+ * `undefined` unless `object dev` serves the page.
+ */
 export const developed = preset("smt-object");
 
-/** `/object.json`, in part. */
+/** The fields of the server's `/object.json` that this page uses. */
 export interface DevStatus {
   object: string;
-  /** Counts the upgrades. */
+  /** A counter that increases with each upgrade of the object. */
   version: number;
   /** The owner's public key, if the server signs with it. */
   owner_key?: string;
@@ -19,11 +24,16 @@ export interface DevStatus {
 export const devStatus = async (): Promise<DevStatus> =>
   (await fetch("./object.json", { cache: "no-store" })).json();
 
-/** The owner's key stays in the server, which signs only logins and calls of this object. */
+/**
+ * Returns a signer that asks the server to sign with the owner's key, which never leaves the
+ * server. The server signs only logins and calls of this object. So that it can check this, the
+ * signer sends the whole record, and ignores its first argument, the record's hash.
+ */
 export const devSigner = (publicKey: string): Signer => ({
   publicKey: hexToBytes(publicKey),
   async sign(_, signed) {
     const body = JSON.stringify({
+      // The last word of the hash's domain separator names the kind of record.
       domain: signed!.domain.split(" ").at(-1),
       record: bytesToHex(signed!.record),
     });
@@ -38,7 +48,10 @@ export const devSigner = (publicKey: string): Signer => ({
   },
 });
 
-/** `object.html#ADDRESS` opens an object's workbench, and so does the page of `object dev`. */
+/**
+ * Rewrites two short forms of URL to the route of an object's page, `#/object/ADDRESS`. One is
+ * `object.html#ADDRESS`. The other is a URL without a fragment, if `object dev` serves the page.
+ */
 export function routeToObject() {
   const address =
     /^#(smt\w+)$/i.exec(location.hash)?.[1] ?? (location.hash === "" ? developed : undefined);

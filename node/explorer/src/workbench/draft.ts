@@ -1,4 +1,10 @@
-// Turns what was typed into arguments. A value is sent exactly as it was typed, or it is refused.
+// Converts what a user has entered in the explorer's forms into the arguments of a method call.
+//
+// A form holds its unvalidated input as a `Draft`. `blank` creates the initial draft for a data
+// type. `parse` validates a draft and returns a `Plain`, a value that is ready to encode as CBOR.
+//
+// Input that cannot be sent as it was typed is rejected instead of being adjusted. The one
+// exception is that a decimal fraction becomes the nearest float.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { encode, formOf, type Plain } from "../../../../sdk/typescript/src/index.js";
 import {
@@ -15,13 +21,14 @@ import {
 } from "./description.js";
 
 /**
- * A value in the JSON form of docs/reference/data-types.md, not checked yet. Numbers are texts, so that none is rounded on its way.
- * A text in place of a list or a struct is its JSON.
+ * An unvalidated value in the JSON form of docs/reference/data-types.md. Numbers are kept as
+ * strings, so that JavaScript does not round them. Where a list or struct is expected, the draft
+ * can also be a string that contains its JSON.
  */
 export type Draft = null | boolean | string | Draft[] | { [name: string]: Draft };
 
-/** Says which part of a draft is wrong. */
-export class Mistake extends Error {
+/** An error in a draft. `path` has the field names and list indexes that lead to the bad part. */
+export class DraftError extends Error {
   constructor(
     readonly reason: string,
     readonly path: string[] = [],
@@ -30,10 +37,13 @@ export class Mistake extends Error {
   }
 }
 
-/** An array that would need more inputs is typed as JSON. */
+/** The maximum number of inputs for a fixed-length array. A larger array is entered as JSON. */
 const INPUTS_MAX = 32;
 
-/** What a form starts with. */
+/**
+ * Returns the initial draft for a type: zero, `false`, empty, or an enum's first variant. Lists of
+ * numbers and large arrays become JSON strings, so that the form shows a single text box for them.
+ */
 export function blank(type: Type): Draft {
   const shape = shapeOf(type);
   switch (shape.is) {
@@ -60,14 +70,21 @@ export function blank(type: Type): Draft {
   }
 }
 
+/** Returns the initial draft for a variant: `"Name"`, or `{ Name: payload }` if it has fields. */
 export const blankVariant = (variant: Variant): Draft =>
   variant.fields.length === 0 ? variant.name : { [variant.name]: blank(payloadOf(variant)) };
 
+/** Combines the drafts of fields into an array for a tuple, or into an object for a struct. */
 export const structDraft = (fields: Named[], parts: Draft[]): Draft =>
   areUnnamed(fields)
     ? parts
-    : Object.fromEntries(fields.map(({ name }, place) => [name, parts[place]!]));
+    : Object.fromEntries(fields.map(({ name }, index) => [name, parts[index]!]));
 
+/**
+ * Estimates how many inputs a blank form needs for a type, to compare with `INPUTS_MAX`. A struct
+ * or enum counts as one in addition to its fields. Only an enum's first variant counts, because a
+ * blank form selects that variant.
+ */
 function inputCount(type: Type): number {
   const shape = shapeOf(type);
   const sum = (fields: Named[]) =>
@@ -77,39 +94,52 @@ function inputCount(type: Type): number {
   return shape.is === "struct" ? sum(shape.fields) : 1;
 }
 
-/** The value of a draft, ready for CBOR. Throws a `Mistake`. `prefix`: that of the network's addresses. */
+/**
+ * Validates a draft against `type`, and returns its value. Throws a `DraftError` if it is invalid.
+ * `prefix` is the prefix that the network's addresses must have, such as `smtdev`.
+ */
 export function parse(type: Type, draft: Draft, prefix: string): Plain {
   const shape = shapeOf(type);
   switch (shape.is) {
     case "scalar":
-      return scalar(shape.type, draft, prefix);
+      return parseScalar(shape.type, draft, prefix);
     case "option":
       return draft === null ? null : parse(shape.of, draft, prefix);
     case "list":
-      return list(shape, typeof draft === "string" ? parseJson(draft) : draft, prefix);
+      return parseList(shape, typeof draft === "string" ? parseJson(draft) : draft, prefix);
     case "struct":
-      return struct(shape.fields, typeof draft === "string" ? parseJson(draft) : draft, prefix);
+      return parseStruct(
+        shape.fields,
+        typeof draft === "string" ? parseJson(draft) : draft,
+        prefix,
+      );
     case "enum":
-      return variant(shape.variants, draft, prefix);
+      return parseVariant(shape.variants, draft, prefix);
   }
 }
 
 function refuse(reason: string): never {
-  throw new Mistake(reason);
+  throw new DraftError(reason);
 }
 
-function within(name: string, read: () => Plain): Plain {
+/** Runs `read`, which parses the field or item `name`, and prepends `name` to an error's path. */
+function withErrorPath(name: string, read: () => Plain): Plain {
   try {
     return read();
   } catch (error) {
-    throw error instanceof Mistake ? new Mistake(error.reason, [name, ...error.path]) : error;
+    throw error instanceof DraftError ? new DraftError(error.reason, [name, ...error.path]) : error;
   }
 }
 
 const isObject = (draft: Draft): draft is Record<string, Draft> =>
   typeof draft === "object" && draft !== null && !Array.isArray(draft);
 
-/** Unlike `JSON.parse`, it keeps all digits of a number, and does not drop the first of two equal keys. */
+/**
+ * Parses JSON into a draft, and avoids two ways in which `JSON.parse` loses input:
+ * - It would round long numbers, so all numbers are put in quotes first.
+ * - It would keep only the last of two equal keys. Each colon outside a string belongs to one key,
+ *   so the text is rejected if it has more such colons than the result has keys.
+ */
 function parseJson(text: string): Draft {
   let keysLost = 0;
   const quoted = text.replace(/"(?:[^"\\]|\\.)*"|:|-?\d[\d.eE+-]*/g, (token) => {
@@ -128,12 +158,18 @@ function parseJson(text: string): Draft {
   return keysLost === 0 ? draft : refuse("a key occurs twice");
 }
 
-function list({ of, length, distinct }: ShapeOf<"list">, draft: Draft, prefix: string): Plain {
+/**
+ * Parses a vector, array, set or map. Checks an array's length, and that a set's items or a map's
+ * keys are distinct. A map can be entered as an object or as a list of pairs.
+ */
+function parseList({ of, length, distinct }: ShapeOf<"list">, draft: Draft, prefix: string): Plain {
   const drafts = distinct === "keys" && isObject(draft) ? Object.entries(draft) : draft;
   if (!Array.isArray(drafts)) refuse("enter a list in square brackets");
   if (length !== undefined && drafts.length !== length)
     refuse(`enter ${length} items, not ${drafts.length}`);
-  const items = drafts.map((item, place) => within(`${place}`, () => parse(of, item, prefix)));
+  const items = drafts.map((item, index) =>
+    withErrorPath(`${index}`, () => parse(of, item, prefix)),
+  );
   const identity = (item: Plain) =>
     bytesToHex(encode(distinct === "keys" ? (item as Plain[])[0]! : item));
   if (distinct && new Set(items.map(identity)).size < items.length)
@@ -141,7 +177,11 @@ function list({ of, length, distinct }: ShapeOf<"list">, draft: Draft, prefix: s
   return items;
 }
 
-function struct(fields: Named[], draft: Draft, prefix: string): Plain {
+/**
+ * Parses a struct or tuple into the list of its fields' values. Unknown fields are rejected. A
+ * field that is missing from a struct counts as `null`, so optional fields can be left out.
+ */
+function parseStruct(fields: Named[], draft: Draft, prefix: string): Plain {
   if (areUnnamed(fields)) {
     if (!Array.isArray(draft) || draft.length !== fields.length)
       refuse(`enter a list of ${fields.length} items`);
@@ -152,28 +192,33 @@ function struct(fields: Named[], draft: Draft, prefix: string): Plain {
   for (const name of given.keys())
     if (!fields.some((field) => field.name === name)) refuse(`there is no field ${name}`);
   return fields.map(({ name, type }) =>
-    within(name, () => parse(type, given.get(name) ?? null, prefix)),
+    withErrorPath(name, () => parse(type, given.get(name) ?? null, prefix)),
   );
 }
 
-/** The name of a variant, and what follows it. */
+/** Splits an enum's draft into the variant's name and its payload, which is `null` if absent. */
 export function variantParts(draft: Draft): [Draft, Draft] {
   const entries = isObject(draft) ? Object.entries(draft) : [];
   return entries.length === 1 ? entries[0]! : [draft, null];
 }
 
-function variant(variants: Variant[], draft: Draft, prefix: string): Plain {
+/** Parses an enum value into its variant's index, or into `[index, ...fields]` if it has fields. */
+function parseVariant(variants: Variant[], draft: Draft, prefix: string): Plain {
   const [name, payload] = variantParts(draft);
-  const place = variants.findIndex((one) => one.name === name);
+  const index = variants.findIndex((one) => one.name === name);
   const chosen =
-    variants[place] ?? refuse(`choose one of ${variants.map((one) => one.name).join(", ")}`);
+    variants[index] ?? refuse(`choose one of ${variants.map((one) => one.name).join(", ")}`);
   if (chosen.fields.length === 0)
-    return payload === null ? place : refuse(`${chosen.name} has no fields`);
-  const value = within(chosen.name, () => parse(payloadOf(chosen), payload, prefix));
-  return isNewtype(chosen) ? [place, value] : [place, ...(value as Plain[])];
+    return payload === null ? index : refuse(`${chosen.name} has no fields`);
+  const value = withErrorPath(chosen.name, () => parse(payloadOf(chosen), payload, prefix));
+  return isNewtype(chosen) ? [index, value] : [index, ...(value as Plain[])];
 }
 
-function scalar(type: Scalar, draft: Draft, prefix: string): Plain {
+/**
+ * Parses a value without parts, such as a number or an address. `formOf` returns the client
+ * library's codec for the type, which makes further checks. Its errors become `DraftError`s.
+ */
+function parseScalar(type: Scalar, draft: Draft, prefix: string): Plain {
   try {
     return formOf(type).write(scalarValue(type, draft), prefix);
   } catch (error) {
@@ -181,26 +226,37 @@ function scalar(type: Scalar, draft: Draft, prefix: string): Plain {
   }
 }
 
+/**
+ * Converts a scalar's draft to the JavaScript value that the client library's codec expects. A
+ * `type` that is an object stands for a byte array of fixed length.
+ */
 function scalarValue(type: Scalar, draft: Draft): unknown {
   if (type === "unit") return draft === null ? undefined : refuse("enter null");
   if (type === "bool") return draft;
-  if (type === "bytes" || typeof type === "object") return bytes(draft);
+  if (type === "bytes" || typeof type === "object") return parseBytes(draft);
   if (typeof draft !== "string") refuse(isNumber(type) ? "enter a number" : "enter a text");
-  // UTF-8 would turn it into U+FFFD.
+  // Encoding as UTF-8 would silently replace an unpaired surrogate with U+FFFD.
   if (/\p{Cs}/u.test(draft)) refuse("the text contains half of a surrogate pair");
   if (type === "string" || type === "char") return draft;
   if (type === "address") return draft.trim();
-  return type === "f32" || type === "f64" ? float(type, draft.trim()) : integer(type, draft.trim());
+  return type === "f32" || type === "f64"
+    ? toFloat(type, draft.trim())
+    : toInteger(type, draft.trim());
 }
 
-function bytes(draft: Draft): unknown {
+/**
+ * Validates bytes that were entered as a list of numbers or in hex. Returns the numbers, or the hex
+ * digits without `0x`. The client library accepts both.
+ */
+function parseBytes(draft: Draft): unknown {
   if (Array.isArray(draft)) return draft.map((byte) => scalarValue("u8", byte));
   const digits =
     typeof draft === "string" ? /^(?:0x)?((?:[0-9a-f]{2})*)$/i.exec(draft.trim()) : null;
   return digits?.[1] ?? refuse("enter two hex digits for each byte");
 }
 
-function integer(type: string, text: string): number | bigint {
+/** Parses an integer within the range of `type`, such as `i8`. Types over 32 bits give a bigint. */
+function toInteger(type: string, text: string): number | bigint {
   const bits = BigInt(type.slice(1));
   const min = type.startsWith("i") ? -(1n << (bits - 1n)) : 0n;
   const max = min + (1n << bits) - 1n;
@@ -209,8 +265,11 @@ function integer(type: string, text: string): number | bigint {
   return bits > 32n ? BigInt(text) : Number(BigInt(text));
 }
 
-/** A fraction becomes the nearest float, as in Rust. A whole number has to fit exactly. */
-function float(type: "f32" | "f64", text: string): number {
+/**
+ * Parses a float. A number with a decimal point or an exponent becomes the nearest float, as in
+ * Rust, but must not overflow, or underflow to zero. A plain integer must be exactly representable.
+ */
+function toFloat(type: "f32" | "f64", text: string): number {
   if (/^(NaN|-?Infinity)$/.test(text)) return Number(text);
   const digits =
     /^-?(\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.exec(text)?.[1] ??

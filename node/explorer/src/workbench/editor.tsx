@@ -1,4 +1,9 @@
-// Inputs for a value of any type.
+// Renders form inputs for a value of any data type that a program can declare. The explorer's forms
+// (form.tsx) use them for the arguments of an object's methods.
+//
+// The components edit a draft: the unvalidated input as a JSON-like value, with numbers kept as
+// strings (draft.ts). `blank` returns the initial draft of a type. Names come from an untrusted
+// program, so they pass through `foreign`, which replaces invisible control characters.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { Paperclip, Plus, X } from "lucide";
 import { type ComponentChildren } from "preact";
@@ -17,20 +22,26 @@ import {
 } from "./description.js";
 import { blank, blankVariant, type Draft, structDraft, variantParts } from "./draft.js";
 
+/** Connects an input to the part of the draft that it edits. */
 interface Binding {
-  /** Of the input. Those of a value's parts append their names, as in `input-play-move-card`. */
+  /** The input's HTML id. Each nested input appends its name, as in `input-play-move-card`. */
   id: string;
   draft: Draft;
+  /** Called with the new draft after each edit. */
   change: (draft: Draft) => void;
-  /** The id of the input that has a mistake. */
-  wrong?: string;
+  /** The id of the input that failed validation, if any. */
+  invalidId?: string;
 }
 
 type Props = Binding & Named;
 
-/** All arguments of a call have at most 64 KiB. This leaves room for the file's own header in CBOR. */
+/** The maximum size of a file argument: a call's limit of 64 KiB, less 4 bytes of CBOR headers. */
 const FILE_BYTES_MAX = 65_532;
 
+/**
+ * Renders the inputs that suit the value's type, and recurses into the value's parts. A list whose
+ * draft is a string is edited as JSON in one text box.
+ */
 export function Editor(props: Props) {
   const shape = shapeOf(props.type);
   switch (shape.is) {
@@ -38,17 +49,17 @@ export function Editor(props: Props) {
       if (props.type === "unit") return null;
       if (props.type === "bytes") return <BytesOrFile {...props} />;
       return props.type === "bool" ? (
-        <Check {...props} isSet={props.draft === true} set={props.change} />
+        <Checkbox {...props} isSet={props.draft === true} set={props.change} />
       ) : (
-        <Text {...props} />
+        <TextInput {...props} />
       );
     case "option":
-      return <Optional {...props} of={shape.of} />;
+      return <OptionEditor {...props} of={shape.of} />;
     case "list":
       return typeof props.draft === "string" ? (
-        <Text {...props} />
+        <TextInput {...props} />
       ) : (
-        <Items {...props} shape={shape} />
+        <ListEditor {...props} shape={shape} />
       );
     case "struct":
       return (
@@ -57,46 +68,50 @@ export function Editor(props: Props) {
         </Group>
       );
     case "enum":
-      return <Variants {...props} variants={shape.variants} />;
+      return <EnumEditor {...props} variants={shape.variants} />;
   }
 }
 
+/** Renders an editor for each field of a struct or tuple. `labels` overrides the shown names. */
 export function Fields({
   id,
   draft,
   change,
-  wrong,
+  invalidId,
   fields,
   labels,
 }: Binding & { fields: Named[]; labels?: string[] }) {
   const parts = fields.map(({ name }) => (draft as Record<string, Draft>)[name]!);
-  const set = (place: number) => (part: Draft) =>
-    change(structDraft(fields, replaced(parts, place, part)));
+  const set = (index: number) => (part: Draft) =>
+    change(structDraft(fields, replaced(parts, index, part)));
   return (
     <>
-      {fields.map(({ name, type }, place) => (
+      {fields.map(({ name, type }, index) => (
         <Editor
           id={`${id}-${name}`}
-          name={labels?.[place] ?? name}
+          name={labels?.[index] ?? name}
           type={type}
-          draft={parts[place]!}
-          change={set(place)}
-          wrong={wrong}
+          draft={parts[index]!}
+          change={set(index)}
+          invalidId={invalidId}
         />
       ))}
     </>
   );
 }
 
-const replaced = (parts: Draft[], place: number, part: Draft) =>
-  parts.map((old, at) => (at === place ? part : old));
+/** Returns a copy of `parts` with `part` at `index`. */
+const replaced = (parts: Draft[], index: number, part: Draft) =>
+  parts.map((old, at) => (at === index ? part : old));
 
+/** Renders an input's name, followed by its Rust type. */
 const Label = ({ name, type }: Named) => (
   <span class="typed">
     <bdi>{foreign(name)}</bdi> <small>{foreign(typeName(type))}</small>
   </span>
 );
 
+/** Renders the inputs of a struct or list as an indented group under one label. */
 const Group = ({ name, type, children }: Named & { children: ComponentChildren }) => (
   <fieldset>
     <legend>
@@ -106,7 +121,8 @@ const Group = ({ name, type, children }: Named & { children: ComponentChildren }
   </fieldset>
 );
 
-const Check = ({
+/** Renders a labelled checkbox, for a `bool` or for whether an `Option` has a value. */
+const Checkbox = ({
   id,
   name,
   type,
@@ -124,19 +140,32 @@ const Check = ({
   </label>
 );
 
+/**
+ * Makes Enter in a `textarea` submit the form. Shift+Enter still inserts a line break, and Enter
+ * keeps its usual meaning while an input method is composing a character.
+ */
 function submitOnEnter(event: KeyboardEvent) {
   if (event.key !== "Enter" || event.shiftKey || event.isComposing) return;
   event.preventDefault();
   (event.currentTarget as HTMLTextAreaElement).form?.requestSubmit();
 }
 
-/** Otherwise a 5 that is typed before the 0 of a blank form would make 50. */
+/**
+ * Selects the initial 0 of a number input on focus, so that typing replaces it. Otherwise, typing 5
+ * in front of the 0 would give 50.
+ */
 function selectZero({ currentTarget: input }: { currentTarget: HTMLInputElement }) {
   if (input.value === "0") input.select();
 }
 
-/** An `input` would drop the line breaks of what is pasted, and one for numbers would round. */
-function Text({ id, name, type, draft, change, wrong }: Props) {
+/**
+ * Renders a text box for an address, a number, a string, hex bytes or JSON.
+ *
+ * An address input suggests the page's own keys, from the `datalist` in caller-choice.tsx. Numbers
+ * do not use `type="number"`, which would round them. Everything else gets a `textarea`, because an
+ * `input` would drop the line breaks of pasted text.
+ */
+function TextInput({ id, name, type, draft, change, invalidId }: Props) {
   const isBytes = type === "bytes" || (typeof type === "object" && "bytes" in type);
   const shared = {
     id,
@@ -144,7 +173,7 @@ function Text({ id, name, type, draft, change, wrong }: Props) {
     autocomplete: "off",
     autocapitalize: "off",
     spellcheck: false,
-    "aria-invalid": wrong === id || wrong?.startsWith(`${id}-`),
+    "aria-invalid": invalidId === id || invalidId?.startsWith(`${id}-`),
     onInput: (event: Event) => change((event.currentTarget as HTMLInputElement).value),
   } as const;
   return (
@@ -171,11 +200,12 @@ function Text({ id, name, type, draft, change, wrong }: Props) {
   );
 }
 
+/** Renders a text box for bytes in hex, with a button that fills it from a file. */
 function BytesOrFile(props: Props) {
   const [picker, { error, run }] = [useRef<HTMLInputElement>(null), useAction()];
   const load = async () => {
     const file = picker.current!.files![0];
-    // Otherwise the same file could not be chosen again.
+    // Reset the input, or choosing the same file again would fire no `change` event.
     picker.current!.value = "";
     if (!file) return;
     if (file.size > FILE_BYTES_MAX)
@@ -186,7 +216,7 @@ function BytesOrFile(props: Props) {
   };
   return (
     <div class="with-file">
-      <Text {...props} />
+      <TextInput {...props} />
       <button
         type="button"
         aria-label={`Choose a file for ${foreign(props.name)}`}
@@ -205,11 +235,12 @@ function BytesOrFile(props: Props) {
   );
 }
 
-function Optional({ of, ...props }: Props & { of: Type }) {
+/** Renders a checkbox for an `Option` and, while it is checked, an editor for the inner value. */
+function OptionEditor({ of, ...props }: Props & { of: Type }) {
   const { id, draft, change } = props;
   return (
     <div>
-      <Check
+      <Checkbox
         {...props}
         id={`${id}--some`}
         isSet={draft !== null}
@@ -224,25 +255,29 @@ function Optional({ of, ...props }: Props & { of: Type }) {
   );
 }
 
-function Items({
+/**
+ * Renders an editor for each item of a list, with buttons to add and remove items unless the length
+ * is fixed. A list with distinct keys is a map, so each of its items has a key and a value.
+ */
+function ListEditor({
   id,
   name,
   type,
   draft,
   change,
-  wrong,
+  invalidId,
   shape,
 }: Props & { shape: ShapeOf<"list"> }) {
   const items = draft as Draft[];
   const canResize = shape.length === undefined;
-  const item = (draft: Draft, place: number) => {
+  const item = (draft: Draft, index: number) => {
     const binding = {
-      id: `${id}-${place}`,
+      id: `${id}-${index}`,
       draft,
-      wrong,
-      change: (part: Draft) => change(replaced(items, place, part)),
+      invalidId,
+      change: (part: Draft) => change(replaced(items, index, part)),
     };
-    const remove = () => change(items.filter((_, at) => at !== place));
+    const remove = () => change(items.filter((_, at) => at !== index));
     return (
       <div class="item">
         <div class="inputs">
@@ -253,14 +288,14 @@ function Items({
               labels={["key", "value"]}
             />
           ) : (
-            <Editor {...binding} name={`${place}`} type={shape.of} />
+            <Editor {...binding} name={`${index}`} type={shape.of} />
           )}
         </div>
         {canResize && (
           <button
             type="button"
             class="copy"
-            aria-label={`Remove item ${place} of ${foreign(name)}`}
+            aria-label={`Remove item ${index} of ${foreign(name)}`}
             onClick={remove}
           >
             <Icon of={X} />
@@ -289,13 +324,17 @@ function Items({
   );
 }
 
-function Variants({
+/**
+ * Renders a drop-down list of an enum's variants, and editors for the selected variant's fields.
+ * Selecting another variant discards what was entered in those fields.
+ */
+function EnumEditor({
   id,
   name,
   type,
   draft,
   change,
-  wrong,
+  invalidId,
   variants,
 }: Props & { variants: Variant[] }) {
   const [tag, payload] = variantParts(draft);
@@ -303,7 +342,7 @@ function Variants({
   const binding = {
     id: `${id}-${tag}`,
     draft: payload,
-    wrong,
+    invalidId,
     change: (part: Draft) => change({ [tag as string]: part }),
   };
   return (

@@ -1,61 +1,83 @@
-// How the fields of a state lie in its entries. sdk/object/src/state.rs and sdk/object/src/table/layout.rs document that.
+// Maps an object's raw state to the fields that its program declares, so that the explorer can show
+// the state, and an operation's changes to it, with names and types.
+//
+// The state consists of key-value entries. Each field has a head entry, whose key is the field's
+// name and a zero byte. A field with a single value stores that value there. A collection stores
+// its length there, and has a further entry for each element, or row. The key of a row's entry is
+// the head entry's key, followed by:
+// - in a list, the index in CBOR;
+// - in a table or map, the row's key in the encoding of keys.ts, and a zero byte;
+// - in a presence field, which tracks who is online, the byte `PRESENT` and the user's address.
+//
+// sdk/object/src/state.rs and sdk/object/src/table/layout.rs specify the layout.
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { decode, encode, type Plain } from "../../../../sdk/typescript/src/index.js";
 import { type Description, fieldsOf, type StateField, structOf, type Type } from "./description.js";
 import { decodeKey, encodeKey } from "./keys.js";
 import { type Typed, typed } from "./notation.js";
 
-/** The first bytes, after a field's name, of an index's entries and of the values of users who are present. */
+/**
+ * Marker bytes that follow the head entry's key. `INDEX` marks the entries of a table's secondary
+ * indexes, and `PRESENT` marks the rows of a presence field.
+ */
 const [INDEX, PRESENT] = [0xff, 0x76];
+/** The type of the head entry of a table or map. */
 const COUNTERS = structOf([
   { name: "len", type: "u32" },
   { name: "highest_auto_key", type: "u64" },
 ]);
 
-/** A field with an entry for each row. Keys of entries are in hex. */
+/** Describes where a collection's rows are among the entries, and how to decode them. */
 export interface Collection {
-  /** What the keys of all rows begin with. They are longer than this. */
+  /** The common prefix of the rows' entry keys, in hex. The prefix itself is not a row's key. */
   prefix: string;
-  /** The keys of all rows are less than this. */
+  /** An exclusive upper bound of the rows' entry keys, in hex. A table's indexes begin here. */
   end?: string;
+  /** The label under which the rows' keys are shown. */
   keyName: string;
   keyType: Type;
-  /** Absent if the program does not declare it. */
+  /** The type of a row, if the program declares it. */
   rowType?: Type;
   /** Whether a row's own fields include its key. */
   isKeyInRow?: boolean;
   /** Whether the newest rows have the greatest keys. */
   isAppended?: boolean;
-  /** `rest`: what follows the prefix. */
+  /** Decodes a row's key from the part of its entry key that follows `prefix`. */
   readKey(rest: Uint8Array): Typed;
+  /** Encodes a row's key. This is the inverse of `readKey`. */
   writeKey(key: Plain): Uint8Array;
   readRow(bytes: Uint8Array): Typed;
 }
 
-/** The key of a single value, or of a collection's length. */
+/** Returns the key of a field's head entry, in hex. */
 export const headKey = ({ name }: StateField) => bytesToHex(utf8ToBytes(`${name}\0`));
 
+/** Returns whether a field holds a single value, as opposed to a collection. */
 export const isSingle = ({ kind }: StateField) => kind === "plain" || kind === "value";
 
-/** A text if the bytes are one. */
-function raw(bytes: Uint8Array): Typed {
+/** Decodes bytes of unknown type as a string if they look like UTF-8 text, or else keeps them. */
+function textOrBytes(bytes: Uint8Array): Typed {
   const text = new TextDecoder().decode(bytes);
   return /[\0\ufffd]/.test(text) ? { plain: bytes } : { type: "string", plain: text };
 }
 
-/** All entries of an object that declares no fields, such as the built-in table. */
+/**
+ * Treats all entries as one collection. It serves objects that declare no fields, such as each
+ * shard's built-in key-value table.
+ */
 export const UNDECLARED: Collection = {
   prefix: "",
   keyName: "key",
   keyType: "string",
-  readKey: raw,
+  readKey: textOrBytes,
   writeKey: (key) => utf8ToBytes(key as string),
-  readRow: raw,
+  readRow: textOrBytes,
 };
 
+/** Returns the key range and the decoders for the rows of a list, presence field, table or map. */
 export function collectionOf(field: StateField): Collection {
   const head = headKey(field);
-  const keyed = (keyName: string, keyType: Type, read: (bytes: Uint8Array) => Plain) => ({
+  const commonParts = (keyName: string, keyType: Type, read: (bytes: Uint8Array) => Plain) => ({
     keyName,
     keyType,
     rowType: field.type,
@@ -63,16 +85,21 @@ export function collectionOf(field: StateField): Collection {
     readRow: (bytes: Uint8Array) => typed(field.type, bytes),
   });
   if (field.kind === "list")
-    return { ...keyed("index", "u32", decode), prefix: head, isAppended: true, writeKey: encode };
+    return {
+      ...commonParts("index", "u32", decode),
+      prefix: head,
+      isAppended: true,
+      writeKey: encode,
+    };
   if (field.kind === "presence")
     return {
-      ...keyed("user", "address", (user) => user),
+      ...commonParts("user", "address", (user) => user),
       prefix: head + PRESENT.toString(16),
       writeKey: (user) => user as Uint8Array,
     };
   const [keyType, keyFields] = [field.key ?? "bytes", field.key_fields ?? []];
   return {
-    ...keyed(keyFields.join(", ") || "key", keyType, decodeKey),
+    ...commonParts(keyFields.join(", ") || "key", keyType, decodeKey),
     prefix: head,
     end: head + INDEX.toString(16),
     isAppended: field.auto,
@@ -81,13 +108,17 @@ export function collectionOf(field: StateField): Collection {
   };
 }
 
-/** In hex. */
+/** An entry as the node returns it, with key and value in hex. */
 export interface Entry {
   key: string;
   value: string;
 }
 
-/** A collection's rows, each once. An entry of an index has a valid proof too, so it must not pass for a row. */
+/**
+ * Returns the entries that are rows of the collection, without duplicates. A Merkle proof shows
+ * only that an entry exists. Without this filter, a dishonest node could have an index entry, or a
+ * second copy of a row, displayed as a verified row.
+ */
 export function rowsAmong(entries: Entry[], { prefix, end }: Collection): Entry[] {
   const distinct = new Map(entries.map(({ key, value }) => [key.toLowerCase(), value]));
   const isRow = ({ key }: Entry) =>
@@ -95,47 +126,59 @@ export function rowsAmong(entries: Entry[], { prefix, end }: Collection): Entry[
   return Array.from(distinct, ([key, value]) => ({ key, value })).filter(isRow);
 }
 
-/** The number of a collection's rows, from the entry under its `headKey`. */
+/**
+ * Reads the number of rows from a collection's head entry, which holds either that number or
+ * `COUNTERS`. Returns 0 if the entry is missing or malformed.
+ */
 export function rowCount(head: Uint8Array | undefined): number {
   const { plain } = head ? typed(undefined, head) : { plain: 0 };
   const count = Array.isArray(plain) ? plain[0] : plain;
   return typeof count === "number" ? count : 0;
 }
 
-/** What an entry is, as in `jobs[7]`, and how to read its value. */
-export interface Place {
+/** An entry's name for display, and a decoder for its value. In `jobs[7]`, `key` is the 7. */
+export interface EntryInfo {
   name: string;
   key?: Typed;
   read(bytes: Uint8Array): Typed;
 }
 
-export function placeOf(key: Uint8Array, { state }: Description): Place {
+/**
+ * Works out from an entry's key what the entry stores: a single value, a collection's length, a
+ * presence field's bookkeeping of sessions, an index entry or a row. If the key belongs to no
+ * declared field, the result has an empty name and the whole key.
+ */
+export function describeEntry(key: Uint8Array, { state }: Description): EntryInfo {
   const [name, rest] = splitName(key);
   const field = state.find((field) => field.name === name);
-  if (!field) return { name: "", key: raw(key), read: raw };
-  const as =
+  if (!field) return { name: "", key: textOrBytes(key), read: textOrBytes };
+  const decoderFor =
     (type?: Type, read = decode) =>
     (bytes: Uint8Array) =>
       typed(type, bytes, read);
-  if (isSingle(field)) return { name, read: as(field.type) };
+  if (isSingle(field)) return { name, read: decoderFor(field.type) };
   if (rest.length === 0)
-    return field.key ? { name, read: as(COUNTERS) } : { name: `${name}.len()`, read: as("u32") };
+    return field.key
+      ? { name, read: decoderFor(COUNTERS) }
+      : { name: `${name}.len()`, read: decoderFor("u32") };
   if (field.kind === "presence" && rest[0] !== PRESENT)
-    return { name: `${name} (sessions)`, read: as() };
+    return { name: `${name} (sessions)`, read: decoderFor() };
   if (rest[0] === INDEX) {
+    // An index entry's key continues with the index's name, a zero byte and the indexed fields. Its
+    // value is the key of the row that it points to.
     const [indexName, indexed] = splitName(rest.subarray(1));
     const index = field.indexes?.find((index) => index.name === indexName);
     return {
       name: `${name}.${indexName}`,
       key: typed(index?.key, indexed, decodeKey),
-      read: as(field.key, decodeKey),
+      read: decoderFor(field.key, decodeKey),
     };
   }
   const { prefix, readKey, readRow } = collectionOf(field);
   return { name, key: readKey(key.subarray(prefix.length / 2)), read: readRow };
 }
 
-/** A name, and the bytes after the zero that ends it. */
+/** Splits bytes at the first zero, and returns the name before it and the bytes after it. */
 function splitName(bytes: Uint8Array): [string, Uint8Array] {
   const end = bytes.includes(0) ? bytes.indexOf(0) : bytes.length;
   return [new TextDecoder().decode(bytes.subarray(0, end)), bytes.subarray(end + 1)];

@@ -1,31 +1,42 @@
+// The form with which the explorer's page for a shared object asks for typed values, such as a
+// method's arguments, and optionally for an amount of money. editor.tsx renders the inputs, and
+// draft.ts validates their contents, which are called the draft.
 import { type ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { type Currency, type Plain } from "../../../../sdk/typescript/src/index.js";
 import { counted, Field, foreign, parseMoney } from "../ui.js";
 import { useBench } from "./bench.js";
 import { type Named, shapeOf, structOf } from "./description.js";
-import { blank, type Draft, Mistake, parse } from "./draft.js";
+import { blank, type Draft, DraftError, parse } from "./draft.js";
 import { Fields } from "./editor.js";
 
 interface FormProps {
-  /** The form has the id `call-NAME`, and its inputs have `input-NAME-FIELD`. */
+  /** Determines the HTML ids: `call-NAME` for the form, and `input-NAME-FIELD` for its inputs. */
   name: string;
-  /** Give the form another key when these change. */
+  /** The values to ask for. When they change, give the form a new `key` to reset its draft. */
   fields: Named[];
-  /** Also asks for an amount, in the input `input-NAME--pay`. An optional one is 0 if it is left empty. */
+  /** Adds an input for money, with the id `input-NAME--pay`. An empty optional amount is 0. */
   money?: "required" | "optional";
+  /** The label of the submit button. */
   action: string;
+  /** Whether the submit button is highlighted. */
   isPrimary?: boolean;
+  /** Whether a request is in progress. The form ignores its buttons meanwhile. */
   busy?: boolean;
+  /** Receives the validated value of each field, and the amount of money. */
   submit: (values: Plain[], amount: bigint) => void;
-  /** Adds a button that passes the same values here. */
+  /** Adds a "Preview" button, which calls this function instead of `submit`. */
   preview?: (values: Plain[], amount: bigint) => void;
   /** The outcome of the last `submit`. */
   children?: ComponentChildren;
 }
 
-/** A program states its prices in base units, so the user has to see what the typed amount is in those. */
-function unitOf(amount: string, currency?: Currency): string {
+/**
+ * Returns the hint for the money input: the currency's name and, if the typed amount is valid, its
+ * value in base units, the ledger's smallest unit. The user needs that value because programs state
+ * their prices in base units.
+ */
+function unitHint(amount: string, currency?: Currency): string {
   if (!currency) return "base units";
   try {
     return `${currency.name} (${counted(parseMoney(amount, currency), "base unit")})`;
@@ -34,7 +45,10 @@ function unitOf(amount: string, currency?: Currency): string {
   }
 }
 
-/** Asks for typed values, with an input for each part or as JSON. */
+/**
+ * Renders a form with inputs for `fields`. If a field has a compound type, the user can switch to
+ * editing all values as JSON. Invalid input is not submitted, and its error replaces `children`.
+ */
 export function Form({
   name,
   fields,
@@ -51,33 +65,37 @@ export function Form({
     network: { currency },
   } = useBench();
   const [draft, setDraft] = useState<Draft>(() => blank(structOf(fields)));
+  // The text of the JSON editor, or `undefined` while the separate inputs are shown.
   const [json, setJson] = useState<string>();
   const [amount, setAmount] = useState("");
-  const [mistake, setMistake] = useState<Error>();
+  const [inputError, setInputError] = useState<Error>();
   const id = `input-${name}`;
-  const handle = (use: FormProps["submit"]) => (event: Event) => {
+  const validateThen = (onValid: FormProps["submit"]) => (event: Event) => {
     event.preventDefault();
     if (busy) return;
     try {
-      use(
+      onValid(
         parse(structOf(fields), json ?? draft, prefix) as Plain[],
         money === "required" || (money && amount.trim()) ? parseMoney(amount, currency) : 0n,
       );
-      setMistake(undefined);
+      setInputError(undefined);
     } catch (error) {
-      if (!(error instanceof Mistake || error instanceof RangeError)) throw error;
-      setMistake(error);
+      // `parse` throws a `DraftError` for a bad field, and `parseMoney` a `RangeError`.
+      if (!(error instanceof DraftError || error instanceof RangeError)) throw error;
+      setInputError(error);
     }
   };
   return (
-    <form id={`call-${name}`} class="inputs" onSubmit={handle(submit)}>
+    <form id={`call-${name}`} class="inputs" onSubmit={validateThen(submit)}>
       {json === undefined ? (
         <Fields
           id={id}
           fields={fields}
           draft={draft}
           change={setDraft}
-          wrong={mistake instanceof Mistake ? [id, ...mistake.path].join("-") : undefined}
+          invalidId={
+            inputError instanceof DraftError ? [id, ...inputError.path].join("-") : undefined
+          }
         />
       ) : (
         <Field label="Arguments" hint="JSON">
@@ -91,12 +109,12 @@ export function Form({
         </Field>
       )}
       {money && (
-        <Field label="Money to send" hint={unitOf(amount, currency)}>
+        <Field label="Money to send" hint={unitHint(amount, currency)}>
           <input
             id={`${id}--pay`}
             inputMode="decimal"
             autocomplete="off"
-            aria-invalid={mistake instanceof RangeError}
+            aria-invalid={inputError instanceof RangeError}
             value={amount}
             onInput={(event) => setAmount(event.currentTarget.value)}
           />
@@ -107,7 +125,7 @@ export function Form({
           {action}
         </button>
         {preview && (
-          <button type="button" aria-disabled={busy} onClick={handle(preview)}>
+          <button type="button" aria-disabled={busy} onClick={validateThen(preview)}>
             Preview
           </button>
         )}
@@ -124,9 +142,9 @@ export function Form({
           </label>
         )}
       </div>
-      {mistake ? (
+      {inputError ? (
         <output id={`answer-${name}`} class="answer trouble">
-          {foreign(mistake.message)}
+          {foreign(inputError.message)}
         </output>
       ) : (
         children

@@ -1,4 +1,11 @@
-// What an object's gas pays for, on a network with prices.
+// Shows an object's gas in the workbench, the explorer's page for one shared object: how much is
+// left, whose calls it pays for, and what each method costs. The user can also buy more. All of
+// this appears only on a network with prices.
+//
+// Gas is bought with a payment to the registry, and its price follows from the network's payment
+// fee. A call is accepted only while its payer has at least `CALL_GAS`.
+//
+// `useBench` supplies the object, the network, and the caller: the key that the user has selected.
 import { useState } from "preact/hooks";
 import { type Payment, type Plain, type SmtError } from "../../../../sdk/typescript/src/index.js";
 import {
@@ -37,7 +44,7 @@ import {
 import {
   announceChange,
   type Bench,
-  fetchOf,
+  operationFetcher,
   isRegistry,
   mayInspect,
   useBench,
@@ -48,18 +55,22 @@ import { Form } from "./form.js";
 import { NEWEST } from "./history.js";
 import { pay, PaymentFailure } from "./pay.js";
 
-/** Costs are taken from so many recent operations. */
+/** The number of recent operations, or samples, from which costs are estimated. */
 const SAMPLES_MAX = 100;
-/** Each later look adds so many at most, however busy the object is. */
+/** The maximum number of operations that a refresh fetches, however busy the object is. */
 const NEW_SAMPLES_MAX = 10;
 
-/** The registry sponsors nobody, so its page is about the caller's gas. */
-const holderOf = (bench: Bench) => (isRegistry(bench) ? bench.caller.address : bench.address);
+/**
+ * Returns the address whose gas the page shows, which is normally the object. The registry sponsors
+ * nobody, so its page shows the caller's own gas.
+ */
+const gasHolder = (bench: Bench) => (isRegistry(bench) ? bench.caller.address : bench.address);
 
-async function askGas(bench: Bench) {
-  // A node reports a key's gas only for its own shard.
+/** Fetches the gas balance and rates of `gasHolder`. Returns `undefined` if none are available. */
+async function fetchFunds(bench: Bench) {
+  // A key has separate gas in each shard, and a node reports only the gas in the node's own shard.
   if (!bench.network.prices || (isRegistry(bench) && !bench.isInNodesShard)) return undefined;
-  const info = await bench.connection.call<GasInfo>("smt_getGas", { address: holderOf(bench) });
+  const info = await bench.connection.call<GasInfo>("smt_getGas", { address: gasHolder(bench) });
   const [balance, member, guests] = [
     BigInt(info.balance),
     BigInt(info.member_rate),
@@ -67,19 +78,32 @@ async function askGas(bench: Bench) {
   ];
   const kept = BigInt(info.kept) < balance ? BigInt(info.kept) : balance;
   return {
+    /** The owner of the gas. An object that another object created can use an ancestor's gas. */
     sponsor: info.sponsor,
-    waits: info.waits_for_gas,
+    /** Whether scheduled calls are waiting for more gas. */
+    hasWaitingCalls: info.waits_for_gas,
     balance,
+    /** The part of the balance that is reserved for members, so that guests cannot use it. */
     kept,
+    /** The maximum gas per second for each member. */
     member,
+    /** The maximum gas per second for all guests together. */
     guests,
+    /** The maximum gas that a guest's call may cost right now. */
     guestsAllowance: BigInt(info.guests_allowance),
   };
 }
 
-async function askSamples(bench: Bench, known?: Sample[]): Promise<Sample[]> {
+/**
+ * Fetches the object's newest operations, and prepends them to `known`, the previous result.
+ * Returns no samples if the network has no prices, or does not let this user see the operations.
+ */
+async function fetchSamples(bench: Bench, known?: Sample[]): Promise<Sample[]> {
   if (!bench.network.prices || !mayInspect(bench)) return [];
-  const { operations } = await fetchOf(bench)(NEWEST, known ? NEW_SAMPLES_MAX : SAMPLES_MAX);
+  const { operations } = await operationFetcher(bench)(
+    NEWEST,
+    known ? NEW_SAMPLES_MAX : SAMPLES_MAX,
+  );
   const unseen = operations.filter(({ ordinal }) => ordinal > (known?.[0]?.ordinal ?? -1n));
   const samples = unseen.map(({ ordinal, origin, method, gas, payer, error }) => ({
     ordinal,
@@ -92,16 +116,19 @@ async function askSamples(bench: Bench, known?: Sample[]): Promise<Sample[]> {
   return [...samples, ...(known ?? [])].slice(0, SAMPLES_MAX);
 }
 
-/** It requests nothing on a network without prices. */
+/**
+ * Returns the gas balance and rates (`funds`) and the recent operations (`samples`), and keeps both
+ * up to date. It sends no requests on a network without prices.
+ */
 export function useGas() {
-  const { reply: funds, error } = useLive(askGas, [holderOf(useBench())]);
-  return { funds, error, samples: useLive(askSamples).reply ?? [] };
+  const { reply: funds, error } = useLive(fetchFunds, [gasHolder(useBench())]);
+  return { funds, error, samples: useLive(fetchSamples).reply ?? [] };
 }
 
 export type Gas = ReturnType<typeof useGas>;
 
-/** An amount of gas, and what it is worth. */
-export function Priced({ gas }: { gas: bigint }) {
+/** Renders an amount of gas, followed by its price in money. */
+export function GasWithPrice({ gas }: { gas: bigint }) {
   return (
     <>
       <Amount of={gas} /> gas{" "}
@@ -112,7 +139,11 @@ export function Priced({ gas }: { gas: bigint }) {
   );
 }
 
-function Reach({ balance, samples }: { balance: bigint; samples: Sample[] }) {
+/**
+ * Renders an estimate of how many calls `balance` pays for. It uses the mean cost of the samples
+ * that the object paid for or, if there are none, the cost of a typical small call.
+ */
+function CallsLeft({ balance, samples }: { balance: bigint; samples: Sample[] }) {
   const usual = usualCost(samples);
   const calls = callsFor(balance, usual ?? SIMPLE_CALL_GAS);
   return (
@@ -124,6 +155,7 @@ function Reach({ balance, samples }: { balance: bigint; samples: Sample[] }) {
   );
 }
 
+/** Renders the tile at the top of the page that shows what the object's remaining gas is worth. */
 export function GasLeft({ of: { funds, samples } }: { of: Gas }) {
   const bench = useBench();
   if (!bench.network.prices || isRegistry(bench)) return null;
@@ -135,48 +167,54 @@ export function GasLeft({ of: { funds, samples } }: { of: Gas }) {
           Gas worth <Reported />
         </>
       }
-      note={funds && <Reach balance={funds.balance} samples={samples} />}
+      note={funds && <CallsLeft balance={funds.balance} samples={samples} />}
     >
       {funds ? <Money of={priceOf(funds.balance, bench.network.fee)} /> : "…"}
     </Stat>
   );
 }
 
+/** Scrolls to the form for buying gas, and focuses its input for the amount. */
 function showPurchase() {
   document.getElementById("gas")?.scrollIntoView();
   document.getElementById("input-buy-gas--pay")?.focus();
 }
 
+/** Renders a button that takes the user to the form for buying gas. */
 const BuyButton = () => (
   <button type="button" class="small" onClick={showPurchase}>
     Buy gas
   </button>
 );
 
-/** Says who cannot call the object at present, and why. */
+/** Renders a warning if a lack of gas blocks all calls, guests' calls or scheduled calls. */
 export function GasNotice({ of: { funds } }: { of: Gas }) {
   const bench = useBench();
   if (!funds || isRegistry(bench)) return null;
-  const lacks = [
+  const warnings = [
     funds.balance < CALL_GAS
       ? "The object has too little gas, so it pays for no calls."
       : funds.guests > 0n &&
         funds.balance - funds.kept < CALL_GAS &&
         "The object keeps the rest of its gas for its members, so it pays for no calls of guests.",
-    funds.waits && "Scheduled calls are waiting for gas.",
+    funds.hasWaitingCalls && "Scheduled calls are waiting for gas.",
   ].filter(Boolean);
-  if (lacks.length === 0) return null;
+  if (warnings.length === 0) return null;
   return (
     <Notice tone="warn">
       <div class="row" id="gas-notice">
-        <span>{lacks.join(" ")} Nothing is lost, and anybody can buy more.</span>
+        <span>{warnings.join(" ")} Nothing is lost, and anybody can buy more.</span>
         <BuyButton />
       </div>
     </Notice>
   );
 }
 
-/** What to know about a call that was not paid for, or has failed its trial. The error's own text says who can do what. */
+/**
+ * Renders advice to follow a call's error message, in three cases: the call failed in the dry run
+ * that a node makes for guests, the caller's rate is exhausted, or there is no gas. The error
+ * message itself already explains who can remedy the problem.
+ */
 export function GasAdvice({ of: { kind, details } }: { of: SmtError }) {
   if (!useBench().network.prices) return null;
   return (
@@ -201,6 +239,13 @@ export function GasAdvice({ of: { kind, details } }: { of: SmtError }) {
   );
 }
 
+/**
+ * Renders the form with which the caller buys gas for `gasHolder`. The page never pays real money,
+ * so on a network whose money has value it shows the equivalent shell command instead.
+ *
+ * `paid.replayed` means that the wallet completed an earlier, identical payment and did not sign a
+ * new one.
+ */
 function Purchase() {
   const bench = useBench();
   const [{ busy, paid, error }, setLast] = useState<{
@@ -213,14 +258,14 @@ function Purchase() {
     return (
       <>
         <small class="quiet">This page pays no real money. Buy gas with your wallet:</small>
-        <Command text={`smt-node object fund ${holderOf(bench)} --gas MONEY`} />
+        <Command text={`smt-node object fund ${gasHolder(bench)} --gas MONEY`} />
       </>
     );
   }
   const submit = async (_: Plain[], amount: bigint) => {
     setLast({ busy: true });
     setLast(
-      await pay(bench, amount, purchaseMemo(holderOf(bench), "gas"), registry).then(
+      await pay(bench, amount, purchaseMemo(gasHolder(bench), "gas"), registry).then(
         (paid) => ({ paid }),
         (error) => ({ error: asError(error) }),
       ),
@@ -257,6 +302,7 @@ function Purchase() {
   );
 }
 
+/** Renders a rate in gas per second. Zero means that the object does not sponsor these callers. */
 const Rate = ({ of }: { of: bigint }) =>
   of === 0n ? (
     <>not paid for</>
@@ -266,10 +312,12 @@ const Rate = ({ of }: { of: bigint }) =>
     </>
   );
 
+/** Renders the object's gas balance, reserve and rates, or for the registry the caller's gas. */
 function Funds({ funds, samples }: { funds: NonNullable<Gas["funds"]>; samples: Sample[] }) {
   const bench = useBench();
   const { sponsor, balance, kept, member, guests, guestsAllowance } = funds;
-  if (isRegistry(bench)) return <Facts of={[["The caller has", <Priced gas={balance} />]]} />;
+  if (isRegistry(bench)) return <Facts of={[["The caller has", <GasWithPrice gas={balance} />]]} />;
+  // True if guests are sponsored and enough gas is left for them, so only their rate blocks them.
   const isUsedUp = guests > 0n && guestsAllowance < CALL_GAS && balance - kept >= CALL_GAS;
   return (
     <Facts
@@ -288,13 +336,13 @@ function Funds({ funds, samples }: { funds: NonNullable<Gas["funds"]>; samples: 
         [
           "Left",
           <>
-            <Priced gas={balance} />
+            <GasWithPrice gas={balance} />
             <div class="quiet">
-              <Reach balance={balance} samples={samples} />
+              <CallsLeft balance={balance} samples={samples} />
             </div>
           </>,
         ],
-        ["Kept for members", <Priced gas={kept} />],
+        ["Kept for members", <GasWithPrice gas={kept} />],
         ["Each member", <Rate of={member} />],
         [
           "All guests together",
@@ -308,6 +356,7 @@ function Funds({ funds, samples }: { funds: NonNullable<Gas["funds"]>; samples: 
   );
 }
 
+/** Renders a table with the mean gas and price of each method's recent successful calls. */
 function Costs({ samples }: { samples: Sample[] }) {
   const { description, network } = useBench();
   const costs = methodCosts(samples);
@@ -352,6 +401,10 @@ function Costs({ samples }: { samples: Sample[] }) {
   );
 }
 
+/**
+ * Renders the card with the gas balance and the purchase form. The costs of the methods follow if
+ * the network lets this user see the object's operations.
+ */
 export function GasCards({ of: { funds, error, samples } }: { of: Gas }) {
   const bench = useBench();
   if (!bench.network.prices) return null;

@@ -1,3 +1,7 @@
+// Shows the live answer of a getter on the explorer's page for a shared object.
+//
+// A getter is paginated if it accepts a range `{ after, until, limit }` and returns
+// `{ items, next }`. The user does not enter that range: "Previous" and "Next" buttons control it.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { useEffect, useState } from "preact/hooks";
 import { encode, type Plain, SmtError } from "../../../../sdk/typescript/src/index.js";
@@ -10,20 +14,26 @@ import { Form } from "./form.js";
 import { partOf, typed } from "./notation.js";
 import { Answer, ANSWER_ROWS } from "./value.js";
 
-/** A game changes its answers more often than anybody can read them. */
+/** The minimum time between redraws. Some answers, as in games, change too fast to be read. */
 const REDRAW_MS = 250;
 
+/** Returns whether the browser tab is visible, and re-renders the component when that changes. */
 function useIsVisible(): boolean {
   const [isVisible, setVisible] = useState(!document.hidden);
   useEffect(() => {
-    const look = () => setVisible(!document.hidden);
-    document.addEventListener("visibilitychange", look);
-    return () => document.removeEventListener("visibilitychange", look);
+    const update = () => setVisible(!document.hidden);
+    document.addEventListener("visibilitychange", update);
+    return () => document.removeEventListener("visibilitychange", update);
   }, []);
   return isVisible;
 }
 
-/** A getter's newest answer for the present caller. All getters share the workbench's socket. */
+/**
+ * Subscribes to a getter with the arguments `values`, as the caller that the user has selected.
+ * Returns the newest answer in CBOR, an error, or `undefined` until either arrives.
+ *
+ * The subscription is cancelled while the tab is hidden. All getters share one WebSocket.
+ */
 function useAnswer(method: number, values: Plain[]): Uint8Array | SmtError | undefined {
   const { connection, address, caller } = useBench();
   const request = {
@@ -33,52 +43,61 @@ function useAnswer(method: number, values: Plain[]): Uint8Array | SmtError | und
     arguments: bytesToHex(encode(values)),
     patches: true,
   };
-  const question = JSON.stringify([request, caller.address]);
-  const [known, setKnown] = useState<{ question: string; outcome: Uint8Array | SmtError }>();
+  // Each outcome is stored with this key, so that it is never shown for other arguments or callers.
+  const requestKey = JSON.stringify([request, caller.address]);
+  const [known, setKnown] = useState<{ requestKey: string; outcome: Uint8Array | SmtError }>();
   const isVisible = useIsVisible();
   useEffect(() => {
     if (!isVisible) return;
     let timer: ReturnType<typeof setTimeout> | undefined;
     let drawnAt = -Infinity;
-    const show = (outcome: Uint8Array | SmtError) => {
+    const showThrottled = (outcome: Uint8Array | SmtError) => {
       clearTimeout(timer);
       timer = setTimeout(
         () => {
           drawnAt = performance.now();
-          setKnown({ question, outcome });
+          setKnown({ requestKey, outcome });
         },
         Math.max(0, drawnAt + REDRAW_MS - performance.now()),
       );
     };
     const onEvent = (event: unknown) => {
       const outcome = readOutcome(event);
-      show("error" in outcome ? outcome.error : outcome.answer);
+      showThrottled("error" in outcome ? outcome.error : outcome.answer);
     };
-    const stop = connection.subscribe(() => request, onEvent, show, { signer: caller.signer });
+    const stop = connection.subscribe(() => request, onEvent, showThrottled, {
+      signer: caller.signer,
+    });
     return () => {
       stop();
       clearTimeout(timer);
     };
-  }, [connection, question, isVisible]);
-  return known?.question === question ? known.outcome : undefined;
+  }, [connection, requestKey, isVisible]);
+  return known?.requestKey === requestKey ? known.outcome : undefined;
 }
 
-/** The place of the argument that the buttons for pages fill in, or -1. */
-const rangePlace = (method: Method) =>
+/** Returns the index of a paginated getter's range argument, or -1 for any other getter. */
+const rangeArgumentIndex = (method: Method) =>
   isPage(method.returns) ? method.arguments.findIndex(({ type }) => isPageRange(type)) : -1;
 
-function Watch({ id, method, values }: { id: string; method: Method; values: Plain[] }) {
+/**
+ * Renders a getter's answer and keeps it up to date. `values` are the arguments that the user has
+ * entered. For a paginated getter, the range of the current page is inserted among them.
+ */
+function LiveAnswer({ id, method, values }: { id: string; method: Method; values: Plain[] }) {
   const { cursor = null, back, towards } = useCursors<Plain>(bytesToHex(encode(values)));
-  const place = rangePlace(method);
+  const index = rangeArgumentIndex(method);
   const outcome = useAnswer(
     method.id,
-    place < 0
+    index < 0
       ? values
-      : [...values.slice(0, place), [cursor, null, ANSWER_ROWS], ...values.slice(place)],
+      : [...values.slice(0, index), [cursor, null, ANSWER_ROWS], ...values.slice(index)],
   );
   const answer = outcome instanceof Uint8Array ? typed(method.returns, outcome) : undefined;
+  // Split a page into its two fields. Show the answer whole if the getter is not paginated, or if
+  // the answer does not match the declared type, in which case `typed` leaves `type` unset.
   const [items = answer, next] =
-    place >= 0 && answer?.type
+    index >= 0 && answer?.type
       ? [0, 1].map((at) => partOf(fieldsOf(method.returns)!, answer.plain, at))
       : [];
   return (
@@ -95,14 +114,15 @@ function Watch({ id, method, values }: { id: string; method: Method; values: Pla
   );
 }
 
+/** Renders a getter's live answer. If the getter needs arguments, a form asks for them first. */
 export function Getter({ method }: { method: Method }) {
   const [values, setValues] = useState<Plain[]>();
-  const fields = method.arguments.filter((_, place) => place !== rangePlace(method));
+  const fields = method.arguments.filter((_, index) => index !== rangeArgumentIndex(method));
   if (fields.length === 0)
-    return <Watch id={`getter-${method.name}`} method={method} values={[]} />;
+    return <LiveAnswer id={`getter-${method.name}`} method={method} values={[]} />;
   return (
     <Form name={method.name} fields={fields} action="Watch" submit={setValues}>
-      {values && <Watch id={`answer-${method.name}`} method={method} values={values} />}
+      {values && <LiveAnswer id={`answer-${method.name}`} method={method} values={values} />}
     </Form>
   );
 }

@@ -1,27 +1,42 @@
-// Searches an object's operations, newest first. The work has a bound, however busy the object is.
+// Searches an object's operations, newest first, for the explorer's "Activity" card. The filter
+// runs in the browser. Each search sends a limited number of requests, however busy the object is.
 import { type Operation } from "../../../../sdk/typescript/src/index.js";
 
-/** As `before`, it asks for the newest operations. */
+/** The largest possible ordinal. Pass it as `before` to start at the newest operation. */
 export const NEWEST = 2n ** 64n - 1n;
 export const PER_PAGE = 10;
-/** The limits of the requests of one search. Mostly the first one finds all that is new. */
+/**
+ * How many operations each successive request of a search asks for. The first request is small,
+ * because it usually covers everything that is new since the previous search.
+ */
 const LIMITS = [PER_PAGE + 1, 100, 100, 100, 100, 100];
 
-/** `smt_getOperations`. `next` is 0 if nothing older is kept. */
+/**
+ * A function that fetches up to `limit` operations with ordinals below `before`, newest first.
+ * `next` is the value of `before` for the following request, or 0 if the node has nothing older.
+ */
 export type Fetch = (
   before: bigint,
   limit: number,
 ) => Promise<{ operations: Operation[]; next: bigint }>;
 
+/** One page of search results. */
 export interface Found {
   matches: Operation[];
-  /** The ordinal of the newest operation that was looked at. */
+  /** The ordinal of the newest operation that was examined, whether or not it matched. */
   newest?: bigint;
-  /** Where the next page begins. Absent if nothing is older. */
+  /** The value of `before` for the next page. Absent if there are no older operations. */
   next?: bigint;
 }
 
-/** A page of matches, without gaps. It does not look again at what an `earlier` search with the same arguments has covered. */
+/**
+ * Returns the newest `PER_PAGE` matching operations with ordinals below `before`. If the requests
+ * in `LIMITS` run out first, the page is shorter and `next` continues from there, so no match is
+ * ever skipped.
+ *
+ * To refresh a page, pass the previous result for the same arguments as `earlier`. The search then
+ * stops when it reaches operations that `earlier` has covered, and reuses their matches.
+ */
 export async function search(
   fetch: Fetch,
   isMatch: (operation: Operation) => boolean,
@@ -36,7 +51,7 @@ export async function search(
     found.matches.push(...unseen.filter(isMatch));
     found.next = next === 0n ? undefined : next;
     if (earlier && unseen.length < operations.length) {
-      // A replica that is behind has nothing to add.
+      // Either nothing new has happened, or the replica that answered is lagging behind.
       if (found.newest! <= earlier.newest!) return earlier;
       return firstPage({
         ...found,
@@ -49,6 +64,7 @@ export async function search(
   return firstPage(found);
 }
 
+/** Truncates the matches to one page, and sets `next` so that the next page has the remainder. */
 function firstPage(found: Found): Found {
   const matches = found.matches.slice(0, PER_PAGE);
   return matches.length < found.matches.length

@@ -1,3 +1,9 @@
+// The "Presence" card on the explorer's page for a shared object.
+//
+// A program can have a presence field, which tracks the users who are online and holds a value for
+// each. Some programs accept calls only from those users. The card lets the caller, the key that
+// the user has selected, join that field. Joining opens a session, which the client library renews
+// until the user leaves or closes the tab.
 import { useState } from "preact/hooks";
 import {
   type Plain,
@@ -10,12 +16,19 @@ import { Badge, Card, Foreign, foreign, useAction } from "../ui.js";
 import { announceChange, requirePinForKeyFile, useBench } from "./bench.js";
 import { Form } from "./form.js";
 
-/** By object and caller. They outlive the view, so that a look at an operation does not end a game. */
+/**
+ * The open sessions, by the addresses of object and caller. They live outside the component, so
+ * that a player stays in a game while visiting another view of the explorer.
+ */
 const sessions = new Map<string, PresenceSession<Plain>>();
 
-const AS_IT_IS = { write: (value: Plain) => value, read: (value: Plain) => value };
+/** A codec that converts nothing, because the form's values are already fit for CBOR encoding. */
+const IDENTITY_CODEC = { write: (value: Plain) => value, read: (value: Plain) => value };
 
-/** Makes the caller present, if the object has a presence field. Some programs take calls only from such users. */
+/**
+ * Renders the card, in which the caller can join, update its value and leave. Renders nothing if
+ * the object has no presence field.
+ */
 export function Join() {
   const bench = useBench();
   const { connection, address, caller, description } = bench;
@@ -27,7 +40,10 @@ export function Join() {
   const session = sessions.get(key);
   const join = async (value: Plain) => {
     requirePinForKeyFile(bench);
-    const presence = new Presence(new SharedObject(connection, address, caller.signer), AS_IT_IS);
+    const presence = new Presence(
+      new SharedObject(connection, address, caller.signer),
+      IDENTITY_CODEC,
+    );
     if (session) await session.update(value);
     else sessions.set(key, await presence.join(value, { status: setRenewalError }));
     announceChange(bench);

@@ -1,3 +1,5 @@
+// The "Getters" and "Mutators" cards on the explorer's page for a shared object. Each lists methods
+// that the object's program declares.
 import { type ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Card, Empty, Foreign, foreign, Reported, useSlice } from "../ui.js";
@@ -6,8 +8,9 @@ import { isCallable, type Method, typeName } from "./description.js";
 import { Doc } from "./doc.js";
 import { MethodsMark } from "./proofs.js";
 
-/** Only the getters on the present page are watched, so this also bounds the subscriptions. */
+/** The number of methods per page. It also limits subscriptions, as only shown getters have one. */
 const PER_PAGE = 12;
+/** The minimum number of methods for which a card offers a search box. */
 const FILTER_FROM = 7;
 
 const TEXTS = {
@@ -15,7 +18,11 @@ const TEXTS = {
   mutator: { title: "Mutators", note: "Their answers are the node's word." },
 };
 
-/** The methods of one kind. `body` shows what can be done with each. */
+/**
+ * Renders a searchable, paginated card with the object's getters or mutators, or nothing if it has
+ * none. Each method appears with its name, return type and doc comment, followed by the form or
+ * answer that `body` renders for it.
+ */
 export function Methods({
   kind,
   body,
@@ -33,7 +40,7 @@ export function Methods({
     kind,
   );
   if (all.length === 0) return null;
-  const finder = (all.length >= FILTER_FROM || filter !== "") && (
+  const filterInput = (all.length >= FILTER_FROM || filter !== "") && (
     <input
       class="small"
       size={14}
@@ -50,13 +57,13 @@ export function Methods({
       flush
       actions={
         <>
-          {finder}
+          {filterInput}
           {kind === "mutator" ? <MethodsMark /> : <Reported />}
         </>
       }
     >
       {slice.map((method) => (
-        // What was typed survives an upgrade, unless the arguments change.
+        // This key preserves the user's input across an upgrade, unless the signature changes.
         <div class="method" key={JSON.stringify([method.id, method.arguments, method.returns])}>
           <h3 class="typed">
             <Foreign text={method.name || `method ${method.id}`} />{" "}

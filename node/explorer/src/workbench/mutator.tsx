@@ -1,3 +1,5 @@
+// The form for calling one mutator, on the explorer's page for a shared object. `useBench` supplies
+// the object, the network, and the caller: the key that the user has selected for signing.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { useState } from "preact/hooks";
 import { type Payment, type Plain, SmtError } from "../../../../sdk/typescript/src/index.js";
@@ -13,25 +15,27 @@ import { useReplay } from "./changes.js";
 import { type Method } from "./description.js";
 import { Failure } from "./failure.js";
 import { Form } from "./form.js";
-import { GasAdvice, Priced } from "./gas.js";
+import { GasAdvice, GasWithPrice } from "./gas.js";
 import { typed } from "./notation.js";
 import { pay, PaymentFailure } from "./pay.js";
 import { Answer } from "./value.js";
 
+/** The result of a call or of its preview. */
 interface Outcome {
   answer?: Uint8Array;
   error?: SmtError;
-  /** Absent if the call has not run. */
+  /** The operation's ordinal, if the node has reported it. Absent if the call has not run. */
   ordinal?: string;
-  /** The payment that has carried the call. */
+  /** The payment that carried the call, if the user sent money with it. */
   paid?: Payment;
-  /** The gas that it would cost, if it was only previewed. */
+  /** The gas that the call would cost. It is set only for a preview. */
   estimate?: bigint;
 }
 
 const UNPROVEN =
   "nothing was signed, because the node has not proven this object's methods. Just after an upgrade, try again in a few seconds. Otherwise check this computer's clock";
 
+/** Renders a finished call's latency `ms`, its fuel from a replay, and a link to its changes. */
 function Cost({ ordinal, ms }: { ordinal: string; ms: number }) {
   const { address } = useBench();
   const { reply } = useReplay(ordinal);
@@ -43,10 +47,20 @@ function Cost({ ordinal, ms }: { ordinal: string; ms: number }) {
   );
 }
 
-/** `isProven`: whether a signed state confirms the description. Otherwise a node could show `withdraw` under the name `like`. */
+/**
+ * Renders a form that calls `method`, and the outcome of the last call. On an open network with
+ * prices, the user can also preview the call. The user can attach money if the method accepts it,
+ * unless the network's money has real value.
+ *
+ * `isProven` tells whether the names and types of the object's methods can be trusted, normally
+ * because they were verified against a certified snapshot header. If not, the user's own keys sign
+ * nothing. A call contains only the method's id, so a dishonest node could otherwise present
+ * `withdraw` under the name `like`.
+ */
 export function Mutator({ method, isProven }: { method: Method; isProven: boolean }) {
   const bench = useBench();
   const [last, setLast] = useState<Outcome & { busy?: true; ms?: number; hasMoney?: boolean }>({});
+  /** Signs and sends the call. A call with money travels in the memo of a payment to the object. */
   const send = async (values: Plain[], amount: bigint): Promise<Outcome> => {
     const { caller, address } = bench;
     requirePinForKeyFile(bench);
@@ -65,6 +79,7 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
     const { answer, ordinal } = await makeCall(bench, call);
     return { answer, ordinal: String(ordinal) };
   };
+  /** Sends the call, records its outcome and latency, and makes the rest of the page refresh. */
   const submit = async (values: Plain[], amount: bigint) => {
     const start = performance.now();
     setLast({ busy: true });
@@ -75,6 +90,7 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
     setLast({ ...outcome, ms: performance.now() - start, hasMoney: amount > 0n });
     announceChange(bench);
   };
+  /** Asks the node for a dry run of the call, which changes nothing and estimates the gas. */
   const simulate = async (values: Plain[], amount: bigint): Promise<Outcome> => {
     if (amount > 0n) throw new SmtError("invalid_value", "a call with money cannot be previewed");
     const params = {
@@ -127,7 +143,7 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
       </output>
       {last.estimate !== undefined && (
         <small class="cost quiet">
-          It would cost about <Priced gas={last.estimate} />.
+          It would cost about <GasWithPrice gas={last.estimate} />.
         </small>
       )}
       {last.paid && (

@@ -1,3 +1,6 @@
+// The explorer's page for one operation of a shared object. It shows the call, its outcome and
+// cost, and its changes to the object's state. `useBench` supplies the object, and `inspect` calls
+// an RPC method about that object.
 import { type Operation, type Sent, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { readOperation } from "../../../../sdk/typescript/src/operation.js";
 import { useAsked } from "../net.js";
@@ -17,15 +20,16 @@ import {
   Trouble,
 } from "../ui.js";
 import { type Bench, inspect, useBench } from "./bench.js";
-import { answerOf, Events, isBare, Log, nameOf } from "./call.js";
+import { answerOf, Events, hasNoArgumentsOrAnswer, Log, nameOf } from "./call.js";
 import { Changes, useReplay } from "./changes.js";
 import { methodOf, structOf } from "./description.js";
 import { Failure } from "./failure.js";
-import { Priced } from "./gas.js";
+import { GasWithPrice } from "./gas.js";
 import { typed } from "./notation.js";
 import { Answer } from "./value.js";
 
-const CALLERS = {
+/** The label for the caller's address, by what caused the operation. */
+const CALLER_LABELS = {
   signed: "Caller",
   payment: "Payment from",
   message: "Message from",
@@ -34,20 +38,25 @@ const CALLERS = {
   schedule: "Scheduled by",
 };
 
-/** `id` can also be an ordinal. */
-async function find(bench: Bench, id: string): Promise<Operation> {
+/**
+ * Fetches an operation by its id or, if `id` is a decimal number, by its ordinal. Throws if the
+ * object has no such operation.
+ */
+async function fetchOperation(bench: Bench, id: string): Promise<Operation> {
   if (!/^\d{1,20}$/.test(id))
     return readOperation(await inspect(bench, "smt_getOperation", { id }));
   const { operations } = await inspect<{ operations: unknown[] }>(bench, "smt_getOperations", {
     from: id,
     limit: 1,
   });
+  // The node returns the object's first operation at or after the ordinal, so check for equality.
   const found = operations.map(readOperation).find(({ ordinal }) => ordinal === BigInt(id));
   if (!found)
     throw new SmtError("unknown_operation", `no operation of this object has the ordinal ${id}`);
   return found;
 }
 
+/** Renders one reply, payment or message that the operation sent, with its amount and recipient. */
 const sentLine = ({ to, amount, method, reply }: Sent) => (
   <div>
     {reply ? "a reply" : method === undefined ? "a payment" : "a message"}
@@ -61,6 +70,7 @@ const sentLine = ({ to, amount, method, reply }: Sent) => (
   </div>
 );
 
+/** Renders an operation's details and state changes. The fuel and changes come from a replay. */
 function Details({ of }: { of: Operation }) {
   const bench = useBench();
   const replay = useReplay(String(of.ordinal));
@@ -70,11 +80,11 @@ function Details({ of }: { of: Operation }) {
       <Card title="Call" actions={<Reported />}>
         <Facts
           of={[
-            [CALLERS[of.origin], <Address of={of.caller} />],
+            [CALLER_LABELS[of.origin], <Address of={of.caller} />],
             ["Amount", of.amount > 0n && <Money of={of.amount} />],
             [
               "Arguments",
-              !isBare(of) && (
+              !hasNoArgumentsOrAnswer(of) && (
                 <Answer
                   label="Arguments"
                   of={typed(method && structOf(method.arguments), of.arguments)}
@@ -91,7 +101,7 @@ function Details({ of }: { of: Operation }) {
               "Gas",
               of.gas ? (
                 <>
-                  <Priced gas={of.gas} />
+                  <GasWithPrice gas={of.gas} />
                   {of.payer && ", paid by the caller"}
                 </>
               ) : undefined,
@@ -106,9 +116,10 @@ function Details({ of }: { of: Operation }) {
   );
 }
 
+/** Fetches the operation whose id or ordinal is `id`, and renders its page. */
 export function OperationView({ id }: { id: string }) {
   const bench = useBench();
-  const { reply, error } = useAsked(() => find(bench, id), id);
+  const { reply, error } = useAsked(() => fetchOperation(bench, id), id);
   const title = reply ? (
     <>
       <Foreign text={nameOf(bench, reply)} /> {reply.error && <Badge tone="bad">failed</Badge>}

@@ -1,3 +1,6 @@
+// Makes payments from the explorer's page for a shared object. `Pay` is the card for a plain
+// payment to the object. The forms that buy gas or call a method with money also use `pay` and
+// `PaymentFailure`. The payer is always the caller: the key that the user has selected on the page.
 import { useState } from "preact/hooks";
 import {
   type Payment,
@@ -16,7 +19,11 @@ import { Form } from "./form.js";
 
 const FIELDS: Named[] = [{ name: "memo", type: "string" }];
 
-/** Pays the object, or another payee, from the caller's account, and waits for the outcome. A refusal is an error. */
+/**
+ * Pays the object, or another payee, from the caller's account, and waits for the outcome. Throws
+ * if the payment fails or the payee refuses it. On a development network with a faucet
+ * (`mayTopUp`), it first requests any money that the caller lacks.
+ */
 export async function pay(
   bench: Bench,
   amount: bigint,
@@ -36,7 +43,7 @@ export async function pay(
   return wallet.pay(payee, amount, { memo });
 }
 
-/** Why a payment has not succeeded, and where its money is. */
+/** Renders a payment's error, and explains if the money is coming back or its fate is unknown. */
 export function PaymentFailure({ of }: { of: SmtError }) {
   const link = of.details.id && <a href={href("payment", of.details.id)}>See the payment</a>;
   if (of.refused)
@@ -54,7 +61,13 @@ export function PaymentFailure({ of }: { of: SmtError }) {
   return <Failure of={of} />;
 }
 
-/** Pays the object, if it has a receiver. */
+/**
+ * Renders the card for paying the object, if its program has a receiver: the method that accepts or
+ * refuses incoming payments.
+ *
+ * `paid.replayed` means that the wallet completed an earlier, identical payment and did not sign a
+ * new one.
+ */
 export function Pay() {
   const bench = useBench();
   const [{ busy, paid, error }, setLast] = useState<{
@@ -65,7 +78,8 @@ export function Pay() {
   const receiver = bench.description.methods.find(({ kind }) => kind === "receiver");
   if (!receiver) return null;
   const { fee } = bench.network;
-  // All payments of a key need one journal, and that of a key with real money is in its wallet's folder.
+  // If the network's money has real value, show a shell command instead. All payments of a key must
+  // go through one journal, and a key with real money has its journal in the command-line wallet.
   if (hasValue(bench.network))
     return (
       <Card title="Pay this object" note="This page pays no real money. Use your wallet:">

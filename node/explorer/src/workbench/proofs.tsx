@@ -1,4 +1,10 @@
-// A column that verifies entries against the signed state. Each takes a proof of its own, so the user has to ask for it.
+// Shows which data on the explorer's page for a shared object the browser has verified.
+//
+// An object's state consists of key-value entries. The "Proof" column checks each displayed entry
+// against the signed state, which is the state under a certified snapshot header. Each entry needs
+// its own Merkle proof, so the column appears only when the user asks for it.
+//
+// `Claim` renders the label for verified data, and `Reported` the label for unverified data.
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
@@ -6,9 +12,14 @@ import { Badge, type Column, foreign, Reported } from "../ui.js";
 import { Claim, isFalse, useEntry, type Verified } from "../verify.js";
 import { useBench } from "./bench.js";
 
-/** The verified program, if its description is the one that is shown. The description decides what an entry's bytes mean. */
+/**
+ * The object's verified program. It is set only if the program declares the same names and types
+ * that the page is using. This matters for entries too, because a wrong type would make correct
+ * bytes appear as a wrong value.
+ */
 export const ProvenProgram = createContext<Verified<unknown> | undefined>(undefined);
 
+/** Renders a label that tells whether the names and types of the object's methods are verified. */
 export function MethodsMark() {
   const program = useContext(ProvenProgram);
   return program ? (
@@ -18,13 +29,19 @@ export function MethodsMark() {
   );
 }
 
-/** What a row was made from, in hex. */
-interface Shown {
+/** The entry behind a table row, in hex. `value` is absent if the node reported no such entry. */
+interface DisplayedEntry {
   key: string;
   value?: string;
 }
 
-function EntryProof({ of }: { of: Shown }) {
+/**
+ * Fetches and verifies an entry's proof, and renders the verdict. The entry counts as verified if
+ * the proven value equals the displayed value and the program's types are verified too. A closed
+ * network, which hides state from all but an object's owner, offers no proofs of programs, so the
+ * types are not required there.
+ */
+function EntryProof({ of }: { of: DisplayedEntry }) {
   const { address, network } = useBench();
   const { reply, error } = useEntry(address, of.key);
   const program = useContext(ProvenProgram);
@@ -48,7 +65,8 @@ function EntryProof({ of }: { of: Shown }) {
   );
 }
 
-export const proofColumn = <Row,>(shown: (row: Row) => Shown): Column<Row> => ({
+/** Returns the "Proof" column for a table. `shown` returns the entry that a row displays. */
+export const proofColumn = <Row,>(shown: (row: Row) => DisplayedEntry): Column<Row> => ({
   name: "Proof",
   cell: (row) => <EntryProof of={shown(row)} />,
 });

@@ -1,4 +1,8 @@
-// Replies whose method has failed. Each stays pending, with its money, until somebody runs it again.
+// The "Failed replies" card on the explorer's page for a shared object.
+//
+// When an object sends a message, it can name one of its own methods to handle the reply. If that
+// method fails, the reply stays pending, along with any money that it carries, until somebody
+// retries it.
 import { useState } from "preact/hooks";
 import { type SmtError } from "../../../../sdk/typescript/src/index.js";
 import { unsigned } from "../../../../sdk/typescript/src/object.js";
@@ -9,14 +13,24 @@ import { methodName, RETRY } from "./description.js";
 import { Failure } from "./failure.js";
 import { GasAdvice } from "./gas.js";
 
+/** A reply that the object has failed to handle, as listed by `smt_getObject`. */
 export interface FailedReply {
+  /** The number of the original message among the messages that the object has sent. */
   number: string;
+  /** The recipient of the original message, and so the sender of the reply. */
   to: string;
+  /** The id of the method that failed. */
   method: number;
+  /** The machine-readable name of the error. */
   kind: string;
+  /** The ordinal of the operation in which the method first ran. */
   ordinal: string;
 }
 
+/**
+ * Renders a button that retries a reply, and the error if the retry fails. The button calls
+ * `RETRY`, a method that the ledger adds to every object, with the key that the user has selected.
+ */
 function Retry({ number }: FailedReply) {
   const bench = useBench();
   const [last, setLast] = useState<{ busy?: true; error?: SmtError }>({});
@@ -52,6 +66,7 @@ function Retry({ number }: FailedReply) {
 const NOTE =
   "The method that takes each of these replies has failed. Anybody can run it again once the cause is gone.";
 
+/** Renders a table of failed replies, each with a link to its operation and a retry button. */
 export function FailedReplies({ of }: { of: FailedReply[] }) {
   const { address, description } = useBench();
   const columns: Column<FailedReply>[] = [

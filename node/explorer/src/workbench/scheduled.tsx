@@ -1,3 +1,5 @@
+// The "Next scheduled calls" card on the explorer's page for a shared object. It lists the calls of
+// its own methods that the object has scheduled for later.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import {
   Ago,
@@ -14,12 +16,17 @@ import {
 import { inspect, useLive } from "./bench.js";
 import { Call } from "./call.js";
 
+/** A call in the reply of `smt_getScheduledCalls`. */
 interface ScheduledCall {
   id: string;
   method: number;
+  /** The arguments as hex-encoded CBOR. */
   arguments: string;
+  /** When the call runs next, in microseconds since 1970. */
   due_us: string;
+  /** The call's period in microseconds, if it repeats. */
   every_us?: string;
+  /** How many times in a row the call has failed. */
   failures: number;
 }
 
@@ -51,6 +58,7 @@ const COLUMNS: Column<ScheduledCall>[] = [
 const NOTE =
   "A program can cancel or postpone a call. Presence postpones its sweep until the next session expires.";
 
+/** Renders the object's next scheduled calls, five per page, and keeps them up to date. */
 export function Scheduled() {
   const { reply, error } = useLive((bench) =>
     inspect<{ calls: ScheduledCall[] }>(bench, "smt_getScheduledCalls"),

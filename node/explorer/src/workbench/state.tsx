@@ -1,3 +1,11 @@
+// The "State" card on the explorer's page for a shared object. It shows the fields that the
+// object's program declares, by reading the stored key-value entries directly, without getters.
+//
+// Each field has a head entry. A field with a single value stores that value there. A collection,
+// such as a list or table, stores its length there, and has a further entry for each element, or
+// row. entries.ts has the layout. The keys of entries are hex strings throughout this file.
+//
+// `inspect` calls an RPC method about the object, and `useLive` keeps a result up to date.
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { ArrowDownUp, Search } from "lucide";
 import { useState } from "preact/hooks";
@@ -33,20 +41,22 @@ import { Answer, valueColumn, valueColumns } from "./value.js";
 
 const PER_PAGE = 10;
 
-/** The entry under each field's bare name, if it has one. */
+/** The value of each field's head entry by field name, or `undefined` if it was never written. */
 type Heads = Map<string, Uint8Array | undefined>;
 
-const entries = async (bench: Bench, range: object) =>
+const fetchEntries = async (bench: Bench, range: object) =>
   (await inspect<{ entries: Entry[] }>(bench, "smt_getObjectState", range)).entries;
 
+/** Fetches the entry with exactly this key. If it exists, it is the first with that prefix. */
 async function entryAt(bench: Bench, key: string): Promise<Entry | undefined> {
-  const [first] = await entries(bench, { prefix: key, limit: 1 });
+  const [first] = await fetchEntries(bench, { prefix: key, limit: 1 });
   return first?.key === key ? first : undefined;
 }
 
+/** Fetches the head entries of all declared fields. */
 async function readHeads(bench: Bench): Promise<Heads> {
   const heads: Heads = new Map();
-  // One after the other, because a node limits the open requests of a connection.
+  // Fetch them one at a time, because a node limits the concurrent requests of a connection.
   for (const field of bench.description.state) {
     const head = await entryAt(bench, headKey(field));
     heads.set(field.name, head && hexToBytes(head.value));
@@ -54,40 +64,48 @@ async function readHeads(bench: Bench): Promise<Heads> {
   return heads;
 }
 
+/** Selects one page of a collection's rows. */
 interface Range {
   descending: boolean;
-  /** The key of the first row. */
+  /** The key at which the first page starts, inclusive, if the user has used "Go to key". */
   from?: string;
-  /** The last key of the page before. */
+  /** The last key of the previous page. It takes precedence over `from`. */
   cursor?: string;
 }
 
-/** The rows of a page, and one more if there is another page. */
+/** Fetches a page of rows. The result has more than `PER_PAGE` rows if another page follows. */
 async function readRows(
   bench: Bench,
   collection: Collection,
   { descending, from, cursor }: Range,
 ): Promise<Entry[]> {
   const { prefix, end } = collection;
+  // The node's bound `after` is exclusive, so the row at `from` needs a request of its own.
   const first = from && !cursor ? await entryAt(bench, from) : undefined;
   const after = cursor ?? from ?? (descending ? end : prefix);
-  const rest = await entries(bench, { prefix, after, descending, limit: PER_PAGE + 1 });
+  const rest = await fetchEntries(bench, { prefix, after, descending, limit: PER_PAGE + 1 });
   return rowsAmong(first ? [first, ...rest] : rest, collection);
 }
 
+/**
+ * Renders one collection as a live, paginated table, with buttons to reverse the order and to jump
+ * to a key. `note` is the caption. `showProofs` adds a column that verifies each row.
+ */
 function Rows({
   name,
   note,
   collection,
-  verifies,
+  showProofs,
 }: {
   name: string;
   note: string;
   collection: Collection;
-  verifies: boolean;
+  showProofs: boolean;
 }) {
   const { prefix, keyName, keyType, rowType, isKeyInRow, readKey, readRow, writeKey } = collection;
+  // If new rows are appended at the end, start there so that the newest rows come first.
   const [descending, setDescending] = useState(collection.isAppended ?? false);
+  // This is `undefined` while the "Go to key" form is closed, and gets `from` on submission.
   const [search, setSearch] = useState<{ from?: string }>();
   const { cursor, page, back, towards } = useCursors<string>(`${descending} ${search?.from}`);
   const range = { descending, from: search?.from, cursor };
@@ -100,7 +118,7 @@ function Rows({
     ? []
     : [valueColumn<Row>(keyName, ({ key }) => readKey(hexToBytes(key.slice(prefix.length))))];
   const columns = [...keyColumns, ...valueColumns<Row>(rowType, ({ value }) => value)];
-  if (verifies) columns.push(proofColumn<Row>(({ key, hex }) => ({ key, value: hex })));
+  if (showProofs) columns.push(proofColumn<Row>(({ key, hex }) => ({ key, value: hex })));
   return (
     <>
       <div class="toolbar">
@@ -152,21 +170,27 @@ function Rows({
   );
 }
 
+/**
+ * Renders a button for each collection in `fields`, and the rows of the selected collection. The
+ * default is the collection with the most rows. `fields` must not be empty.
+ */
 function Collections({
   fields,
   heads,
-  verifies,
+  showProofs,
 }: {
   fields: StateField[];
   heads: Heads;
-  verifies: boolean;
+  showProofs: boolean;
 }) {
   const count = ({ name }: StateField) => rowCount(heads.get(name));
   const [chosen, choose] = useState<string>();
   const field =
     fields.find(({ name }) => name === chosen) ??
-    fields.reduce((most, one) => (count(one) > count(most) ? one : most));
-  // Once it shows rows, only the user changes the collection.
+    fields.reduce((largest, candidate) =>
+      count(candidate) > count(largest) ? candidate : largest,
+    );
+  // Fix the selection once it has rows, so that it does not jump when another collection grows.
   if (chosen === undefined && count(field) > 0) choose(field.name);
   return (
     <>
@@ -175,10 +199,10 @@ function Collections({
           label="Collection"
           current={field.name}
           choose={choose}
-          of={fields.map((one) => [
-            one.name,
+          of={fields.map((candidate) => [
+            candidate.name,
             <>
-              <Foreign text={one.name} /> <small>{grouped(count(one))}</small>
+              <Foreign text={candidate.name} /> <small>{grouped(count(candidate))}</small>
             </>,
           ])}
         />
@@ -188,20 +212,21 @@ function Collections({
         name={field.name}
         note={fieldTypeName(field)}
         collection={collectionOf(field)}
-        verifies={verifies}
+        showProofs={showProofs}
       />
     </>
   );
 }
 
-function Singles({
+/** Renders a table of the single-value fields. `showProofs` adds a column that verifies each. */
+function SingleValues({
   fields,
   heads,
-  verifies,
+  showProofs,
 }: {
   fields: StateField[];
   heads: Heads;
-  verifies: boolean;
+  showProofs: boolean;
 }) {
   const value = ({ name, type }: StateField) => {
     const bytes = heads.get(name);
@@ -229,26 +254,30 @@ function Singles({
           ),
         },
         { name: "Value", cell: value, wide: true },
-        ...(verifies ? [proofColumn(shown)] : []),
+        ...(showProofs ? [proofColumn(shown)] : []),
       ]}
     />
   );
 }
 
-/** The object's fields, read from its entries and not through getters. */
+/**
+ * Renders the card: first the collections, then the single values. If the object declares no
+ * fields, its raw entries are listed instead. On an open network, a button turns on the
+ * verification of each displayed entry by a Merkle proof.
+ */
 export function State() {
   const {
     description: { state },
     network,
   } = useBench();
-  const [verifies, setVerifies] = useState(false);
-  const verify = !network.isClosed && (
+  const [showProofs, setShowProofs] = useState(false);
+  const verifyButton = !network.isClosed && (
     <button
       type="button"
       id="verify"
       class="small"
-      aria-pressed={verifies}
-      onClick={() => setVerifies(!verifies)}
+      aria-pressed={showProofs}
+      onClick={() => setShowProofs(!showProofs)}
     >
       Verify entries
     </button>
@@ -265,20 +294,20 @@ export function State() {
       flush
       actions={
         <>
-          {verify}
+          {verifyButton}
           <Reported />
         </>
       }
     >
       {(error || !heads) && <Trouble of={error} what="The state" />}
       {heads && collections.length > 0 && (
-        <Collections fields={collections} heads={heads} verifies={verifies} />
+        <Collections fields={collections} heads={heads} showProofs={showProofs} />
       )}
       {heads && singles.length > 0 && (
-        <Singles fields={singles} heads={heads} verifies={verifies} />
+        <SingleValues fields={singles} heads={heads} showProofs={showProofs} />
       )}
       {state.length === 0 && (
-        <Rows name="Entries" note="All entries" collection={UNDECLARED} verifies={verifies} />
+        <Rows name="Entries" note="All entries" collection={UNDECLARED} showProofs={showProofs} />
       )}
     </Card>
   );

@@ -1,4 +1,5 @@
-// What the ledger knows about an object, beside its state.
+// The top of the explorer's page for a shared object. It shows notices about upgrades and failures,
+// and tiles with the object's balance, gas, storage, scheduled calls, owner and program.
 import { SmtError } from "../../../../sdk/typescript/src/index.js";
 import { type Reply } from "../net.js";
 import {
@@ -26,17 +27,23 @@ import { type FailedReply } from "./replies.js";
 
 /** Reply of `smt_getObject`. */
 export interface ObjectInfo {
+  /** The fields, methods and events that the program declares, as JSON text. */
   description: string;
   balance: string;
+  /** The number of scheduled calls. */
   scheduled: number;
-  /** Its messages whose reply has not run yet. */
+  /** The number of messages that the object has sent and whose replies it has yet to handle. */
   pending: number;
   failed_replies?: FailedReply[];
+  /** Whether the object's program can never be replaced. */
   sealed: boolean;
+  /** The program's hash. Built-in objects have neither this nor an owner. */
   program?: string;
   owner?: string;
+  /** The hash of the program to which the object is being upgraded. */
   upgrade?: string;
   upgrade_error?: string;
+  /** The scheduled call that failed most recently. */
   schedule_error?: {
     method: number;
     failures: number;
@@ -46,6 +53,7 @@ export interface ObjectInfo {
   };
 }
 
+/** Reply of `smt_getQuota`. */
 interface Quota {
   units: number;
   deposit: string;
@@ -53,6 +61,7 @@ interface Quota {
   capacity_bytes: string;
 }
 
+/** Renders a live tile with the object's storage use, its quota, and the deposit paid for that. */
 function Storage() {
   const { reply } = useLive(({ connection, address }) =>
     connection.call<Quota>("smt_getQuota", { address }),
@@ -92,6 +101,7 @@ function Storage() {
   );
 }
 
+/** Renders a warning about a failed scheduled call, with its error and its next attempt, if any. */
 function ScheduleError({
   of: { method, failures, ordinal, error, next_us },
 }: {
@@ -122,6 +132,11 @@ const ownerOf = ({ owner }: Program) => (owner ? <Address of={owner} /> : "nobod
 const programOf = ({ program }: Program) =>
   program ? <Id of={program} to="program" /> : "part of the node";
 
+/**
+ * Renders the notices and tiles. `info` is what the node reports about the object. `proven` is the
+ * result of verifying the object's owner and program in the browser. If the node's proof was
+ * invalid (`isFalse`), an alert comes first.
+ */
 export function Summary({
   info,
   proven,
@@ -132,7 +147,8 @@ export function Summary({
   gas: Gas;
 }) {
   const { address } = useBench();
-  const claim = (show: typeof ownerOf | typeof programOf) => (
+  // Renders the verified value if there is one, and otherwise the node's, labelled accordingly.
+  const verifiedOrReported = (show: typeof ownerOf | typeof programOf) => (
     <span class="identity">
       <Claim of={proven.reply} show={show} otherwise={show(info)} />
     </span>
@@ -181,9 +197,9 @@ export function Summary({
         >
           {counted(info.scheduled, "call")}
         </Stat>
-        <Stat label="Owner">{claim(ownerOf)}</Stat>
+        <Stat label="Owner">{verifiedOrReported(ownerOf)}</Stat>
         <Stat label="Program" note={info.program && seal}>
-          {claim(programOf)}
+          {verifiedOrReported(programOf)}
         </Stat>
       </Stats>
     </>

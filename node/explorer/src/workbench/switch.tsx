@@ -1,13 +1,17 @@
+// A segmented control. The explorer's page for a shared object uses it wherever the user picks one
+// of a few options, such as the key to sign with.
 import { type ComponentChildren } from "preact";
 
 interface SwitchProps<Id> {
+  /** The control's name for screen readers. */
   label: string;
+  /** The id and the label of each option. */
   of: [Id, ComponentChildren][];
   current: Id;
   choose: (id: Id) => void;
 }
 
-/** Buttons of which one is pressed. */
+/** Renders a button for each option, with `current` pressed. A click passes its id to `choose`. */
 export const Switch = <Id extends string>({ label, of, current, choose }: SwitchProps<Id>) => (
   <div class="switch" role="group" aria-label={label}>
     {of.map(([id, name]) => (

@@ -1,3 +1,10 @@
+// Renders a program's values, such as arguments, answers and state, in the explorer. `Value`
+// renders a value inline, `Answer` renders it as a block, and `valueColumns` spreads it over the
+// columns of a table.
+//
+// The input is a `Typed`: decoded CBOR (`plain`) with its declared `type`, which is absent if it is
+// unknown or does not match. notation.ts formats that as tokens, such as numbers, field names and
+// punctuation. Text is untrusted, so `foreign` replaces its invisible control characters.
 import { useContext, useMemo, useState } from "preact/hooks";
 import { type Plain } from "../../../../sdk/typescript/src/index.js";
 import { Address, type Column, foreign, NetworkContext, size, Table, useSlice } from "../ui.js";
@@ -5,37 +12,42 @@ import { fieldsOf, shapeOf, type Type } from "./description.js";
 import { partOf, textOf, type Token, tokens, type Typed } from "./notation.js";
 import { type Picture, urlOf } from "./picture.js";
 
-/** About so many characters of a value are shown until the user asks for all. */
-const SHORT = 200;
-/** A longer value wraps within its column. */
-const LONG = 24;
-/** A wider struct is shown as one value. */
+/** Roughly how many characters of a value are shown until the user clicks "show all". */
+const PREVIEW_CHARS = 200;
+/** In a table cell, a value with more characters than this can wrap even within a word. */
+const LONG_VALUE_CHARS = 24;
+/** The maximum number of columns for a struct. A struct with more fields gets a single column. */
 const COLUMNS_MAX = 24;
 
+/** Estimates a token's displayed width in characters. Addresses are displayed abbreviated. */
 const widthOf = ({ kind, text, picture }: Token) =>
-  picture ? SHORT / 4 : kind === "address" ? 16 : text.length;
+  picture ? PREVIEW_CHARS / 4 : kind === "address" ? 16 : text.length;
 
-/** Cuts texts and bytes, but never a number, an address or a picture. */
+/**
+ * Returns the leading tokens that fill about `PREVIEW_CHARS`, and whether anything was left out.
+ * The last token can be cut short, but never a number, an address or a picture. If the cut splits a
+ * surrogate pair, the remaining half is dropped.
+ */
 function shorten(all: Iterable<Token>): { shown: Token[]; isCut: boolean } {
   const shown = [];
-  let left = SHORT;
+  let remaining = PREVIEW_CHARS;
   for (const token of all) {
     const { kind, text, picture } = token;
-    if (left <= 0) return { shown, isCut: true };
-    if (text.length > left && !picture && kind !== "number" && kind !== "address") {
+    if (remaining <= 0) return { shown, isCut: true };
+    if (text.length > remaining && !picture && kind !== "number" && kind !== "address") {
       return {
-        shown: [...shown, { kind, text: text.slice(0, left).replace(/\p{Cs}$/u, "") }],
+        shown: [...shown, { kind, text: text.slice(0, remaining).replace(/\p{Cs}$/u, "") }],
         isCut: true,
       };
     }
     shown.push(token);
-    left -= widthOf(token);
+    remaining -= widthOf(token);
   }
   return { shown, isCut: false };
 }
 
-/** Splits after each comma, so that lines break between fields. */
-function phrases(all: Token[]): Token[][] {
+/** Groups tokens into runs that end after a comma, so that lines break between fields or items. */
+function splitAtCommas(all: Token[]): Token[][] {
   const found: Token[][] = [[]];
   for (const token of all) {
     found.at(-1)!.push(token);
@@ -44,7 +56,10 @@ function phrases(all: Token[]): Token[][] {
   return found;
 }
 
-/** The frame and the caption show that the picture is a value, however much it may look like a part of this page. */
+/**
+ * Renders an image from a program's data, with a frame and a caption. These keep a malicious image
+ * from passing for a part of the explorer's own interface.
+ */
 function Thumbnail({ of }: { of: Picture }) {
   const caption = `${of.format}, ${of.width}\u00a0×\u00a0${of.height}, ${size(of.bytes.length)}`;
   return (
@@ -55,14 +70,17 @@ function Thumbnail({ of }: { of: Picture }) {
   );
 }
 
-/** A value within a line. A text that stands alone has no quotes. */
+/**
+ * Renders a value inline. If it is truncated or contains pictures, a button switches to its full
+ * text. A value that is just a non-blank string is shown without quotes.
+ */
 export function Value({ of }: { of: Typed }) {
   const prefix = useContext(NetworkContext)?.address_prefix ?? "";
-  const [isWhole, setWhole] = useState(false);
+  const [isExpanded, setExpanded] = useState(false);
   const prose =
     of.type === "string" && (of.plain as string).trim() !== "" ? (of.plain as string) : undefined;
   const { shown, isCut } = shorten(prose ? [{ kind: "text", text: prose }] : tokens(of, prefix));
-  const isLong = shown.reduce((sum, token) => sum + widthOf(token), 0) > LONG;
+  const isLong = shown.reduce((sum, token) => sum + widthOf(token), 0) > LONG_VALUE_CHARS;
   const hasPicture = shown.some(({ picture }) => picture);
   const show = ({ kind, text, picture }: Token) =>
     picture ? (
@@ -74,20 +92,21 @@ export function Value({ of }: { of: Typed }) {
     );
   return (
     <span class={prose ? "foreign" : "value"} data-long={isLong || undefined}>
-      {(isCut || hasPicture) && isWhole ? (
+      {(isCut || hasPicture) && isExpanded ? (
         <bdi>{foreign(prose ?? textOf(of, prefix))}</bdi>
       ) : (
-        phrases(shown).map((phrase) => <span class="phrase">{phrase.map(show)}</span>)
+        splitAtCommas(shown).map((phrase) => <span class="phrase">{phrase.map(show)}</span>)
       )}
       {(isCut || hasPicture) && (
-        <button type="button" class="inline" onClick={() => setWhole(!isWhole)}>
-          {isWhole ? "show less" : isCut ? "… show all" : "show bytes"}
+        <button type="button" class="inline" onClick={() => setExpanded(!isExpanded)}>
+          {isExpanded ? "show less" : isCut ? "… show all" : "show bytes"}
         </button>
       )}
     </span>
   );
 }
 
+/** Returns a table column that shows `valueOf(row)`, or an empty cell if that is `undefined`. */
 export function valueColumn<Row>(
   name: string,
   valueOf: (row: Row) => Typed | undefined,
@@ -99,21 +118,27 @@ export function valueColumn<Row>(
   return { name: foreign(name), cell };
 }
 
-/** A column for each field of a struct, or else one for the whole value. A row of another type stands in the first column. */
+/**
+ * Returns the table columns for values of `type`: one for each field of a struct, or else one for
+ * the whole value. A value that does not match the struct's type is shown whole in the first
+ * column.
+ */
 export function valueColumns<Row>(
   type: Type | undefined,
   valueOf: (row: Row) => Typed,
 ): Column<Row>[] {
   const fields = type && fieldsOf(type);
   if (!fields?.length || fields.length > COLUMNS_MAX) return [valueColumn("value", valueOf)];
-  const part = (value: Typed, place: number) =>
-    value.type ? partOf(fields, value.plain, place) : place === 0 ? value : undefined;
-  return fields.map((field, place) => valueColumn(field.name, (row) => part(valueOf(row), place)));
+  const part = (value: Typed, index: number) =>
+    value.type ? partOf(fields, value.plain, index) : index === 0 ? value : undefined;
+  return fields.map((field, index) => valueColumn(field.name, (row) => part(valueOf(row), index)));
 }
 
+/** The number of rows per page when an answer is shown as a table. */
 export const ANSWER_ROWS = 5;
 
-function Items({ label, type, items }: { label: string; type: Type; items: Plain[] }) {
+/** Renders a list of structs of `type` as a paginated table with a column for each field. */
+function StructTable({ label, type, items }: { label: string; type: Type; items: Plain[] }) {
   const { slice, pager } = useSlice(items, ANSWER_ROWS, "item");
   return (
     <>
@@ -127,22 +152,29 @@ function Items({ label, type, items }: { label: string; type: Type; items: Plain
   );
 }
 
-/** A value with room of its own: a list of structs is a table, and a struct has a line for each field. */
+/**
+ * Renders a value, such as a method's answer, as a block. A struct gets a line for each field, and
+ * a list of structs becomes a table, which `label` names for screen readers. `()` is shown as
+ * "done", and anything else as by `Value`.
+ */
 export function Answer({ label, of }: { label: string; of: Typed }) {
   if (of.type === "unit") return <>done</>;
   if (!of.type || !Array.isArray(of.plain) || of.plain.length === 0) return <Value of={of} />;
   const [shape, fields] = [shapeOf(of.type), fieldsOf(of.type)];
   if (shape.is === "option") return <Answer label={label} of={{ ...of, type: shape.of }} />;
   if (fields)
-    return <Lines of={fields.map(({ name }, place) => [name, partOf(fields, of.plain, place)])} />;
+    return (
+      <FieldLines of={fields.map(({ name }, index) => [name, partOf(fields, of.plain, index)])} />
+    );
   return shape.is === "list" && fieldsOf(shape.of) ? (
-    <Items label={label} type={shape.of} items={of.plain} />
+    <StructTable label={label} type={shape.of} items={of.plain} />
   ) : (
     <Value of={of} />
   );
 }
 
-const Lines = ({ of }: { of: [string, Typed][] }) => (
+/** Renders a struct's fields, with a name and a value on each line. */
+const FieldLines = ({ of }: { of: [string, Typed][] }) => (
   <dl class="lines">
     {of.map(([name, value]) => (
       <>

@@ -1,4 +1,12 @@
-// The page of a shared object and of its operations, in the explorer and in `smt-node object dev`.
+// The workbench: the page on which a user inspects a shared object and calls its methods. It is
+// part of the explorer, and `smt-node object dev` serves it too.
+//
+// The page is generated from the object's description: the fields, methods and types that its
+// program declares. This file loads the object, provides the context that all cards of the page
+// share (`bench`, see bench.ts), and lays out those cards.
+//
+// On a closed network, only an object's owner may see its state and operations. `mayInspect` tells
+// whether this user may see them.
 import "./workbench.css";
 import { Lock } from "lucide";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
@@ -8,7 +16,7 @@ import { type NodeInfo } from "../rpc.js";
 import { Card, Columns, Empty, Foreign, Id, NetworkContext, Page, Trouble, useNow } from "../ui.js";
 import { useNetwork, useProgram } from "../verify.js";
 import { objectAddress, registryOf } from "../verify/program.js";
-import { Activity, Pulse } from "./activity.js";
+import { Activity, OperationPoller } from "./activity.js";
 import { BenchContext, mayInspect, REFRESH_MS, useBench } from "./bench.js";
 import { Build } from "./build.js";
 import { CallerChoice } from "./caller-choice.js";
@@ -30,25 +38,31 @@ import { Scheduled } from "./scheduled.js";
 import { State } from "./state.js";
 import { type ObjectInfo, Summary } from "./summary.js";
 
-/** A table with more columns gets the whole width of the page. */
+/** If a collection in the state has more columns than this, the state card gets the full width. */
 const NARROW_COLUMNS_MAX = 5;
 
 interface Props {
-  /** Or `table` or `registry`, for a built-in object of the node's shard. */
+  /**
+   * The object's address, or `table` or `registry` for that built-in object of the node's shard.
+   */
   address: string;
-  /** The id or ordinal of an operation, to show that. */
+  /** The id or ordinal of an operation to show instead of the object's overview. */
   operation?: string;
   node: NodeInfo;
 }
 
+/**
+ * Renders the page of an object or of one of its operations. It shows a placeholder until the
+ * network's genesis has been verified, and an error if the address is invalid.
+ */
 export function Workbench({ address: name, operation, node }: Props) {
   const { reply: network, error } = useNetwork();
-  if (!network) return <Missing address={name} error={error} />;
+  if (!network) return <Placeholder address={name} error={error} />;
   try {
     const address = objectAddress(network, name, node.shard);
     return (
       <NetworkContext.Provider value={network}>
-        <Connected
+        <ObjectLoader
           key={address}
           address={address}
           operation={operation}
@@ -58,25 +72,37 @@ export function Workbench({ address: name, operation, node }: Props) {
       </NetworkContext.Provider>
     );
   } catch (error) {
-    return <Missing address={name} error={asError(error)} />;
+    return <Placeholder address={name} error={asError(error)} />;
   }
 }
 
-const Missing = ({ address, error }: { address: string; error?: SmtError }) => (
+/** Renders the page while the object is unavailable: the error, or else a loading indicator. */
+const Placeholder = ({ address, error }: { address: string; error?: SmtError }) => (
   <Page title="Object" subtitle={<Id of={address} full />}>
     <Trouble of={error} what="This object" />
   </Page>
 );
 
-function Connected({ address, operation, node, network }: Props & { network: Network }) {
+/**
+ * Polls the node for the object, finds the keys with which the user can call it, and provides both
+ * through `BenchContext`. Within that context, it renders the object or the requested operation. A
+ * user who may not see the operation is offered a choice of keys, in order to load the owner's.
+ */
+function ObjectLoader({ address, operation, node, network }: Props & { network: Network }) {
   const connection = signingConnection(network);
   const [changes] = useState(() => new EventTarget());
-  // A closed network tells only the owner why an upgrade or a scheduled call has failed.
+  // On a closed network, log in with the owner's key if it is available, because only the owner is
+  // told why an upgrade or a scheduled call has failed.
   const [signer, setSigner] = useState<Signer>();
-  const ask = () =>
+  const fetchInfo = () =>
     connection.call<ObjectInfo>("smt_getObject", { object: address }, { signer, needsLogin: true });
-  const { reply, error } = useAsked(ask, `${address} ${signer?.publicKey}`, REFRESH_MS, changes);
-  // The last reply stays, so that the forms keep what was typed while the node is in trouble.
+  const { reply, error } = useAsked(
+    fetchInfo,
+    `${address} ${signer?.publicKey}`,
+    REFRESH_MS,
+    changes,
+  );
+  // Keep the last reply while requests fail, so that the forms stay mounted and keep their input.
   const last = useRef(reply);
   const info = (last.current = reply ?? last.current);
   const callers = useCallers(address, info?.owner, node);
@@ -90,7 +116,7 @@ function Connected({ address, operation, node, network }: Props & { network: Net
     const description: Description = JSON.parse(info.description);
     const mayTopUp = node.faucet !== undefined && network.kind === "development";
     const registry = registryOf(network, address);
-    const place = {
+    const objectLocation = {
       address,
       prefix: network.address_prefix,
       network,
@@ -98,7 +124,7 @@ function Connected({ address, operation, node, network }: Props & { network: Net
       isInNodesShard: registry === node.registry,
     };
     return {
-      ...place,
+      ...objectLocation,
       description,
       connection,
       changes,
@@ -108,7 +134,7 @@ function Connected({ address, operation, node, network }: Props & { network: Net
     };
   }, [info?.description, callers, connection]);
   if (!info || !callers || !bench || error?.is("unknown_object"))
-    return <Missing address={address} error={error} />;
+    return <Placeholder address={address} error={error} />;
   return (
     <BenchContext.Provider value={bench}>
       {!operation ? (
@@ -117,7 +143,7 @@ function Connected({ address, operation, node, network }: Props & { network: Net
         <OperationView key={operation} id={operation} />
       ) : (
         <Page title="Operation" subtitle={<Id of={operation} full />}>
-          <Closed />
+          <OwnerOnlyNotice />
           <CallerChoice callers={callers} hasOwner={info.owner !== undefined} />
         </Page>
       )}
@@ -125,7 +151,8 @@ function Connected({ address, operation, node, network }: Props & { network: Net
   );
 }
 
-const Closed = () => (
+/** Renders the notice that replaces the state and operations if the user may not see them. */
+const OwnerOnlyNotice = () => (
   <Card>
     <Empty icon={Lock}>
       This network is closed, so only the object's owner can see its state, operations and events.
@@ -134,7 +161,7 @@ const Closed = () => (
   </Card>
 );
 
-/** On a phone, the parts of the page stand below each other. */
+/** Renders buttons that scroll to the cards, for phones, where the cards form one long column. */
 function Shortcuts() {
   const bench = useBench();
   const hasGetters = bench.description.methods.some(({ kind }) => kind === "getter");
@@ -160,6 +187,11 @@ function Shortcuts() {
   );
 }
 
+/**
+ * Lays out all cards of the object's page. It also compares the description that the node reported
+ * with the description in the program that the browser has verified. The mutators' forms need the
+ * result, because they do not sign with the user's own keys for an unverified description.
+ */
 function ObjectView({
   info,
   error,
@@ -173,26 +205,27 @@ function ObjectView({
   const { address, description, network } = bench;
   const proven = useProgram(address, info.program);
   const gas = useGas();
-  // An old state may have the program from before an upgrade, and a state becomes old without any new answer.
+  // Ignore a proof about an outdated state, because the object may have been upgraded since. A
+  // proof becomes outdated merely as time passes, so `useNow` re-renders this view periodically.
   useNow();
   const provenText =
     proven.reply?.doubt === "outdated" ? undefined : proven.reply?.value.description;
-  const isSame = useMemo(
+  const matchesProof = useMemo(
     () => JSON.stringify(JSON.parse(provenText ?? "null")) === JSON.stringify(description),
     [provenText, description],
   );
-  // A closed network has no such proofs, and its users trust its endpoints.
-  const isProven = network.isClosed || isSame;
-  // These fetch their own data, so a new `info` need not render them again.
+  // A closed network offers no proofs of programs, and its users trust its endpoints.
+  const isProven = network.isClosed || matchesProof;
+  // These cards fetch their own data, so memoise them to avoid a re-render for each new `info`.
   const parts = useMemo(
     () => ({
       state: mayInspect(bench) ? (
         <>
-          <Pulse />
+          <OperationPoller />
           <State />
         </>
       ) : (
-        <Closed />
+        <OwnerOnlyNotice />
       ),
       activity: mayInspect(bench) && <Activity />,
       getters: <Methods kind="getter" body={(method) => <Getter method={method} />} />,
@@ -205,7 +238,7 @@ function ObjectView({
     }),
     [bench, isProven],
   );
-  const program = isSame ? proven.reply : undefined;
+  const program = matchesProof ? proven.reply : undefined;
   const state = <ProvenProgram.Provider value={program}>{parts.state}</ProvenProgram.Provider>;
   const isWide = description.state.some(
     (field) => !isSingle(field) && (fieldsOf(field.type)?.length ?? 1) > NARROW_COLUMNS_MAX,
