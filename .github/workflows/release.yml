@@ -1,4 +1,5 @@
-# Makes and tries the files of a release for each tag such as v0.1.0. It keeps them with the run, and publishes nothing.
+# Makes and tries the files of a release for each tag such as v0.1.0. It keeps them with the run,
+# and publishes nothing.
 name: release
 
 on:
@@ -15,7 +16,8 @@ jobs:
     container:
       # Debian 12 with rustup.
       image: rust:1-bookworm
-      # The scripts start containers of their own. The init process reaps the replicas that tests have killed.
+      # The scripts start containers of their own. The init process reaps the replicas that tests
+      # have killed.
       options: --privileged --init
       # A short path for Podman's sockets, outside the container's overlay.
       volumes: ["/mnt/dist:/dist"]

@@ -21,14 +21,16 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # At night each suite gets a machine of its own, so that nothing runs beside the tests that assert times.
+        # At night each suite gets a machine of its own, so that nothing runs beside the tests that
+        # assert times.
         suite: ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["ci"]' || '["gate", "networks", "clients", "release", "circuits"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
       # Debian 12 with rustup.
       image: rust:1-bookworm
-      # Some tests make network namespaces. The init process reaps the replicas that tests have killed.
+      # Some tests make network namespaces. The init process reaps the replicas that tests have
+      # killed.
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

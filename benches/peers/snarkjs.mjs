@@ -2,7 +2,8 @@
 //
 //     node snarkjs.mjs MODULES FOLDER CIRCUITS
 //
-// MODULES: the node_modules that have snarkjs. FOLDER: what `smt-bench yardsticks` has written. CIRCUITS: the compiled circuits.
+// MODULES: the node_modules that have snarkjs. FOLDER: what `smt-bench yardsticks` has written.
+// CIRCUITS: the compiled circuits.
 import { createRequire } from "node:module";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";

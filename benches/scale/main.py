@@ -1,4 +1,5 @@
-"""What networks of 3 to 19,683 shards cost and carry. Prints the tables from the figures in benches/scale/figures.json."""
+"""What networks of 3 to 19,683 shards cost and carry. Prints the tables from the figures in
+benches/scale/figures.json."""
 
 import argparse
 import datetime

@@ -1,4 +1,5 @@
-"""The measurements behind the table. Each returns its part of figures.json. smt-sim has to lie beside the program that SMT_NODE names."""
+"""The measurements behind the table. Each returns its part of figures.json. smt-sim has to lie
+beside the program that SMT_NODE names."""
 
 import contextlib
 import json
@@ -19,7 +20,8 @@ SIMULATED_LEVELS = 6
 
 
 def simulator():
-    """Fails unless the traffic agrees with its formula, and the honest replicas agree on the root."""
+    """Fails unless the traffic agrees with its formula, and the honest replicas agree on the
+    root."""
     say(f"simulating up to {3**SIMULATED_LEVELS} shards")
     lines = subprocess.check_output(
         [launcher.program().with_name("smt-sim"), "scale", str(SIMULATED_LEVELS)], text=True

@@ -42,7 +42,8 @@ def heard(figures, shards):
 
 
 def hops(level):
-    """The mean number of hops of a payment to a random payee. A district has as many levels as a Step covers."""
+    """The mean number of hops of a payment to a random payee. A district has as many levels as a
+    Step covers."""
     return 1 - 3 ** -min(level, SPAN) + max(0, level - SPAN) * 2 / 3
 
 

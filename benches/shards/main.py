@@ -1,8 +1,10 @@
-"""Shows whether N shards carry N times the load of one, if each replica has a machine of its own and payees are chosen at random.
+"""Shows whether N shards carry N times the load of one, if each replica has a machine of its own
+and payees are chosen at random.
 
-Networks of 1, 3 and 9 shards run at the same time. Each replica gets the same small share of a core, and all clocks run slower, so that a
-replica does as much work between two timeouts as on a real machine. Rates and latencies are by those clocks.
-Exit code 1 if a check fails or a ratio misses its bound.
+Networks of 1, 3 and 9 shards run at the same time. Each replica gets the same small share of a
+core, and all clocks run slower, so that a replica does as much work between two timeouts as on a
+real machine. Rates and latencies are by those clocks. Exit code 1 if a check fails or a ratio
+misses its bound.
 """
 
 import argparse
@@ -22,15 +24,19 @@ RATIOS = {1: (1, 1), 3: (2.4, 2.85), 9: (6.5, 8.5)}
 REPLICAS = 3
 ACCOUNTS = 10_000
 REPLICA_MEMORY_BYTES = 400e6
-#: A new replica's memory grows for its first 100,000 payments or so, and on some virtual machines new memory is very slow.
+#: A new replica's memory grows for its first 100,000 payments or so, and on some virtual machines
+#: new memory is very slow.
 WARM_UP_S = 7
-#: A replica that waits for others may save up its share of so many seconds, as it could within the usual period of a cgroup.
+#: A replica that waits for others may save up its share of so many seconds, as it could within the
+#: usual period of a cgroup.
 SAVED_S_MAX = 0.1
-#: The share counts as a shard's limit if one of its replicas uses so much of it. None may use more than the second part, beside what it has saved.
+#: The share counts as a shard's limit if one of its replicas uses so much of it. None may use more
+#: than the second part, beside what it has saved.
 SHARE_USED_MIN, SHARE_USED_MAX = 0.95, 1.01
 #: Above this load, replicas would wait for the machine instead of their shares.
 MACHINE_BUSY_MAX = 0.85
-#: A payment waits for a cut of its own shard, and then for one of the payee's. A backlog of credits would make that longer.
+#: A payment waits for a cut of its own shard, and then for one of the payee's. A backlog of credits
+#: would make that longer.
 CREDIT_MS_MAX = 4_000
 
 
@@ -109,11 +115,13 @@ class Network:
         )
 
     def watch(self, shares):
-        """Limits the replicas from the first payment on, and measures what they use in the generator's window. Returns whether it runs."""
+        """Limits the replicas from the first payment on, and measures what they use in the
+        generator's window. Returns whether it runs."""
         for replica in self.replicas:
             replica.check_running()
         if self.began is None:
-            # Until then the generator reads its accounts, which would take minutes within the shares.
+            # Until then the generator reads its accounts, which would take minutes within the
+            # shares.
             if launcher.metrics(self.urls[0]).get("smt_payments_received_total"):
                 self.began = time.monotonic()
                 for replica in self.replicas:

@@ -1,4 +1,5 @@
-"""Holds processes to equal shares of a core, without privileges: it stops one that has used its share, and continues it later."""
+"""Holds processes to equal shares of a core, without privileges: it stops one that has used its
+share, and continues it later."""
 
 import contextlib
 import os
@@ -6,17 +7,20 @@ import signal
 import threading
 import time
 
-#: Seconds between two looks at all processes. The kernel updates a running process's CPU time only every few milliseconds anyway.
+#: Seconds between two looks at all processes. The kernel updates a running process's CPU time only
+#: every few milliseconds anyway.
 LOOK_S = 0.004
 
 
 def cpu_s(process):
-    """The CPU time of all threads of a process. The clock's id is the one that clock_getcpuclockid(3) returns on Linux."""
+    """The CPU time of all threads of a process. The clock's id is the one that
+    clock_getcpuclockid(3) returns on Linux."""
     return time.clock_gettime(~process.pid << 3 | 2)
 
 
 class Shares(threading.Thread):
-    """Gives each limited process `share` of a core. One that uses less may save up its share of `saved_s` seconds."""
+    """Gives each limited process `share` of a core. One that uses less may save up its share of
+    `saved_s` seconds."""
 
     def __init__(self, share, saved_s):
         super().__init__(daemon=True)

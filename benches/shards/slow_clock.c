@@ -1,9 +1,12 @@
-// Slows a process's clocks and timeouts by FACTOR, when loaded with LD_PRELOAD. CPU time is not changed.
+// Slows a process's clocks and timeouts by FACTOR, when loaded with LD_PRELOAD. CPU time is not
+// changed.
 //
-// It covers the calls with which smt-node and smt-bench tell the time and wait. libfaketime would not do: it misses the futex calls of
-// Rust's standard library, whose deadlines would then lie in the past.
+// It covers the calls with which smt-node and smt-bench tell the time and wait. libfaketime would
+// not do: it misses the futex calls of Rust's standard library, whose deadlines would then lie in
+// the past.
 //
-// Compile it with -DFACTOR=N -DORIGIN=UNIX_SECONDS. At that time, the slow wall clock agrees with the real one.
+// Compile it with -DFACTOR=N -DORIGIN=UNIX_SECONDS. At that time, the slow wall clock agrees with
+// the real one.
 
 #define _GNU_SOURCE
 #include <dlfcn.h>

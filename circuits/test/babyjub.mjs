@@ -1,4 +1,5 @@
-// babyjub.circom against the curve's definition: every kind of point, the borders of scalars, and forgeries.
+// babyjub.circom against the curve's definition: every kind of point, the borders of scalars, and
+// forgeries.
 
 import {
   BASE8,
@@ -85,7 +86,8 @@ const digit = (name, value) => {
 test("BaseTimes: scalars below l", () => {
   const base = load("base-times");
   const top = 1n << 250n;
-  // The last addition meets equal, opposite and neutral points here, and the sums of all windows their extremes.
+  // The last addition meets equal, opposite and neutral points here, and the sums of all windows
+  // their extremes.
   const meeting = (2n * top - L - 1n) / 2n;
   const scalars = [0n, 1n, 2n, L - 1n, L - 2n, top, top - 1n, L - top, meeting, top + meeting];
   scalars.push((L - 1n) / 2n, (L + 1n) / 2n, top / 2n, random.below(L), random.below(L));
@@ -128,7 +130,8 @@ const challenges = [
   P >> 1n,
 ];
 
-// Where there is no witness, as the template's header says it: for a point of order l, and of order 2 l (then fewer).
+// Where there is no witness, as the template's header says it: for a point of order l, and of order
+// 2 l (then fewer).
 function isUndefined(challenge, twice = false) {
   const number = challenge + 12n * L;
   for (let i = 0n; i < 254n; i++) {

@@ -1,4 +1,5 @@
-// bits.circom and compare.circom: every solution for small widths, borders and forgeries for large ones.
+// bits.circom and compare.circom: every solution for small widths, borders and forgeries for large
+// ones.
 
 import { P, generator } from "./field.mjs";
 import { borders, check, elements, load, same, test } from "./harness.mjs";

@@ -1,4 +1,5 @@
-// eddsa.circom against circomlibjs' signatures and verdicts, those of smt-types, circomlib's circuit, and forgeries.
+// eddsa.circom against circomlibjs' signatures and verdicts, those of smt-types, circomlib's
+// circuit, and forgeries.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
-// The scalar field of BN254, BabyJubJub and its signatures, straight from their definitions. The tests' second opinion.
+// The scalar field of BN254, BabyJubJub and its signatures, straight from their definitions. The
+// tests' second opinion.
 
 export const P = 21888242871839275222246405745257275088548364400416034343698204186575808495617n;
 export const L = 2736030358979909402780800718157159386076813972158567259200215660948447373041n;
@@ -78,7 +79,8 @@ export function montgomery([x, y]) {
   return [u, mod(u * inverse(x))];
 }
 
-// The point of a 32-byte packed form in hex, or null if it is none: y little endian, the top bit for x > (p - 1) / 2.
+// The point of a 32-byte packed form in hex, or null if it is none: y little endian, the top bit
+// for x > (p - 1) / 2.
 export function unpack(hex) {
   let number = BigInt("0x" + Buffer.from(hex, "hex").reverse().toString("hex"));
   const negative = number >> 255n === 1n;

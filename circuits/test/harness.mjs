@@ -62,7 +62,8 @@ class Instance {
     return this.witness(inputs).slice(1, 1 + this.r1cs.outputs);
   }
 
-  // The program finds no witness. That is its own assertions; forged() and solutions() are about the constraints.
+  // The program finds no witness. That is its own assertions; forged() and solutions() are about
+  // the constraints.
   refuses(inputs, what = text(inputs)) {
     try {
       this.program.compute(inputs);
@@ -96,8 +97,8 @@ class Instance {
     return values;
   }
 
-  // Searches the constraints for every witness there is; for templates with few bits. Yields their outputs, and fails if a
-  // signal that nothing binds could change them.
+  // Searches the constraints for every witness there is; for templates with few bits. Yields their
+  // outputs, and fails if a signal that nothing binds could change them.
   solutions(inputs) {
     return this.r1cs
       .solutions(this.flat(inputs), () => 0n)
@@ -107,7 +108,8 @@ class Instance {
       });
   }
 
-  // No constraint has anything to say about the signal at this witness: wherever it stands, it is multiplied by 0.
+  // No constraint has anything to say about the signal at this witness: wherever it stands, it is
+  // multiplied by 0.
   mustBeIdle(w, signal) {
     for (const i of this.r1cs.constraintsOf[signal]) {
       const [, factor, square] = this.r1cs.polynomial(i, signal, w);
@@ -118,14 +120,15 @@ class Instance {
     }
   }
 
-  // An attacker's witness: hints are what `choose(name)` says (undefined: what the honest witness has), the rest
-  // follows from the constraints. Returns how many constraints it violates.
+  // An attacker's witness: hints are what `choose(name)` says (undefined: what the honest witness
+  // has), the rest follows from the constraints. Returns how many constraints it violates.
   forged(inputs, honest, choose) {
     return this.r1cs.solve(this.flat(inputs), this.attacker(honest, choose)).violated.length;
   }
 
-  // Each of `changes` makes the inputs false, and the constraints notice even if the attacker keeps the honest values wherever
-  // possible. This finds a check that is there, but is not connected to the input.
+  // Each of `changes` makes the inputs false, and the constraints notice even if the attacker keeps
+  // the honest values wherever possible. This finds a check that is there, but is not connected to
+  // the input.
   binds(inputs, changes) {
     const honest = this.witness(inputs);
     for (const change of changes) {
@@ -136,8 +139,9 @@ class Instance {
     }
   }
 
-  // As forged(), against a bound: a forgery that satisfies every constraint but those of DigitsBound, and of these at least one
-  // cannot hold whatever its ratio. So the forgery is a real one, and the bound is what stops it.
+  // As forged(), against a bound: a forgery that satisfies every constraint but those of
+  // DigitsBound, and of these at least one cannot hold whatever its ratio. So the forgery is a real
+  // one, and the bound is what stops it.
   stoppedByBound(inputs, honest, choose) {
     const { r1cs } = this;
     const isRatio = (signal) => r1cs.names[signal].some((name) => /\bratio\[/.test(name));
@@ -167,11 +171,13 @@ class Instance {
 
   // What must hold of every template at every witness:
   // 1. no single signal can be altered without a constraint noticing;
-  // 2. to first order nothing can move while the inputs are held (the Jacobian of the constraints has full rank);
-  // 3. solving the constraints from the inputs gives this witness, with a choice at few signals (bits, signs); altering any of
-  //   those choices,
-  //    everything after it recomputed, violates a constraint.
-  // Where a signal is multiplied by 0 wherever it stands it may be anything; `idle` says which names that may happen to.
+  // 2. to first order nothing can move while the inputs are held (the Jacobian of the constraints
+  //    has full rank);
+  // 3. solving the constraints from the inputs gives this witness, with a choice at few signals
+  //    (bits, signs); altering any of those choices, everything after it recomputed, violates a
+  //    constraint.
+  // Where a signal is multiplied by 0 wherever it stands it may be anything; `idle` says which
+  // names that may happen to.
   pinned(inputs, { idle = /^$/, most = Infinity, seed = 1 } = {}) {
     const { r1cs } = this;
     const random = generator(seed);
@@ -223,7 +229,8 @@ class Instance {
         check(refused, `${this.name}: another choice of ${this.nameOf(signal)} is accepted`);
       }
     }
-    // Hints that are no choice follow from the constraints before them, and step 1 altered them all.
+    // Hints that are no choice follow from the constraints before them, and step 1 altered them
+    // all.
     for (let signal = 1; signal < r1cs.signals; signal++) {
       if (!r1cs.isHint[signal]) continue;
       for (const name of r1cs.names[signal])

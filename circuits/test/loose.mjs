@@ -1,6 +1,7 @@
-// What an attacker who knows the constraints would hand in: the witness that the circuit's own program computes, for inputs at
-// which it would stop. The same sources without their `===` constraints are compiled, so that every signal is assigned and none
-// is checked; its signals are put into the real constraints by name. Which of those do not hold then says what refuses.
+// What an attacker who knows the constraints would hand in: the witness that the circuit's own
+// program computes, for inputs at which it would stop. The same sources without their `===`
+// constraints are compiled, so that every signal is assigned and none is checked; its signals are
+// put into the real constraints by name. Which of those do not hold then says what refuses.
 
 import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -21,8 +22,8 @@ function prepare() {
   }
 }
 
-// The names of signals, shortest first, in constraints that the witness for these inputs violates: one list per constraint. At O1 a
-// constraint's signals have all the names that were made one.
+// The names of signals, shortest first, in constraints that the witness for these inputs violates:
+// one list per constraint. At O1 a constraint's signals have all the names that were made one.
 export function violated(name, inputs) {
   const { r1cs } = load(name);
   if (!known.has(name)) {
@@ -55,8 +56,9 @@ export function violated(name, inputs) {
   });
 }
 
-// There is no witness: the program stops, and each constraint that is violated without its assertions has a signal that
-// matches `about`. With a planted fault the program alone is asked, because a second compilation would double the time.
+// There is no witness: the program stops, and each constraint that is violated without its
+// assertions has a signal that matches `about`. With a planted fault the program alone is asked,
+// because a second compilation would double the time.
 export function refused(name, inputs, about, why) {
   load(name).refuses(inputs, why);
   if (isPlanted) return;

@@ -1,5 +1,5 @@
-// A model of headers and claims, which makes the inputs of Step and Join. It shares no code with smt-zk, and checks nothing:
-// it makes inputs for false claims as readily as for true ones.
+// A model of headers and claims, which makes the inputs of Step and Join. It shares no code with
+// smt-zk, and checks nothing: it makes inputs for false claims as readily as for true ones.
 
 import { BASE8, L, mod, multiply } from "./field.mjs";
 import { load } from "./harness.mjs";
@@ -125,7 +125,8 @@ export const sumsHash = ({ balanced, money, oldest, epochs, flow }) =>
 export const claimHash = (claim) =>
   poseidon([tag("smt claim"), poseidon(claim.keys), claim.origin, claim.root, sumsHash(claim)]);
 
-// The sums of 3^span parts. Flows of the nearest `span` levels become money in flight, and the others move down.
+// The sums of 3^span parts. Flows of the nearest `span` levels become money in flight, and the
+// others move down.
 function fold(parts, span, balanced) {
   const inside = parts.flatMap((part) => part.flow.slice(0, span).flat());
   return {
@@ -174,7 +175,8 @@ export function slot(old, header, { signer = header.committee, seats = [0, 2] } 
 // An attempt at a proof is {instance, inputs, key, claim}. This is its hint for stand-in.circom.
 export const hint = ({ key, claim }) => [claimHash(claim), claimHash(claim) + key];
 
-// An attempt at a Step of three shards. before: the Step that has proven `old`, unless those are the headers of genesis.
+// An attempt at a Step of three shards. before: the Step that has proven `old`, unless those are
+// the headers of genesis.
 export function step(
   old,
   headers,

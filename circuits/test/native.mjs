@@ -1,5 +1,6 @@
-// The circuits against vectors/native.json: what the node's own code makes of records, and what it says about them. The
-// Rust test zk/tests/all/vectors.rs keeps that file equal to the code. Then the templates above signatures for themselves.
+// The circuits against vectors/native.json: what the node's own code makes of records, and what it
+// says about them. The Rust test zk/tests/all/vectors.rs keeps that file equal to the code. Then
+// the templates above signatures for themselves.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -80,7 +81,8 @@ test("Quorum: one replica counts once, and only whole replicas", () => {
     quorum.refuses(inputs);
     check(quorum.forged(inputs, honest, () => undefined) > 0, why);
   }
-  // One signature twice, with all of the first's signals: the one constraint that counts replica 0 is against it, and no other.
+  // One signature twice, with all of the first's signals: the one constraint that counts replica 0
+  // is against it, and no other.
   const wireOf = new Map(
     quorum.r1cs.names.flatMap((names, signal) => names.map((name) => [name, signal])),
   );
@@ -90,7 +92,8 @@ test("Quorum: one replica counts once, and only whole replicas", () => {
     1,
     "constraints against it",
   );
-  // Parts of replicas that add up to whole ones, and a place whose key adds nothing: no row of points would mind.
+  // Parts of replicas that add up to whole ones, and a place whose key adds nothing: no row of
+  // points would mind.
   const [one, other] = [good.key.slice(0, 2), good.key.slice(2, 4)];
   const whole = { ...twice, key: [...one, ...one, ...other] };
   quorum.witness({ ...whole, pick: [1, 0, 0, 0, 1, 0] });

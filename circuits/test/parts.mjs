@@ -68,7 +68,8 @@ test("Triangle: no pair may receive more than was sent", () => {
   }
 });
 
-// A network of 3^height shards: what each sent to each, and what of that was received. Sums per triangle by the words.
+// A network of 3^height shards: what each sent to each, and what of that was received. Sums per
+// triangle by the words.
 function flows(height, draw) {
   const shards = 3 ** height;
   const word = (i) => [...i.toString(3).padStart(height, "0")].map(Number);
@@ -119,8 +120,8 @@ for (const height of [1, 2, 3]) {
     const each = (value) => full.sent.map((levels) => levels.map(() => [value, value]));
     const total = 2n * BigInt(height * 3 ** height) * MAX128;
     load(name).witness({ ...full, sent: each(MAX128), received: each(0n), total });
-    // Per level and sibling one unit more than was sent, and a supply that hides it from the total. The last level has
-    // its triangles in every third shard.
+    // Per level and sibling one unit more than was sent, and a supply that hides it from the total.
+    // The last level has its triangles in every third shard.
     for (let level = 0; level < height; level++) {
       for (const sibling of [0, 1]) {
         const more = structuredClone(full);

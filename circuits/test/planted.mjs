@@ -1,6 +1,6 @@
-// Do the tests see anything? Every constraint of the library is taken out once, every product that is assigned is left
-// unchecked once, every range is asked about 0 and every bound weakened once, and the parts of Step and Join are wired
-// wrongly; each time the tests of that template must fail.
+// Do the tests see anything? Every constraint of the library is taken out once, every product that
+// is assigned is left unchecked once, every range is asked about 0 and every bound weakened once,
+// and the parts of Step and Join are wired wrongly; each time the tests of that template must fail.
 //
 //   node planted.mjs BUILD MODULES [part of a line]
 
@@ -103,7 +103,8 @@ const WEAKENED = [
   ["Range(CARRY)", "Range(CARRY + 1)"],
 ];
 
-// Mistakes in Step and Join. A `<--` cuts a wire: honest witnesses stay the same, but the prover may choose the value.
+// Mistakes in Step and Join. A `<--` cuts a wire: honest witnesses stay the same, but the prover
+// may choose the value.
 const MISWIRED = [
   ["quorum.enabled <== fresh", "quorum.enabled <== 0"],
   ["quorum.message <==", "quorum.message <--"],
@@ -177,7 +178,8 @@ function outcome(template, file, text) {
   // model.mjs computes with these, so no earlier fault may remain in them.
   for (const instance of HASHES) copyCompiled(instance);
   for (const instance of instances) circom(modules, folder, `main/${instance}.circom`, "O1", "out");
-  // The harness takes the names of hints from the library without the fault, as with a mistake that nobody knows of.
+  // The harness takes the names of hints from the library without the fault, as with a mistake that
+  // nobody knows of.
   return spawnSync(
     process.execPath,
     [join(home, "test/run.mjs"), folder, modules, name, "--planted"],

@@ -1,4 +1,5 @@
-// poseidon.circom against published vectors (circomlibjs), the vectors of smt-types, and circomlib's own circuits.
+// poseidon.circom against published vectors (circomlibjs), the vectors of smt-types, and
+// circomlib's own circuits.
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

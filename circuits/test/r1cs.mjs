@@ -6,7 +6,8 @@ import { readFileSync } from "node:fs";
 import { P, inverse, mod } from "./field.mjs";
 
 export class R1cs {
-  // file: circom's .r1cs; symbols: its .sym. hints: names of signals that the sources assign by `<--`.
+  // file: circom's .r1cs; symbols: its .sym. hints: names of signals that the sources assign by
+  // `<--`.
   constructor(file, symbols, hints = new Set()) {
     const bytes = readFileSync(file);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -96,7 +97,8 @@ export class R1cs {
     return noticed;
   }
 
-  // The constraint as a polynomial in one signal, the others known or without effect: [constant, factor, factor of the square].
+  // The constraint as a polynomial in one signal, the others known or without effect: [constant,
+  // factor, factor of the square].
   polynomial(i, signal, w) {
     const [a, b, c] = this.constraints[i].map((terms) => {
       let [constant, factor] = [0n, 0n];
@@ -109,7 +111,8 @@ export class R1cs {
     return [mod(a[0] * b[0] - c[0]), mod(a[0] * b[1] + a[1] * b[0] - c[1]), mod(a[1] * b[1])];
   }
 
-  // The unknown signals of a constraint that have an effect: not those of a factor whose other factor is known to be 0.
+  // The unknown signals of a constraint that have an effect: not those of a factor whose other
+  // factor is known to be 0.
   effective(i, w) {
     const open = (terms) =>
       terms.map(([signal]) => signal).filter((signal) => w[signal] === undefined);
@@ -119,18 +122,20 @@ export class R1cs {
     return new Set(idle ? c : [...a, ...b, ...c]);
   }
 
-  // Computes signals from the inputs by constraints that are linear in their one unknown signal. Where there is none left,
-  // choose(signal, roots) is asked for the value of a hint: first of one with a constraint that is quadratic in it alone, and
-  // then roots is a function giving the other root for a root; otherwise of the lowest unknown one, with null.
-  // Returns {w, violated: constraints of known signals that do not hold, choices: signals chosen}. Stops early if `strict` and one
-  // fails. Constraints in `without` are left out.
+  // Computes signals from the inputs by constraints that are linear in their one unknown signal.
+  // Where there is none left, choose(signal, roots) is asked for the value of a hint: first of one
+  // with a constraint that is quadratic in it alone, and then roots is a function giving the other
+  // root for a root; otherwise of the lowest unknown one, with null. Returns {w, violated:
+  // constraints of known signals that do not hold, choices: signals chosen}. Stops early if
+  // `strict` and one fails. Constraints in `without` are left out.
   solve(inputs, choose, strict = false, without = new Set()) {
     const w = new Array(this.signals).fill(undefined);
     const unknown = this.constraints.map(
       (constraint) => new Set(constraint.flat().map(([signal]) => signal)),
     );
     const [violated, choices, ready] = [[], [], []];
-    // Constraints of which one factor has just become known: others' unknown signals may be without effect.
+    // Constraints of which one factor has just become known: others' unknown signals may be without
+    // effect.
     const touched = new Set();
     const open = this.constraints.map((constraint) => constraint.map((terms) => terms.length));
     const quadratic = new Map();
@@ -201,8 +206,9 @@ export class R1cs {
     return { w, violated: [...new Set(violated)], choices };
   }
 
-  // All solutions for given inputs, for circuits whose only choices are roots of quadratic constraints of which one root is
-  // known to `root(signal)`. A signal that no constraint binds is not searched: it is in `free`.
+  // All solutions for given inputs, for circuits whose only choices are roots of quadratic
+  // constraints of which one root is known to `root(signal)`. A signal that no constraint binds is
+  // not searched: it is in `free`.
   solutions(inputs, root) {
     const found = [];
     const search = (path) => {
@@ -231,8 +237,8 @@ export class R1cs {
     return found;
   }
 
-  // The signals that can move, to first order, with the inputs held: those that the Jacobian of all constraints at w does not
-  // determine.
+  // The signals that can move, to first order, with the inputs held: those that the Jacobian of all
+  // constraints at w does not determine.
   movable(w) {
     const constraints = this.constraints.map(([a, b, c]) => {
       const [left, right] = [this.sum(a, w), this.sum(b, w)];

@@ -1,4 +1,5 @@
-// All tests of the circuits. Called by scripts/test constraints: node run.mjs BUILD MODULES [part of a name]
+// All tests of the circuits. Called by scripts/test constraints:
+//   node run.mjs BUILD MODULES [part of a name]
 
 import "./bits.mjs";
 import "./poseidon.mjs";

@@ -1,4 +1,5 @@
-// slot.circom. A committee signs whatever an attack needs, so that one rule alone stands in its way.
+// slot.circom. A committee signs whatever an attack needs, so that one rule alone stands in its
+// way.
 
 import { load, same, test } from "./harness.mjs";
 import { refused } from "./loose.mjs";

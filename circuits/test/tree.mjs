@@ -1,5 +1,5 @@
-// Step and Join with stand-in.circom for their verifiers: 27 shards in nine Steps of three, under two levels of Joins.
-// smt-zk's tests run the real verifiers.
+// Step and Join with stand-in.circom for their verifiers: 27 shards in nine Steps of three, under
+// two levels of Joins. smt-zk's tests run the real verifiers.
 
 import { check, load, same, test } from "./harness.mjs";
 import { refused } from "./loose.mjs";

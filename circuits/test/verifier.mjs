@@ -1,6 +1,6 @@
-// The verifier's templates: transcript, words, challenges, and the claims of vectors/verifier.json, which
-// zk/tests/verifier.rs keeps equal to the native code: honest hints are accepted, and an attacker's are refused by the
-// constraints.
+// The verifier's templates: transcript, words, challenges, and the claims of vectors/verifier.json,
+// which zk/tests/verifier.rs keeps equal to the native code: honest hints are accepted, and an
+// attacker's are refused by the constraints.
 
 import { cpSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,8 +14,8 @@ const rows = JSON.parse(readFileSync(join(home, "vectors/verifier.json"), "utf8"
 const sizes = JSON.parse(readFileSync(join(home, "hashes.json"), "utf8")).instances;
 const LIMBS = [64n, 64n, 64n, 62n];
 
-// What an attacker computes from hints of his choice: the instance's program with every `===` taken out, and all
-// signals kept, so that each signal of the real constraints has a value.
+// What an attacker computes from hints of his choice: the instance's program with every `===` taken
+// out, and all signals kept, so that each signal of the real constraints has a value.
 const opened = new Map();
 function attack(name, inputs) {
   if (!opened.has(name)) {
@@ -98,7 +98,8 @@ for (const name of SMALL) {
     });
   });
 
-  // The attacker need not go the program's way: the constraints themselves, solved from the inputs, find no witness either.
+  // The attacker need not go the program's way: the constraints themselves, solved from the inputs,
+  // find no witness either.
   test(`${name}: a false claim by the constraints`, () => {
     const lies = rows.filter(
       ({ instance, what }) => instance === name && /^word \d+ plus 1$/.test(what),
@@ -339,7 +340,8 @@ test("Challenges: 16 elements a permutation, two multipliers each", () => {
   const out = template.outputs({ state, power });
   same(out.length, 33 + 17, "outputs");
   same(new Set(out.map(String)).size, 50, "all different");
-  // The state is S-box outputs: the same transcript by circomlib's permutation, from the state's elements.
+  // The state is S-box outputs: the same transcript by circomlib's permutation, from the state's
+  // elements.
   const next = load("challenges-1").outputs({ state: out.slice(33), power });
   same(next.slice(1), out.slice(33), "one element needs no permutation");
   same(next[0], out[32], "the last element is the first of the last state");

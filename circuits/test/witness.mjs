@@ -26,8 +26,8 @@ export class WitnessProgram {
     this.module = new WebAssembly.Module(readFileSync(file));
   }
 
-  // inputs: {name: number or nested arrays of numbers}. Returns all signals; throws where an assertion of the program
-  // fails.
+  // inputs: {name: number or nested arrays of numbers}. Returns all signals; throws where an
+  // assertion of the program fails.
   compute(inputs) {
     const runtime = {
       exceptionHandler: (code) => {

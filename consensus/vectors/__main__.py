@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """Recomputes test vectors and constants from the written rules, independently of the Rust code.
 
-    scripts/generate vectors [--check] [PART…]    compares them with the files; exit code 1 on a difference
-    scripts/generate vectors --write [PART…]      writes the files, which approves a change of format
+    scripts/generate vectors [--check] [PART…]    compares them with the files; exit code 1 on a
+                                                  difference
+    scripts/generate vectors --write [PART…]      writes the files, which approves a change of
+                                                  format
 
     blake3    the BLAKE3 of this package, against its published vectors; never written
     trie      trie/vectors

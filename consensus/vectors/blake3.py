@@ -126,7 +126,8 @@ def blake3(data, *, key=None, context=None, length=32):
 
 
 def first_block(block):
-    """Chaining value, as 32 bytes, after the first of two blocks of 64 bytes: words little-endian."""
+    """Chaining value, as 32 bytes, after the first of two blocks of 64 bytes: words
+    little-endian."""
     if len(block) != BLOCK:
         raise ValueError(f"a full block has {BLOCK} bytes, not {len(block)}")
     return struct.pack("<8I", *compress(IV, block, 0, BLOCK, CHUNK_START)[:8])
@@ -210,7 +211,8 @@ def self_check():
             got = blake3(data, length=len(want) // 2, **arguments).hex()
             if got != want:
                 failures.append(f"{mode} of {size} bytes: got {got}, want {want}")
-    # The published vectors have no input of two blocks; the whole hash is checked above at other lengths.
+    # The published vectors have no input of two blocks; the whole hash is checked above at other
+    # lengths.
     data = bytes(range(2 * BLOCK))
     steps = last_block(first_block(data[:BLOCK]), data[BLOCK:])
     if steps != blake3(data):

@@ -1,27 +1,32 @@
 """Recomputes the constants of the circuits from the written rules (standard library only).
 
-Poseidon. vectors_types.py draws round constants and matrix M with the Grain LFSR of the paper. The partial rounds change one
-element by x^5 and the others only linearly, so they are written as what they are, a linear recurrence. Let
-M = [[m, r], [w, A]] with m one number. With x the first element and p the others a partial round is
+Poseidon. vectors_types.py draws round constants and matrix M with the Grain LFSR of the paper. The
+partial rounds change one element by x^5 and the others only linearly, so they are written as what
+they are, a linear recurrence. Let M = [[m, r], [w, A]] with m one number. With x the first element
+and p the others a partial round is
 
     y = (x + c0)^5,   x' = r (p + c) + m y,   p' = A (p + c) + w y.
 
-Constants beside the S-box are pushed through A to the next round, which leaves one number e a round. In the basis
-T = [w, A w, A^2 w, ...] of the others, p = T z, the matrix A is a companion matrix:
+Constants beside the S-box are pushed through A to the next round, which leaves one number e a
+round. In the basis T = [w, A w, A^2 w, ...] of the others, p = T z, the matrix A is a companion
+matrix:
 
-    x' = g z + m y,   z'[0] = y - a[0] z[last],   z'[i] = z[i-1] - a[i] z[last],   g[i] = r A^i w,   A^n w = -sum a[i] A^i w.
+    x' = g z + m y,   z'[0] = y - a[0] z[last],   z'[i] = z[i-1] - a[i] z[last],
+    g[i] = r A^i w,   A^n w = -sum a[i] A^i w.
 
-Per round 2 (t - 1) + 1 products instead of t^2, and the same constants in every round. Before the result is written the
-generator holds it against the plain form of the paper on many states.
+Per round 2 (t - 1) + 1 products instead of t^2, and the same constants in every round. Before the
+result is written the generator holds it against the plain form of the paper on many states.
 
-BabyJubJub. B' = B8 / 2 mod l. For k < 125: u of 4^k B' and of 3 4^k B', and v as a (2 b0 - 1) + b (2 b1 - 1), in Montgomery
-coordinates (A = 168698, B = 1); then the two points (4^125 - 1) B' and that plus 2^250 B8, in Edwards coordinates.
+BabyJubJub. B' = B8 / 2 mod l. For k < 125: u of 4^k B' and of 3 4^k B', and v as
+a (2 b0 - 1) + b (2 b1 - 1), in Montgomery coordinates (A = 168698, B = 1); then the two points
+(4^125 - 1) B' and that plus 2^250 B8, in Edwards coordinates.
 
-Pairing. p = 36 x^4 + 36 x^3 + 24 x^2 + 6 x + 1, Fp2 = Fp[u]/(u^2 + 1), xi = 9 + u. The twist has b' = 3 / xi;
-psi(x, y) = (xi^((p-1)/3) conj x, xi^((p-1)/2) conj y). Before they are written: no chord of the loop is degenerate at any
-point of the twist, and what the loop's end annihilates is the subgroup of order r (check_twist); what miller.circom says
-of its exponents (check_residue). Fp12 = Fp[w]/(w^12 - 18 w^6 +
-82) with u = w^6 - 9, so w^6 = xi. The lines are those of twist.circom for the generator of G2.
+Pairing. p = 36 x^4 + 36 x^3 + 24 x^2 + 6 x + 1, Fp2 = Fp[u]/(u^2 + 1), xi = 9 + u. The twist has
+b' = 3 / xi; psi(x, y) = (xi^((p-1)/3) conj x, xi^((p-1)/2) conj y). Before they are written: no
+chord of the loop is degenerate at any point of the twist, and what the loop's end annihilates is
+the subgroup of order r (check_twist); what miller.circom says of its exponents (check_residue).
+Fp12 = Fp[w]/(w^12 - 18 w^6 + 82) with u = w^6 - 9, so w^6 = xi. The lines are those of twist.circom
+for the generator of G2.
 """
 
 import random
@@ -42,7 +47,7 @@ from vectors_types import (
 WIDTHS = range(2, 14)
 WINDOWS = 125
 
-# --- linear algebra mod p ---------------------------------------------------------------------------------------------
+# --- linear algebra mod p -------------------------------------------------------------------------
 
 
 def dot(row, column):
@@ -73,11 +78,12 @@ def solve(matrix, right):
     return [row[size:] for row in rows]
 
 
-# --- Poseidon ---------------------------------------------------------------------------------------------------------
+# --- Poseidon -------------------------------------------------------------------------------------
 
 
 def recurrence(width):
-    """full (8 t), partial (RP), enter (t x t), feedback (t-1), taps (t-1), exit (t-1 x t-1), M (t x t), one list."""
+    """full (8 t), partial (RP), enter (t x t), feedback (t-1), taps (t-1), exit (t-1 x t-1),
+    M (t x t), one list."""
     partial, constants, m = poseidon_constants(width)
     half, n = FULL_ROUNDS // 2, width - 1
     rounds = [constants[i * width : (i + 1) * width] for i in range(FULL_ROUNDS + partial)]
@@ -164,7 +170,7 @@ def poseidon_file():
     return "\n".join([*out, "    }", "    assert(0);", "    return [0];", "}", ""])
 
 
-# --- BabyJubJub -------------------------------------------------------------------------------------------------------
+# --- BabyJubJub -----------------------------------------------------------------------------------
 
 
 def montgomery(point):
@@ -204,7 +210,7 @@ def babyjub_file():
     )
 
 
-# --- the pairing's curves ---------------------------------------------------------------------------------------------
+# --- the pairing's curves -------------------------------------------------------------------------
 
 X = 4965661367192848881
 BASE = 36 * X**4 + 36 * X**3 + 24 * X**2 + 6 * X + 1
@@ -232,7 +238,8 @@ def fp2_pow(base, exponent):
 
 
 def signed_digits(value):
-    """The form with no two neighbours but for the top, as ark-bn254 writes it: highest first, without the leading 1."""
+    """The form with no two neighbours but for the top, as ark-bn254 writes it: highest first,
+    without the leading 1."""
     digits = []
     while value:
         digit = 2 - value % 4 if value % 2 else 0
@@ -267,7 +274,8 @@ def is_prime(n):
 
 
 def norm(a, b):
-    """Of a + b psi modulo psi^2 - t psi + p, t = 6 x^2 + 1: 0 mod q iff an eigenvalue of psi mod q is a root."""
+    """Of a + b psi modulo psi^2 - t psi + p, t = 6 x^2 + 1: 0 mod q iff an eigenvalue of psi mod q
+    is a root."""
     return a * a + a * b * (6 * X**2 + 1) + b * b * BASE
 
 
@@ -365,7 +373,8 @@ def generator_lines():
 
 
 def frobenius():
-    """Per image p, p^2, p^3 of sum c[k] w^k and per power w^j: A, B with A c[j] + B c[j +- 6] as its coefficient."""
+    """Per image p, p^2, p^3 of sum c[k] w^k and per power w^j: A, B with A c[j] + B c[j +- 6] as
+    its coefficient."""
     out = []
     for power in (1, 2, 3):
         factors = [fp2_pow(XI, (BASE**power - 1) // 6 * k) for k in range(12)]
@@ -412,7 +421,8 @@ def word_function(comment, name, words):
 
 
 def comb_origin():
-    """A point of G1 that nobody knows a logarithm of: the first SHA-256(string, count) mod p with an ordinate, the even one."""
+    """A point of G1 that nobody knows a logarithm of: the first SHA-256(string, count) mod p with
+    an ordinate, the even one."""
     for count in range(256):
         x = (
             int.from_bytes(

@@ -6,9 +6,11 @@ ROOT = Path(__file__).resolve().parents[2]
 
 
 def compare(folder, files, write, whole=False):
-    """Returns the paths that differ from `files`, which has the texts or bytes of a folder below the root by their names.
+    """Returns the paths that differ from `files`, which has the texts or bytes of a folder below
+    the root by their names.
 
-    With `write`, it writes them instead. With `whole`, any other file in the folder counts as a difference.
+    With `write`, it writes them instead. With `whole`, any other file in the folder counts as a
+    difference.
     """
     differing, place = [], ROOT / folder
     for name, content in files.items():

@@ -34,7 +34,8 @@ def chunks_of(root, entries_max):
 
 
 def index_of(root, chunks):
-    """A digest of a whole cut: root, counts and the keyed hash of every chunk. Only the vectors have it."""
+    """A digest of a whole cut: root, counts and the keyed hash of every chunk. Only the vectors
+    have it."""
     ids = [blake3(chunk, key=ID_KEY) for chunk in chunks]
     return root.hash + u64(root.sum) + u64(len(root.entries)) + u32(len(ids)) + b"".join(ids)
 

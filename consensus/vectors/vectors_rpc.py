@@ -1,9 +1,11 @@
-"""The worked example of docs/reference/formats.md, computed a second time from the rules written there.
+"""The worked example of docs/reference/formats.md, computed a second time from the rules written
+there.
 
-Recomputed: keys, addresses, the payment, the operation and their signatures, the receipt byte by byte. Verified as a
-client would, offline, by the steps given there: the receipt, proofs that an account is and is not
-in a state, and proofs of what took a seq; each must fail with a bit flipped. What is needed comes from the file itself (domains,
-replicas) and from the text of its rules; nothing comes from the node's code. Standard library only.
+Recomputed: keys, addresses, the payment, the operation and their signatures, the receipt byte by
+byte. Verified as a client would, offline, by the steps given there: the receipt, proofs that an
+account is and is not in a state, and proofs of what took a seq; each must fail with a bit flipped.
+What is needed comes from the file itself (domains, replicas) and from the text of its rules;
+nothing comes from the node's code. Standard library only.
 """
 
 import hashlib
@@ -25,7 +27,7 @@ from vectors_types import (
 FILE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "reference" / "formats.md"
 
 
-# ---- ed25519 (RFC 8032; checked by the rules of ZIP-215), in extended coordinates ------------------------------------
+# ---- ed25519 (RFC 8032; checked by the rules of ZIP-215), in extended coordinates ----------------
 
 P = 2**255 - 19
 ORDER = 2**252 + 27742317777372353535851937790883648493
@@ -122,7 +124,7 @@ def check_signature(public, message, signature):
     need(same, "signature does not verify")
 
 
-# ---- bytes -----------------------------------------------------------------------------------------------------------
+# ---- bytes ---------------------------------------------------------------------------------------
 
 
 def le(number, width):
@@ -187,7 +189,7 @@ def shard_of(address, level):
     return trits(int.from_bytes(address, "big") * 3**level >> 256, level)
 
 
-# ---- the rules of formats.md ----------------------------------------------------------------------------------------
+# ---- the rules of formats.md ---------------------------------------------------------------------
 
 
 def quorum(replicas):
@@ -306,7 +308,8 @@ def read_children(r, flags, count):
 
 
 def verify_account(H, data, state_root, supply, address, value_key):
-    """The steps of "Account proof": returns (balance, next seq), or None if the address is shown to be absent."""
+    """The steps of "Account proof": returns (balance, next seq), or None if the address is shown to
+    be absent."""
     r = Reader(data)
     accounts, stated = r.take(32), r.number(8)
     r.take(96 + 72)
@@ -336,7 +339,8 @@ def climb(index, size, leaf, hashes, node_key):
 
 
 def verify_seq(H, data, state_root, newest, slot, value_key, history_keys):
-    """The steps of "Seq proof": returns the id of the payment that took the seq, or None if none did."""
+    """The steps of "Seq proof": returns the id of the payment that took the seq, or None if none
+    did."""
     r = Reader(data)
     commitment = r.take(208)[104:136]
     need(H("State", data[:208]) == state_root, "state root")
@@ -361,7 +365,8 @@ def verify_seq(H, data, state_root, newest, slot, value_key, history_keys):
 
 
 def verify_trie(r, root, supply, address, value_key):
-    """Steps 3 to 8 of "Account proof": returns the key's value and sum; no value if it is shown to be absent."""
+    """Steps 3 to 8 of "Account proof": returns the key's value and sum; no value if it is shown to
+    be absent."""
     path = trits(int.from_bytes(address, "big") * 3**PATH >> 256, PATH)
     root_depth, count = r.number(1), r.number(1)
     need(count <= PATH, "levels")
@@ -496,7 +501,7 @@ def genesis_hash(H, file, headers, key_hash):
     return poseidon([number, *halves(H("GenesisFile", file)), fold(digests), supply, key_hash])
 
 
-# ---- comparison -----------------------------------------------------------------------------------------------------
+# ---- comparison ----------------------------------------------------------------------------------
 
 
 def flipped(data, bit):

@@ -1,8 +1,8 @@
 """Test vectors of the trie, computed a second time from the written rules.
 
 The rules are those in the headers of `lib.rs`, `chunk.rs` and `history.rs` in
-`trie/proof/src`; nothing here comes from their code. This file chooses the cases; the rules in Python are
-in `trie_format.py`, `trie_chunks.py` and `trie_history.py`. Standard library only.
+`trie/proof/src`; nothing here comes from their code. This file chooses the cases; the rules in
+Python are in `trie_format.py`, `trie_chunks.py` and `trie_history.py`. Standard library only.
 """
 
 import json
@@ -106,7 +106,8 @@ def tries():
 
 
 def queries(entries):
-    """Keys to prove: some that are there (all of a few), their neighbours, and some that are not."""
+    """Keys to prove: some that are there (all of a few), their neighbours, and some that are
+    not."""
     keys = [entry[0] for entry in entries]
     few = len(keys) <= len(VALUE_LENGTHS)
     picked = list(keys) if few else keys[:3] + keys[-2:]

@@ -1,9 +1,11 @@
-"""Recomputes the test vectors of consensus/types and its crypto crate from the written rules (standard library only).
+"""Recomputes the test vectors of consensus/types and its crypto crate from the written rules
+(standard library only).
 
-Nothing here is taken from the Rust code: BLAKE3 is blake3.py, ed25519 follows RFC 8032 and ZIP-215, Poseidon
-draws its constants with the Grain LFSR of its paper, BabyJubJub is EIP-2494, bech32m is BIP-350. poseidon.json and
-babyjub.json beside them come from circomlibjs; check_circomlib recomputes those too. Poseidon's constants are written and
-checked as well, because the crypto crate reads them from a file.
+Nothing here is taken from the Rust code: BLAKE3 is blake3.py, ed25519 follows RFC 8032 and ZIP-215,
+Poseidon draws its constants with the Grain LFSR of its paper, BabyJubJub is EIP-2494, bech32m is
+BIP-350. poseidon.json and babyjub.json beside them come from circomlibjs; check_circomlib
+recomputes those too. Poseidon's constants are written and checked as well, because the crypto crate
+reads them from a file.
 """
 
 import json
@@ -87,7 +89,7 @@ def digest(domain, data):
     return blake3(data, context=context_of(domain))
 
 
-# --- the canonical byte form: fixed width, little endian, lists with a u32 count -------------------------------------
+# --- the canonical byte form: fixed width, little endian, lists with a u32 count ------------------
 
 
 def uint(bits):
@@ -117,7 +119,7 @@ def dense(time_us, shard_index, replica, counter):
     return u64(time_us) + u32(shard_index) + u8(replica) + u32(counter)
 
 
-# --- twisted Edwards curves a x^2 + y^2 = 1 + d x^2 y^2 mod p ---------------------------------------------------------
+# --- twisted Edwards curves a x^2 + y^2 = 1 + d x^2 y^2 mod p -------------------------------------
 
 
 class Curve:
@@ -165,7 +167,7 @@ def sqrt(n, p):
     return r
 
 
-# --- ed25519: RFC 8032 signing, ZIP-215 verification ------------------------------------------------------------------
+# --- ed25519: RFC 8032 signing, ZIP-215 verification ----------------------------------------------
 
 P = 2**255 - 19
 L = 2**252 + 27742317777372353535851937790883648493
@@ -243,7 +245,7 @@ def small_order():
     return sorted((y | sign << 255).to_bytes(32, "little") for y in ys for sign in (0, 1))
 
 
-# --- Poseidon over BN254 and EdDSA on BabyJubJub ----------------------------------------------------------------------
+# --- Poseidon over BN254 and EdDSA on BabyJubJub --------------------------------------------------
 
 FIELD = 21888242871839275222246405745257275088548364400416034343698204186575808495617
 PARTIAL_ROUNDS = [56, 57, 56, 60, 60, 63, 64, 63, 60, 66, 60, 65, 70, 60, 64, 68]
@@ -391,7 +393,7 @@ def halves(data):
     return [int.from_bytes(data[:16], "big"), int.from_bytes(data[16:], "big")]
 
 
-# --- addresses --------------------------------------------------------------------------------------------------------
+# --- addresses ------------------------------------------------------------------------------------
 
 
 def bech32m(prefix, data):
@@ -421,7 +423,7 @@ def word_text(word):
     return ".".join(map(str, word)) or "root"
 
 
-# --- the files --------------------------------------------------------------------------------------------------------
+# --- the files ------------------------------------------------------------------------------------
 
 ORIGIN = "consensus/vectors/vectors_types.py"
 
@@ -674,7 +676,8 @@ def committee_of(home, since, holders):
 
 
 def seat_records(home, signed):
-    """Seat 2 is replaced with epoch 3, seat 0 with epoch 9. A receipt of each of the three committees, and what announces a change."""
+    """Seat 2 is replaced with epoch 3, seat 0 with epoch 9. A receipt of each of the three
+    committees, and what announces a change."""
     terms = [(0, (0, 1, 2)), (4, (0, 1, 3)), (10, (4, 1, 3))]
     committees = [committee_of(home, *term) for term in terms]
     hand_overs = []
@@ -804,7 +807,8 @@ def log_records(home, committee):
 
 
 def parcel_chains():
-    """The chain of a channel after a parcel with the first credit of `history_records`, and after another with the next two."""
+    """The chain of a channel after a parcel with the first credit of `history_records`, and after
+    another with the next two."""
     credits = [record[1:] for record in history_records()[:3]]
     first = digest("OutboxChain", u64(0) + bytes(16) + bytes(32) + many(credits[:1]))
     second = digest(
@@ -814,7 +818,8 @@ def parcel_chains():
 
 
 def history_records():
-    """An object's call with money, the answer to it, its refusal, an operation with an event, and one that has failed."""
+    """An object's call with money, the answer to it, its refusal, an operation with an event, and
+    one that has failed."""
     one, other, text = (
         bytes([1]) * 16 + bytes([254]) * 16,
         bytes([2]) * 16 + bytes([253]) * 16,
@@ -873,7 +878,8 @@ def claim():
 
 
 def signed_header(home, epoch, element, following, signers):
-    """A header, its two digests, and the list of signatures. `signers`: seats with the numbers of their keys."""
+    """A header, its two digests, and the list of signatures. `signers`: seats with the numbers of
+    their keys."""
     names = {name: blake3(name.encode()) for name in ("predecessor", "state", "vector")}
     entries = [(2**64 + 1, 5, 2), (0, 2**127, 1)]
     time = (1_770_000_001_000_000, home[0], 2, 9)
@@ -962,7 +968,8 @@ def check_circomlib():
 
 
 def poseidon_parameters():
-    """What the crypto crate embeds: for each width from 2 to 13, the round constants and then the matrix, row by row."""
+    """What the crypto crate embeds: for each width from 2 to 13, the round constants and then the
+    matrix, row by row."""
     numbers = []
     for width in range(2, 14):
         _, constants, matrix = poseidon_constants(width)

@@ -1,4 +1,5 @@
-# Alerts for Prometheus. Each `runbook` names a section of the book, which is installed in share/doc/smt-node/book.
+# Alerts for Prometheus. Each `runbook` names a section of the book, which is installed in
+# share/doc/smt-node/book.
 groups:
   - name: smt-node
     rules:

@@ -1,6 +1,8 @@
-# Adds TLS to compose.yml. DOMAIN must resolve to this machine, and ports 80 and 443 must be reachable, so that Caddy gets a certificate:
+# Adds TLS to compose.yml. DOMAIN must resolve to this machine, and ports 80 and 443 must be
+# reachable, so that Caddy gets a certificate:
 #
-#   DOMAIN=node.example.com docker compose -f node/deploy/compose.yml -f node/deploy/compose.tls.yml up --build
+#   DOMAIN=node.example.com \
+#     docker compose -f node/deploy/compose.yml -f node/deploy/compose.tls.yml up --build
 services:
   proxy:
     image: ${PROXY_IMAGE:-docker.io/library/caddy:2}

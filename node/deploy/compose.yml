@@ -1,11 +1,15 @@
-# A test network of three shards on one machine. Load or build the image smt-node, then run these commands in this folder. The first
-# one permits the replicas' first start, so run it only once for a new network:
+# A test network of three shards on one machine. Load or build the image smt-node, then run these
+# commands in this folder. The first one permits the replicas' first start, so run it only once for
+# a new network:
 #
-#   for n in $(seq 9); do docker compose run --rm --no-deps replica-$n 'smt-node init --first-start --state /state/node'; done
+#   for n in $(seq 9); do
+#     docker compose run --rm --no-deps replica-$n 'smt-node init --first-start --state /state/node'
+#   done
 #   docker compose up
 #
-# It is founded like any other. Each replica is an operator of its own, whose keys never leave its volume. The shared volume 'net' has
-# only public files. Clients use the faucet's follower at http://127.0.0.1:9401. 'down' keeps the network, 'down --volumes' deletes it.
+# It is founded like any other. Each replica is an operator of its own, whose keys never leave its
+# volume. The shared volume 'net' has only public files. Clients use the faucet's follower at
+# http://127.0.0.1:9401. 'down' keeps the network, 'down --volumes' deletes it.
 name: smt
 
 x-node: &node

@@ -1,4 +1,5 @@
-// Builds dist/explorer.js and dist/explorer.css. With --check it only verifies that dist is what the sources give.
+// Builds dist/explorer.js and dist/explorer.css. With --check it only verifies that dist is what
+// the sources give.
 import { readFileSync, writeFileSync } from "node:fs";
 import { build } from "esbuild";
 import { withNotices } from "../../sdk/typescript/notices.js";

@@ -1,6 +1,8 @@
-// Measures what an open page costs the network and the browser, on Linux: SMT_NODE=path/to/smt-node node cost.js [SHARDS]
-// VIEWS=network,object limits the views. Each is measured under the sample traffic of another browser, and idle.
-// Subtract the line "no page". The whole network's figure is noisy, so that of its endpoints' threads is shown too.
+// Measures what an open page costs the network and the browser, on Linux:
+//   SMT_NODE=path/to/smt-node node cost.js [SHARDS]
+// VIEWS=network,object limits the views. Each is measured under the sample traffic of another
+// browser, and idle. Subtract the line "no page". The whole network's figure is noisy, so that of
+// its endpoints' threads is shown too.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startTraffic, withNetwork, withTab } from "./stage.js";
@@ -64,7 +66,8 @@ await withNetwork(["--shards", shards], ([url], pid) =>
         window.setTimeout = (run, ms, ...rest) => (ms === 120_000 ? 0 : start(run, ms, ...rest));
       });
       Object.assign(links, await startTraffic(sender, url));
-      // The node caches what the start page requests, so a second such page would hide the cost of the first.
+      // The node caches what the start page requests, so a second such page would hide the cost of
+      // the first.
       await sender.goto(`${url}#/nowhere`);
       await report("under load");
     });

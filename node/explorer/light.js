@@ -1,4 +1,5 @@
-// Keeps the light client that the page embeds together with its sources. With a module as argument, takes it and notes its sources.
+// Keeps the light client that the page embeds together with its sources. With a module as argument,
+// takes it and notes its sources.
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,7 @@
-// Takes screenshots of the views in both sizes and themes: SMT_NODE=path/to/smt-node node shots.js [--book] [FLAGS of smt-node dev]
-// They go to out/shots, and VIEWS=network,object limits them. With --book it renews the pictures of README and the book instead.
+// Takes screenshots of the views in both sizes and themes:
+//   SMT_NODE=path/to/smt-node node shots.js [--book] [FLAGS of smt-node dev]
+// They go to out/shots, and VIEWS=network,object limits them. With --book it renews the pictures of
+// README and the book instead.
 import { startTraffic, withNetwork, withTab } from "./stage.js";
 
 process.chdir(import.meta.dirname);

@@ -6,7 +6,9 @@ import { circuits, launch } from "../../sdk/typescript/test/launcher.mjs";
 
 const { CHROMIUM = "/usr/bin/chromium" } = process.env;
 
-/** Runs `smt-node dev` with these flags while `use` runs. With SMT_CIRCUITS, the network is proven. */
+/**
+ * Runs `smt-node dev` with these flags while `use` runs. With SMT_CIRCUITS, the network is proven.
+ */
 export async function withNetwork(flags, use) {
   const proving =
     circuits && !flags.some((flag) => flag.startsWith("--circuits"))
@@ -16,7 +18,10 @@ export async function withNetwork(flags, use) {
   await use(urls, node.pid).finally(() => node.kill());
 }
 
-/** Runs a browser with one tab while `use` runs. The tab gets the files of dist instead of those that the node has embedded. */
+/**
+ * Runs a browser with one tab while `use` runs. The tab gets the files of dist instead of those
+ * that the node has embedded.
+ */
 export async function withTab(use) {
   const browser = await chromium.launch({
     executablePath: CHROMIUM,
@@ -31,7 +36,10 @@ export async function withTab(use) {
   await use(await context.newPage()).finally(() => browser.close());
 }
 
-/** Starts the sample traffic, and returns the links of a payment, an account, an object and an operation. */
+/**
+ * Starts the sample traffic, and returns the links of a payment, an account, an object and an
+ * operation.
+ */
 export async function startTraffic(tab, url) {
   await tab.goto(`${url}#/`);
   await tab.click("text=Send sample traffic");

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Prints the libraries in smt-node and smt-bench with their licences, and then the texts of those licences. scripts/release calls this."""
+"""Prints the libraries in smt-node and smt-bench with their licences, and then the texts of those
+licences. scripts/release calls this."""
 
 import argparse
 import json
@@ -11,7 +12,8 @@ from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
 TARGET = "x86_64-unknown-linux-gnu"
-# The program embeds these. sdk/typescript/notices.js has appended the licence of each package in them.
+# The program embeds these. sdk/typescript/notices.js has appended the licence of each package in
+# them.
 BUNDLES = ["node/explorer/dist/explorer.js", "sdk/typescript/dist/smt-client.js"]
 HEAD = """\
 smt-node and smt-bench are under MIT OR Apache-2.0, and are built from the libraries below. Their unchanged sources are on crates.io and
@@ -38,7 +40,8 @@ def cargo(*words):
 
 def texts_of(crate):
     folder = Path(crate["manifest_path"]).parent
-    # Files named COPYING in subfolders are about tools that are not compiled, or offer the GPL as an alternative.
+    # Files named COPYING in subfolders are about tools that are not compiled, or offer the GPL as
+    # an alternative.
     files = [
         *folder.glob("COPY*"),
         *(

@@ -1,20 +1,22 @@
 #!/usr/bin/env python3
 """Finds circles of imports between the files of a crate.
 
-    circles.py              checks every crate of the product; exits 1 and names a circle for each crate that has one
+    circles.py              checks every crate of the product; exits 1 and names a circle for each
+                            crate that has one
     circles.py FOLDER ...   checks only these `src` folders
     circles.py --test       tests itself on a small crate with planted circles
 
-A file imports another if a path in it (`crate::`, `super::`, `self::`, or one that begins with an imported module) leads
-there. A re-exported name counts as an import of the file that defines it.
+A file imports another if a path in it (`crate::`, `super::`, `self::`, or one that begins with an
+imported module) leads there. A re-exported name counts as an import of the file that defines it.
 
-The crates under `node/` have two more rules. Their top-level modules must not form a circle either. And a call of
-`self.method()` or `Self::function()` counts as an import of the file that implements it, because it needs none. The
-cores are exempt, because the files of one state machine call each other as its steps follow each other.
+The crates under `node/` have two more rules. Their top-level modules must not form a circle either.
+And a call of `self.method()` or `Self::function()` counts as an import of the file that implements
+it, because it needs none. The cores are exempt, because the files of one state machine call each
+other as its steps follow each other.
 
-Comments, strings, re-exports themselves, and items or files for tests do not count. One circle is allowed: a module and
-a single file inside it may import each other, so `driver/events.rs` may complete a type of `driver.rs`. Any longer circle
-through `driver.rs` is refused.
+Comments, strings, re-exports themselves, and items or files for tests do not count. One circle is
+allowed: a module and a single file inside it may import each other, so `driver/events.rs` may
+complete a type of `driver.rs`. Any longer circle through `driver.rs` is refused.
 """
 
 import re
@@ -124,7 +126,8 @@ class Crate:
         return at
 
     def calls(self):
-        """For each module the modules that implement the methods which it calls on its own types."""
+        """For each module the modules that implement the methods which it calls on its own
+        types."""
         blocks = [
             (module, (self.resolve(module, [name]) or module, name), body)
             for module, text in self.texts.items()

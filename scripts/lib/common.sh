@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What the project's scripts share. They source this file.
+# Helpers for the project's scripts, which source this file.
 
 set -euo pipefail
 
@@ -18,10 +18,10 @@ usage() { awk 'NR > 1 { if (!/^#/) exit; sub(/^# ?/, ""); print }' "$0"; }
 # shellcheck source-path=SCRIPTDIR source=setup.sh
 source "$root/scripts/lib/setup.sh"
 
-# --- building -----------------------------------------------------------------------------------------------------
+# --- building -------------------------------------------------------------------------------------
 
-# workspace COMMAND FLAG…: runs cargo over the whole workspace. For a single package, cargo would choose other features of the libraries
-# and compile them a second time.
+# workspace COMMAND FLAG…: runs cargo over the whole workspace. For a single package, cargo would
+# choose other features of the libraries and compile them a second time.
 workspace() {
   local words=()
   # What follows '--' is for the tests, so our flags go before it.
@@ -29,7 +29,8 @@ workspace() {
   (
     cd "$root"
     if [[ "${RUSTC:-}" == "$out/wasm-toolchain/rustc" ]]; then
-      # That compiler is only for programs. It must not compile the workspace, but the tests that compile programs need it.
+      # That compiler is only for programs. It must not compile the workspace, but the tests that
+      # compile programs need it.
       unset RUSTC
       words+=(--config "target.'cfg(unix)'.runner = ['env', 'RUSTC=$out/wasm-toolchain/rustc']")
     fi
@@ -37,7 +38,7 @@ workspace() {
   )
 }
 
-# build [--release] FLAG…: builds what the flags name, and sets `bin` to the folder with the programs.
+# build [--release] FLAG…: builds the given targets, and sets `bin` to their folder.
 build() {
   bin=$out/debug
   if [[ "${1:-}" == --release ]]; then
@@ -47,13 +48,15 @@ build() {
   workspace build "$@" >&2
 }
 
-# Compiles the examples that benchmarks and the book publish into $out/programs, with the smt-node that `build` has made last.
+# Compiles the examples that benchmarks and the book publish into $out/programs, using the smt-node
+# from the latest `build`.
 need_programs() {
   local name
   need wasm
   [[ -x "${bin:-}/smt-node" ]] || build --bin smt-node
   mkdir -p "$out/programs"
-  for name in examples/{counter,escrow,exchange,inscriptions,token,tournament} fixtures/{chat,chat2,club,jobs,jobs2,scores,sampler,trader,verifier}; do
+  for name in examples/{counter,escrow,exchange,inscriptions,token,tournament} \
+    fixtures/{chat,chat2,club,jobs,jobs2,scores,sampler,trader,verifier}; do
     "$bin/smt-node" object build "$root/sdk/$name" --out "$out/programs/${name#*/}.wasm" >&2
   done
 }
@@ -61,12 +64,14 @@ need_programs() {
 # npm_install FOLDER: installs the packages of its lock file, unless they are there.
 npm_install() {
   if cmp -s "$1/package-lock.json" "$1/node_modules/.installed-lock.json"; then return 0; fi
-  (cd "$1" && npm ci --no-audit --no-fund </dev/null >&2 && cp package-lock.json node_modules/.installed-lock.json)
+  (cd "$1" && npm ci --no-audit --no-fund </dev/null >&2 &&
+    cp package-lock.json node_modules/.installed-lock.json)
 }
 
-# --- test runners -------------------------------------------------------------------------------------------------
+# --- test runners ---------------------------------------------------------------------------------
 
-# Prints the name of a new file for a runner's JUnit results. scripts/test reads those of each stage from the folder in SMT_TEST_RESULTS.
+# Prints the name of a new file for a runner's JUnit results. scripts/test reads those of each stage
+# from the folder in SMT_TEST_RESULTS.
 results_file() { mktemp --tmpdir="$SMT_TEST_RESULTS" --suffix=.xml; }
 
 # nextest PROFILE FLAG…: runs the tests that this profile of .config/nextest.toml selects.
@@ -74,25 +79,32 @@ nextest() {
   local status=0 results=$root/target/nextest/$1/junit.xml
   rm -f "$results"
   # These profiles have four threads even on two cores, because the tests of networks mostly wait.
-  if [[ "$1" == default || "$1" == slow ]] && (($(nproc) > 4)); then export NEXTEST_TEST_THREADS=${NEXTEST_TEST_THREADS:-num-cpus}; fi
+  if [[ "$1" == default || "$1" == slow ]] && (($(nproc) > 4)); then
+    export NEXTEST_TEST_THREADS=${NEXTEST_TEST_THREADS:-num-cpus}
+  fi
   workspace nextest run --profile "$@" || status=$?
   if [[ -n "${SMT_TEST_RESULTS:-}" && -e "$results" ]]; then cp "$results" "$(results_file)"; fi
   return "$status"
 }
 
-# with_node_results COMMAND…: runs a command that starts Node's test runner once, and keeps the results for the report.
+# with_node_results COMMAND…: runs a command that starts Node's test runner once, and keeps the
+# results for the report.
 with_node_results() {
   local reporters="--test-reporter=spec --test-reporter-destination=stdout"
   if [[ -n "${SMT_TEST_RESULTS:-}" ]]; then
-    reporters+=" --test-reporter=\"$root/scripts/lib/node-reporter.mjs\" --test-reporter-destination=stdout"
+    reporters+=" --test-reporter=\"$root/scripts/lib/node-reporter.mjs\""
+    reporters+=" --test-reporter-destination=stdout"
   fi
   NODE_OPTIONS="${NODE_OPTIONS:-} $reporters" SMT_NODE=$bin/smt-node "$@"
 }
 
-# node_test [FLAG…] NAME…: runs these files of sdk/typescript/test, such as cases.test. The flags are for Node.
+# node_test [FLAG…] NAME…: runs these files of sdk/typescript/test, such as cases.test. The flags
+# are for Node.
 node_test() {
   local word words=()
-  for word in "$@"; do if [[ "$word" == --* ]]; then words+=("$word"); else words+=("out/$word.js"); fi; done
+  for word in "$@"; do
+    if [[ "$word" == --* ]]; then words+=("$word"); else words+=("out/$word.js"); fi
+  done
   need build node python wasm
   build --bin smt-node --example cases
   npm_install "$root/sdk/typescript"
@@ -101,16 +113,17 @@ node_test() {
   with_node_results node --test --test-force-exit --test-concurrency=3 "${words[@]}"
 }
 
-# --- stages -------------------------------------------------------------------------------------------------------
+# --- stages ---------------------------------------------------------------------------------------
 
-# One row of the table for each stage, the names of those that have failed, and the exit code of the last one.
+# A table row for each stage, the names of the failed stages, and the exit code of the last stage.
 stage_rows=()
 failed_stages=()
 stage_status=0
 
 minutes() { printf '%dm%02ds' $(($1 / 60)) $(($1 % 60)); }
 
-# stage NAME COMMAND…: runs the command, and records its time and result. If it fails, the script goes on and `finish` fails.
+# stage NAME COMMAND…: runs the command, and records its time and result. If it fails, the script
+# goes on and `finish` fails.
 stage() {
   local name=$1 start=$SECONDS result=ok
   shift
@@ -118,7 +131,7 @@ stage() {
   say "== $name"
   # Test runners catch Ctrl-C and end normally, so without this the next stage would start.
   trap 'exit 130' INT
-  # In a condition 'set -e' would be off inside the command, so it runs in a shell of its own.
+  # Use a subshell, because a condition would turn off 'set -e' inside the command.
   set +e
   (
     set -e
@@ -133,20 +146,20 @@ stage() {
   stage_rows+=("$(printf '%-32s %7s   %s' "$name" "$(minutes $((SECONDS - start)))" "$result")")
 }
 
-# required_stage NAME COMMAND…: a stage that the later ones depend on, so its failure ends the script.
+# required_stage NAME COMMAND…: a stage that later ones depend on, so its failure ends the script.
 required_stage() {
   stage "$@"
   ((stage_status == 0)) || finish || exit 1
 }
 
-# skip NAME WHY: records a stage that this machine cannot run, so that nothing passes in silence.
+# skip NAME WHY: records a stage that this machine cannot run, so that the report lists it.
 skip() {
   say ""
   say "== $1: SKIPPED, $2"
   stage_rows+=("$(printf '%-32s %7s   %s' "$1" "" "SKIPPED: $2")")
 }
 
-# Prints the table of stages, and fails if one of them has.
+# Prints the table of stages, and fails if any stage failed.
 finish() {
   say ""
   say "$(printf '%-32s %7s   %s' stage time result)"

@@ -5,10 +5,13 @@
     links.py --test   tests itself on a small project with planted mistakes
 
 It refuses:
-- a relative link or picture whose file or anchor does not exist. An anchor in the book must work on GitHub and in mdBook.
-- a link that works on GitHub but breaks in the built book: out of docs/, to a folder, or to a README.md, which mdBook renames.
+- a relative link or picture whose file or anchor does not exist. An anchor in the book must work on
+  GitHub and in mdBook.
+- a link that works on GitHub but breaks in the built book: out of docs/, to a folder, or to a
+  README.md, which mdBook renames.
 - a page of the book that docs/SUMMARY.md does not list.
-- a `code` span that starts with a top-level folder and names no file, neither from the root nor from the page's folder.
+- a `code` span that starts with a top-level folder and names no file, neither from the root nor
+  from the page's folder.
 
 It skips code blocks, links to other sites, and templates (Markdown below a `src` folder).
 """
@@ -45,7 +48,8 @@ def anchors(page):
     text, seen = prose(page), Counter()
     names = set(re.findall(r'<\w+ [^>]*?\b(?:id|name)="([^"]+)"', text))
     for heading in re.findall(r"^#{1,6} +(.*?)[ #]*$", text, re.M):
-        # Link targets, tags and the underscores of emphasis are no part of the name, except inside code.
+        # Link targets, tags and the underscores of emphasis are no part of the name, except inside
+        # code.
         words = re.sub(
             r"`([^`]*)`|\]\([^)]*\)|<[^>]*>|\b_|_\b", lambda found: found[1] or "", heading
         )

@@ -4,10 +4,13 @@
     names.py          exits 1 and lists the mistakes if there are any
     names.py --test   tests itself with planted mistakes
 
-It compares commands of smt-node with their flags, RPC methods, metrics and `rpc.…` settings with docs/reference, which a test keeps equal
-to the program. So renew that first if you have added one: smt-node reference docs/reference
+It compares commands of smt-node with their flags, RPC methods, metrics and `rpc.…` settings with
+docs/reference, which a test keeps equal to the program. So renew that first if you have added one:
 
-Variables `SMT_…`, flags without a command, and names in snake case such as settings and errors only have to occur in the code.
+    smt-node reference docs/reference
+
+Variables `SMT_…`, flags without a command, and names in snake case such as settings and errors only
+have to occur in the code.
 """
 
 import re
@@ -83,7 +86,8 @@ def read_known(files):
 
 
 def fragments(text):
-    """Number of the line, content, and whether it is inline, for each `code` span and each line of a block of commands."""
+    """Number of the line, content, and whether it is inline, for each `code` span and each line of
+    a block of commands."""
     for block in BLOCK.finditer(text):
         if block[1] in ("sh", "text"):
             for line in re.finditer(r"(?:\\\n|.)+", block[2]):
@@ -173,7 +177,8 @@ def test():
 def main():
     files = project_files()
     known = read_known(files)
-    # The changelog also names what is gone, and the pages below `src` are templates of the reference.
+    # The changelog also names what is gone, and the pages below `src` are templates of the
+    # reference.
     pages = [
         file
         for file in files

@@ -1,5 +1,6 @@
-// A reporter for Node's test runner that records each test for report.py, in the style of `cargo test`.
-// Node's own JUnit reporter writes at the very end, and --test-force-exit cuts that off.
+// A reporter for Node's test runner that records each test for report.py, in the style of
+// `cargo test`. Node's own JUnit reporter writes at the very end, and --test-force-exit cuts that
+// off.
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -1,13 +1,17 @@
 #!/usr/bin/env python3
 """Reads what test runners have recorded, for the report of scripts/test.
 
-    report.py count FOLDER   prints how many tests have passed, failed and been skipped, and how many of those skips could be avoided
-    report.py list FOLDER    prints the slowest tests, and names all that have been skipped or have failed
+    report.py count FOLDER   prints how many tests have passed, failed and been skipped, and how
+                             many of those skips could be avoided
+    report.py list FOLDER    prints the slowest tests, and names all that have been skipped or have
+                             failed
 
-Both read all files in and below the folder: JUnit (*.xml) from nextest and pytest, and output in the style of `cargo test` (*.txt).
+Both read all files in and below the folder: JUnit (*.xml) from nextest and pytest, and output in
+the style of `cargo test` (*.txt).
 
-Rust's tests cannot skip themselves, so one that prints a line `SKIPPED: reason` and passes counts as skipped. A skip can be avoided unless
-its reason names the processor, or calls the check optional.
+Rust's tests cannot skip themselves, so one that prints a line `SKIPPED: reason` and passes counts
+as skipped. A skip can be avoided unless its reason names the processor, or calls the check
+optional.
 """
 
 import re

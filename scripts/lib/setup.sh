@@ -1,13 +1,14 @@
 # shellcheck shell=bash disable=SC2154
 # Finds and installs what a script needs. common.sh sources this file.
 #
-# A script names all its needs at its start, so that a user learns in the first second what the machine lacks:
+# A script declares all its needs at the start, so that the user learns at once what is missing:
 #
 #   rust        cargo. Sets `out` to its target folder
-#   build       all that compiling the node takes: Rust, compilers for C and C++, and RocksDB
+#   build       everything needed to compile the node: Rust, C and C++ compilers, and RocksDB
 #   nextest     the runner of Rust's tests
 #   wasm        Rust's standard library for WebAssembly
-#   python      Python 3.11 with the client's libraries, pytest and DuckDB. Sets CLIENT_PYTHON and PYTHONPATH
+#   python      Python 3.11 with the client's libraries, pytest and DuckDB. Sets CLIENT_PYTHON and
+#               PYTHONPATH
 #   node        Node 20 and npm
 #   chromium    a browser
 #   prometheus  Prometheus and promtool
@@ -25,8 +26,8 @@ need() {
   for what in "$@"; do [[ -z "${unavailable[$what]:-}" ]] || die "${unavailable[$what]}"; done
 }
 
-# provide WHAT…: provides all that can be had, and lists the rest in `unavailable`. If a system package is missing and the user is not
-# root, it prints one command that installs them all, and ends the script.
+# provide WHAT…: provides what it can, and lists the rest in `unavailable`. If system packages are
+# missing and the user is not root, it prints one command that installs them all, and exits.
 provide() {
   local what wanted=" " packages=()
   for what in "$@"; do [[ -n "${provided[$what]:-}" ]] || wanted+="$what "; done
@@ -37,7 +38,9 @@ provide() {
   fi
   if wants build python && ! has python3; then packages+=(python3); fi
   if wants python && ! python3 -c 'import ensurepip' 2>/dev/null; then packages+=(python3-venv); fi
-  if wants chromium && ! has chromium && ! has chromium-browser && ! has google-chrome; then packages+=(chromium); fi
+  if wants chromium && ! has chromium && ! has chromium-browser && ! has google-chrome; then
+    packages+=(chromium)
+  fi
   if wants prometheus && ! { has prometheus && has promtool; }; then packages+=(prometheus); fi
   if wants linter && ! has shellcheck; then packages+=(shellcheck); fi
   if wants node && ! has_node && ! has micromamba && apt_has_node; then packages+=(nodejs npm); fi
@@ -62,34 +65,40 @@ wants() {
 
 has() { command -v "$1" >/dev/null; }
 
-# --- system packages ----------------------------------------------------------------------------------------------
+# --- system packages ------------------------------------------------------------------------------
 
-# install_packages PACKAGE…: installs them as root, and otherwise ends the script with the command that does.
+# install_packages PACKAGE…: installs them. Without root, prints the install command and exits.
 install_packages() {
   (($# > 0)) || return 0
-  has apt-get || die "this machine lacks what Debian calls $*; install that with your package manager, and start again"
+  has apt-get || die "this machine lacks what Debian calls $*;" \
+    "install that with your package manager, and start again"
   if ((EUID != 0)); then
     say "This machine lacks some packages. Install them with this command, and start again:"
     say "  sudo apt-get update && sudo apt-get install -y --no-install-recommends $*"
     exit 1
   fi
   say "Installing with apt-get: $*"
-  { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@"; } </dev/null >&2 ||
-    die "apt-get has failed; see above"
+  {
+    apt-get update -q &&
+      DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@"
+  } </dev/null >&2 || die "apt-get has failed; see above"
 }
 
-# need_tools COMMAND[:PACKAGE]…: provides each command. Its Debian package has the same name, unless one is given.
+# need_tools COMMAND[:PACKAGE]…: provides each command. Its Debian package has the same name, unless
+# one is given.
 need_tools() {
   local tool packages=()
   for tool in "$@"; do has "${tool%:*}" || packages+=("${tool#*:}"); done
   install_packages "${packages[@]}"
 }
 
-# apt_download FOLDER PACKAGE…: downloads the packages and their dependencies, except those that are installed. Needs no root.
+# apt_download FOLDER PACKAGE…: downloads the packages and their dependencies, except those that are
+# installed. Needs no root.
 apt_download() {
   mkdir -p "$1/partial"
   ((EUID != 0)) || apt-get update -q </dev/null
-  apt-get install -q -y --download-only --no-install-recommends -o Debug::NoLocking=1 -o APT::Sandbox::User=root \
+  apt-get install -q -y --download-only --no-install-recommends \
+    -o Debug::NoLocking=1 -o APT::Sandbox::User=root \
     -o Dir::Cache::archives="$1" "${@:2}" </dev/null
 }
 
@@ -97,13 +106,15 @@ apt_download() {
 has_libclang() {
   if [[ -n "${LIBCLANG_PATH:-}" ]]; then return 0; fi
   local library header
-  library=$(compgen -G '/usr/lib/llvm-*/lib/libclang[.-][s0-9]*' || compgen -G '/usr/lib*/libclang[.-][s0-9]*' ||
+  library=$(compgen -G '/usr/lib/llvm-*/lib/libclang[.-][s0-9]*' ||
+    compgen -G '/usr/lib*/libclang[.-][s0-9]*' ||
     compgen -G '/usr/lib/*-linux-gnu*/libclang[.-][s0-9]*' || true)
-  header=$(compgen -G '/usr/lib/llvm-*/lib/clang/*/include/stddef.h' || compgen -G '/usr/lib*/clang/*/include/stddef.h' || true)
+  header=$(compgen -G '/usr/lib/llvm-*/lib/clang/*/include/stddef.h' ||
+    compgen -G '/usr/lib*/clang/*/include/stddef.h' || true)
   [[ -n "$library" && -n "$header" ]]
 }
 
-# --- languages ----------------------------------------------------------------------------------------------------
+# --- languages ------------------------------------------------------------------------------------
 
 # The toolchain is named in rust-toolchain.toml, and rustup fetches it on first use.
 find_rust() {
@@ -112,7 +123,8 @@ find_rust() {
   has cargo || die "there is no cargo; install Rust first: https://rustup.rs"
   local metadata
   metadata=$(cd "$root" && cargo metadata --locked --no-deps --format-version 1) ||
-    die "cargo does not start; 'rustup toolchain install' in $root fetches the toolchain that rust-toolchain.toml names"
+    die "cargo does not start; 'rustup toolchain install' in $root fetches the toolchain" \
+      "that rust-toolchain.toml names"
   out=${metadata##*\"target_directory\":\"}
   out=${out%%\"*}
   mkdir -p "$out"
@@ -124,16 +136,20 @@ find_rust() {
 provide_nextest() {
   if cargo nextest --version >/dev/null 2>&1; then return 0; fi
   if has micromamba && conda_install "$out/tools/nextest" 'cargo-nextest>=0.9.90'; then return 0; fi
-  say "Compiling cargo-nextest into $out/tools, once. That takes some minutes; https://nexte.st has prebuilt ones."
-  CARGO_TARGET_DIR=$out/tools/build cargo install --locked --debug --config profile.dev.debug=0 --root "$out/tools" \
-    --version 0.9.143 cargo-nextest </dev/null >&2
+  say "Compiling cargo-nextest into $out/tools, once." \
+    "That takes some minutes; https://nexte.st has prebuilt ones."
+  CARGO_TARGET_DIR=$out/tools/build cargo install --locked --debug --config profile.dev.debug=0 \
+    --root "$out/tools" --version 0.9.143 cargo-nextest </dev/null >&2
   rm -rf "$out/tools/build"
 }
 
 has_node() { has npm && node -e 'process.exit(process.versions.node.split(".")[0] < 20 ? 1 : 0)'; }
 
 # Whether the system's own Node is new enough. That of Debian 12 is not.
-apt_has_node() { [[ "$(apt-cache policy nodejs 2>/dev/null)" =~ Candidate:\ ([0-9]+)\. ]] && ((BASH_REMATCH[1] >= 20)); }
+apt_has_node() {
+  [[ "$(apt-cache policy nodejs 2>/dev/null)" =~ Candidate:\ ([0-9]+)\. ]] &&
+    ((BASH_REMATCH[1] >= 20))
+}
 
 provide_node() {
   if ! has_node && has micromamba; then conda_install "$out/tools/node" nodejs=20 || true; fi
@@ -141,10 +157,11 @@ provide_node() {
   has_node || unavailable[node]="there is no Node 20 or newer with npm; https://nodejs.org has it"
 }
 
-# conda_install FOLDER PACKAGE: installs a package of conda-forge and its libraries, for which no root is needed.
+# conda_install FOLDER PACKAGE: installs a conda-forge package and its libraries. Needs no root.
 conda_install() {
   say "Installing $2 from conda-forge into $1"
-  micromamba create --yes --quiet --prefix "$1" --override-channels --channel conda-forge "$2" </dev/null >&2
+  micromamba create --yes --quiet --prefix "$1" --override-channels --channel conda-forge "$2" \
+    </dev/null >&2
 }
 
 provide_python() {
@@ -153,18 +170,22 @@ provide_python() {
     return 0
   fi
   local venv=$out/venv requirements
-  requirements=$(cat "$root/sdk/python/smt_client/requirements.txt" && printf '%s\n' 'pytest>=9,<10' 'duckdb-cli>=2,<3')
-  if [[ ! -x "$venv/bin/python" || "$(cat "$venv/requirements.txt" 2>/dev/null)" != "$requirements" ]]; then
+  requirements=$(cat "$root/sdk/python/smt_client/requirements.txt" &&
+    printf '%s\n' 'pytest>=9,<10' 'duckdb-cli>=2,<3')
+  if [[ ! -x "$venv/bin/python" ||
+    "$(cat "$venv/requirements.txt" 2>/dev/null)" != "$requirements" ]]; then
     say "Installing Python's libraries into $venv"
     python3 -m venv --clear "$venv"
-    "$venv/bin/python" -m pip install --quiet --disable-pip-version-check -r <(echo "$requirements") </dev/null >&2 ||
+    "$venv/bin/python" -m pip install --quiet --disable-pip-version-check \
+      -r <(echo "$requirements") </dev/null >&2 ||
       die "pip cannot install Python's libraries; see above"
     echo "$requirements" >"$venv/requirements.txt"
   fi
-  export CLIENT_PYTHON=$venv/bin/python PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$root/sdk/python:$root/node/tests
+  export CLIENT_PYTHON=$venv/bin/python PYTHONDONTWRITEBYTECODE=1
+  export PYTHONPATH=$root/sdk/python:$root/node/tests
 }
 
-# --- WebAssembly --------------------------------------------------------------------------------------------------
+# --- WebAssembly ----------------------------------------------------------------------------------
 
 wasm=wasm32-unknown-unknown
 
@@ -175,18 +196,22 @@ has_wasm() {
   compgen -G "$sysroot/lib/rustlib/$wasm/lib/libstd-*.rlib" >/dev/null
 }
 
-# Makes sure that cargo can build for WebAssembly. Where rustup cannot fetch the standard library for it, this takes the compiler from
-# Debian's packages, compiles the library once, and names that compiler in RUSTC.
+# Makes sure that cargo can build for WebAssembly. Where rustup cannot fetch the standard library
+# for it, this takes the compiler from Debian's packages, compiles the library once, and names that
+# compiler in RUSTC.
 provide_wasm() {
   if has_wasm; then return 0; fi
   local own=$out/wasm-toolchain
   if [[ ! -x "$own/rustc" ]]; then
     if has rustup && (cd "$root" && rustup target add "$wasm") >&2; then return 0; fi
-    has apt-get || die "no standard library for $wasm; 'rustup target add $wasm' fetches it where rustup has network"
-    say "'rustup target add $wasm' has failed. If you can mend that, you need not wait for what follows."
-    say "Preparing a compiler for WebAssembly from Debian's packages in $own, once; about two minutes:"
+    has apt-get || die "no standard library for $wasm;" \
+      "'rustup target add $wasm' fetches it where rustup has network"
+    say "'rustup target add $wasm' has failed." \
+      "If you can mend that, you need not wait for what follows."
+    say "Preparing a compiler for WebAssembly from Debian's packages in $own, once;" \
+      "about two minutes:"
     mkdir -p "$own"
-    # Another script may be at it.
+    # Another script may be preparing it at the same time.
     (
       flock 9
       wasm_toolchain "$own"
@@ -195,8 +220,8 @@ provide_wasm() {
   export RUSTC="$own/rustc"
 }
 
-# wasm_toolchain FOLDER: Debian's newest Rust, unpacked and not installed, and its standard library for WebAssembly. The file
-# FOLDER/rustc is written last: without it, the next start begins anew.
+# wasm_toolchain FOLDER: unpacks Debian's newest Rust without installing it, and builds its standard
+# library for WebAssembly. FOLDER/rustc is written last, so an interrupted run starts over.
 wasm_toolchain() {
   local own=$1 work=$1/work package
   [[ ! -x "$own/rustc" ]] || return 0
@@ -205,8 +230,9 @@ wasm_toolchain() {
 
   apt_download "$work/packages" rustc-web rust-web-src lld-22
   for package in "$work"/packages/*.deb; do
-    # Of the sources, the standard library alone.
-    dpkg-deb --fsys-tarfile "$package" | tar -x -C "$own" --no-wildcards-match-slash --exclude='./usr/share' --exclude='./usr/src/*/[!l]*'
+    # Skip all sources except those of the standard library.
+    dpkg-deb --fsys-tarfile "$package" | tar -x -C "$own" --no-wildcards-match-slash \
+      --exclude='./usr/share' --exclude='./usr/src/*/[!l]*'
   done
   local tools sources
   tools=$(echo "$own"/usr/lib/rustlib/*-linux-gnu)
@@ -217,7 +243,8 @@ wasm_toolchain() {
 #!/bin/sh
 # Written by scripts/lib/setup.sh: a Rust compiler that also compiles for WebAssembly.
 here=$(dirname "$0")
-LD_LIBRARY_PATH=$(echo "$here"/usr/lib/*-linux-gnu)${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH} exec "$here/usr/bin/rustc" "$@"
+LD_LIBRARY_PATH=$(echo "$here"/usr/lib/*-linux-gnu)${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH} \
+  exec "$here/usr/bin/rustc" "$@"
 END
   chmod +x "$own/rustc-new"
 
@@ -227,12 +254,14 @@ END
   (
     cd "$work" || exit
     unset CARGO_ENCODED_RUSTFLAGS CARGO_BUILD_TARGET
-    RUSTC=$own/rustc-new RUSTC_BOOTSTRAP=1 CARGO_TARGET_DIR=$work/target \
-      RUSTFLAGS="-Cembed-bitcode=yes --remap-path-prefix=$sources=/rustc --remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=/cargo" \
+    local rustflags="-Cembed-bitcode=yes --remap-path-prefix=$sources=/rustc"
+    rustflags+=" --remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=/cargo"
+    RUSTC=$own/rustc-new RUSTC_BOOTSTRAP=1 CARGO_TARGET_DIR=$work/target RUSTFLAGS=$rustflags \
       cargo build --release --target "$wasm" -Zbuild-std=std,panic_abort -Zbuild-std-features=
   )
   mkdir -p "$own/usr/lib/rustlib/$wasm/lib"
   cp "$work/target/$wasm"/release/deps/*.rlib "$own/usr/lib/rustlib/$wasm/lib"
-  rm -rf "$work" "$own/usr/src" "$own/usr/lib/rustlib/src" "$own/usr/lib/rustlib/$wasm/lib"/libempty-*
+  rm -rf "$work" "$own/usr/src" "$own/usr/lib/rustlib/src" \
+    "$own/usr/lib/rustlib/$wasm/lib"/libempty-*
   mv "$own/rustc-new" "$own/rustc"
 }

@@ -1,4 +1,5 @@
-"""The report of scripts/test says what has happened. These tests run a copy of the scripts with stand-ins for cargo and the other tools."""
+"""The report of scripts/test says what has happened. These tests run a copy of the scripts with
+stand-ins for cargo and the other tools."""
 
 import os
 import shutil
@@ -42,7 +43,8 @@ class Checkout:
         path.chmod(0o755)
 
     def cargo(self, cases=PASSES, doc="true"):
-        """A cargo whose nextest records these test cases, and which runs `doc` as the tests of the documentation."""
+        """A cargo whose nextest records these test cases, and which runs `doc` as the tests of the
+        documentation."""
         self.write(
             "bin/cargo",
             f"""case "$*" in
@@ -63,7 +65,8 @@ class Checkout:
             "LIBCLANG_PATH": "unused",
             **variables,
         }
-        # As in a terminal, Ctrl-C has to reach only this run, and a shell that starts us in the background makes us ignore it.
+        # As in a terminal, Ctrl-C has to reach only this run, and a shell that starts us in the
+        # background makes us ignore it.
         terminal = {
             "start_new_session": True,
             "preexec_fn": lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),

@@ -1,4 +1,5 @@
-"""Runs the verbs of the common cases with the client for Python: one JSON array in each line of input, one result in each line of output.
+"""Runs the verbs of the common cases with the client for Python: one JSON array in each line of
+input, one result in each line of output.
 
 sdk/typescript/test/cases.test.ts starts this, and checks the results.
 """

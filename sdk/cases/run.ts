@@ -1,5 +1,6 @@
-// Does the verbs of the common cases with the client for TypeScript: one for each line of stdin, with one line of stdout as its outcome.
-// README.md lists the verbs. sdk/typescript/test/runner.ts starts this.
+// Does the verbs of the common cases with the client for TypeScript: one for each line of stdin,
+// with one line of stdout as its outcome. README.md lists the verbs. sdk/typescript/test/runner.ts
+// starts this.
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { isDeepStrictEqual } from "node:util";

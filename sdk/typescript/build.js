@@ -1,6 +1,8 @@
 // Builds the client in two forms:
-//   dist  one module with its dependencies, the hooks, and their types. The node embeds them, so they are committed. --check only verifies them.
-//   lib   the npm package's modules, with source maps and types. `npm pack` builds them with --package.
+//   dist  one module with its dependencies, the hooks, and their types. The node embeds them, so
+//         they are committed. --check only verifies them.
+//   lib   the npm package's modules, with source maps and types. `npm pack` builds them with
+//         --package.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { build } from "esbuild";

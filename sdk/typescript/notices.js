@@ -1,7 +1,11 @@
-// Licences ask that their text goes with each copy of the code, and a bundle is such a copy. The explorer's build uses this too.
+// Licences ask that their text goes with each copy of the code, and a bundle is such a copy. The
+// explorer's build uses this too.
 import { readFileSync } from "node:fs";
 
-/** The script of an esbuild result (with `metafile`), followed by the licence of each package in it. Paths are read from the working directory. */
+/**
+ * The script of an esbuild result (with `metafile`), followed by the licence of each package in it.
+ * Paths are read from the working directory.
+ */
 export function withNotices({ outputFiles: [{ text }], metafile }) {
   const folders = Object.keys(metafile.inputs).flatMap(
     (path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? [],

@@ -3,7 +3,9 @@ import assert from "node:assert/strict";
 import axe from "axe-core";
 import { type Page } from "playwright-core";
 
-/** Colours depend only on the theme, and the layout only on the size, so two looks cover all four. */
+/**
+ * Colours depend only on the theme, and the layout only on the size, so two looks cover all four.
+ */
 const LOOKS = [
   { width: 1280, colorScheme: "light" },
   { width: 390, colorScheme: "dark" },
@@ -50,7 +52,10 @@ async function violations(tab: Page): Promise<string[]> {
   return found.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`));
 }
 
-/** On a desktop and a phone: axe-core finds nothing, no value is cut off, ids can be copied, and times have a zone. */
+/**
+ * On a desktop and a phone: axe-core finds nothing, no value is cut off, ids can be copied, and
+ * times have a zone.
+ */
 export async function audit(tab: Page) {
   await tab.waitForFunction(() => !document.querySelector("[aria-busy=true]"));
   for (const { width, colorScheme } of LOOKS) {

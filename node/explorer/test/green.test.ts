@@ -1,4 +1,5 @@
-// Green means verified, whatever the endpoint says. proven.ts does the same for what needs a prover.
+// Green means verified, whatever the endpoint says. proven.ts does the same for what needs a
+// prover.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -479,7 +480,8 @@ test("a proven payment has the proof's terms if the node withholds the receipt",
 
 test("a proof whose dates are far apart verifies nothing, and raises no alarm", options, () =>
   browse(async (browser) => {
-    // This network has no prover, so the page takes JSON for the dates with which the light client refuses a file.
+    // This network has no prover, so the page takes JSON for the dates with which the light client
+    // refuses a file.
     const refusal =
       '(file[0] === "{" ? (() => { throw new GapError(JSON.parse(file)); })() : undefined)';
     const script = await scriptWith(/light\.ts$/, (source) =>

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Prints own-key.json: the genesis and a proof of a test network that has its own key. Takes some minutes.
-# Run it when the format of either changes: own-key.sh PROGRAM CIRCUITS, with absolute paths.
+# Prints own-key.json: the genesis and a proof of a test network that has its own key. Run it when
+# the format of either changes. It takes a few minutes.
+#
+#   own-key.sh PROGRAM CIRCUITS    both paths must be absolute
 set -euo pipefail
 node=$1 url=http://127.0.0.1:9461 folder=$(mktemp -d)
 trap 'jobs -p | xargs -r kill; wait; rm -rf "$folder"' EXIT
@@ -22,10 +24,12 @@ END
   "$node" genesis build net.toml --out net
   for key in keys/*.key; do
     "$node" init --first-start --state "state-${key#keys/}"
-    "$node" run --genesis net/genesis.bin --address-book net/network.toml --keys "$key" --retain-bytes 20GiB --state "state-${key#keys/}" &
+    "$node" run --genesis net/genesis.bin --address-book net/network.toml --keys "$key" \
+      --retain-bytes 20GiB --state "state-${key#keys/}" &
   done
   curl -s --retry 20 --retry-connrefused --output /dev/null "$url"
   "$node" prove --rpc "$url" --circuits . --count 1
 } >&2
 ask() { curl -s "$url" --data "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"$1\",\"params\":$2}"; }
-printf '{\n"smt_getGenesis": %s,\n"smt_getGlobalProof": %s\n}\n' "$(ask smt_getGenesis '{}')" "$(ask smt_getGlobalProof '{}')"
+printf '{\n"smt_getGenesis": %s,\n"smt_getGlobalProof": %s\n}\n' \
+  "$(ask smt_getGenesis '{}')" "$(ask smt_getGlobalProof '{}')"

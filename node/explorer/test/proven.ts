@@ -66,7 +66,8 @@ test(
         await tab.locator("form", { hasText: outcome }).waitFor();
       };
 
-      // This program refuses the first amount, and runs out of fuel with the second. Its upgrade counts ten steps.
+      // This program refuses the first amount, and runs out of fuel with the second. Its upgrade
+      // counts ten steps.
       const trader = await publish("trader", elsewhere, ...owner, "--yes");
       let connection = connect(elsewhere);
       const failures: unknown[] = [];
@@ -113,7 +114,8 @@ test(
         .locator(".good", { hasText: "checked the proof: the payer has signed this payment" })
         .waitFor();
 
-      // No change to the payment's proof gives a false green, nor does the proof of another payment.
+      // No change to the payment's proof gives a false green, nor does the proof of another
+      // payment.
       const [url, routeOf] = [network.urls[0]!, (link: string) => link.split("#/")[1]!];
       const { fields, faults } = await sweep(tab.context().browser()!, {
         ask: nodeAt(url),

@@ -1,5 +1,6 @@
-// The page behind an endpoint that repeats its first answer to each request, unless it is told to lie. That endpoint runs inside the tab,
-// whose clock stands still. So a visit takes milliseconds, and it is known for certain when the page has nothing more to show.
+// The page behind an endpoint that repeats its first answer to each request, unless it is told to
+// lie. That endpoint runs inside the tab, whose clock stands still. So a visit takes milliseconds,
+// and it is known for certain when the page has nothing more to show.
 import { type Browser } from "playwright-core";
 import { useBuiltFiles } from "./tab.js";
 

@@ -1,4 +1,5 @@
-// Finds the fields of every answer that some views get from a real node, changes each in turn, and looks at what is green then.
+// Finds the fields of every answer that some views get from a real node, changes each in turn, and
+// looks at what is green then.
 import assert from "node:assert/strict";
 import { on, once } from "node:events";
 import { isDeepStrictEqual } from "node:util";
@@ -45,7 +46,10 @@ export const nodeAt =
     return error ? { error } : { result };
   };
 
-/** Other values that are as well-formed as this one, so that the page has no easy reason to refuse them. */
+/**
+ * Other values that are as well-formed as this one, so that the page has no easy reason to refuse
+ * them.
+ */
 function plausible(value: unknown, name: string): unknown[] {
   if (typeof value === "number") return [value + 1];
   if (typeof value !== "string") return [!value];
@@ -70,7 +74,10 @@ function plausible(value: unknown, name: string): unknown[] {
     );
 }
 
-/** Copies of a value with one field changed, each with the field's path. Of a list, the first item that has a field stands for all. */
+/**
+ * Copies of a value with one field changed, each with the field's path. Of a list, the first item
+ * that has a field stands for all.
+ */
 function* changes(value: any, path: string, seen: Set<string>): Generator<[string, unknown]> {
   if (Array.isArray(value)) {
     for (const [at, item] of value.entries()) {
@@ -90,7 +97,10 @@ function* changes(value: any, path: string, seen: Set<string>): Generator<[strin
 
 const methodOf = (request: string) => request.split(" ")[0]!;
 
-/** The lies about one request: each field changed, evidence withheld, and true answers about something else. */
+/**
+ * The lies about one request: each field changed, evidence withheld, and true answers about
+ * something else.
+ */
 function* liesAbout(request: string, answers: Map<string, Answer>): Generator<[string, Answer]> {
   const method = methodOf(request);
   yield* changes(answers.get(request), method, new Set()) as Generator<[string, Answer]>;

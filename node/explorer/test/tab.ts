@@ -4,7 +4,10 @@ import { basename } from "node:path";
 import { type BrowserContext, type Page } from "playwright-core";
 import { browse } from "../../../sdk/typescript/test/browser.js";
 
-/** Serves the files of `dist` instead of those that the node has embedded, so that a change of the page needs no new node. */
+/**
+ * Serves the files of `dist` instead of those that the node has embedded, so that a change of the
+ * page needs no new node.
+ */
 export async function useBuiltFiles(where: Page | BrowserContext) {
   await where.route(/\.(js|css|wasm)$/, (route) => {
     const path = `dist/${basename(route.request().url())}`;
@@ -12,7 +15,10 @@ export async function useBuiltFiles(where: Page | BrowserContext) {
   });
 }
 
-/** Opens a page. Errors that it does not catch, and whatever its security policy refuses, fail the test. `alter` changes the node's messages. */
+/**
+ * Opens a page. Errors that it does not catch, and whatever its security policy refuses, fail the
+ * test. `alter` changes the node's messages.
+ */
 export async function open(
   url: string,
   use: (tab: Page) => Promise<void>,

@@ -1,4 +1,5 @@
-// A visitor's tour of one development network. The first test leaves the payments and the object that the others look at.
+// A visitor's tour of one development network. The first test leaves the payments and the object
+// that the others look at.
 import assert from "node:assert/strict";
 import { type ChildProcess } from "node:child_process";
 import { once } from "node:events";

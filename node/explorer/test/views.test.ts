@@ -15,7 +15,8 @@ test(
   "the first view needs three requests in a row, and a click goes into a triangle and a shard",
   { skip: skip || skipBrowser },
   async () => {
-    // The default epoch is for an idle machine. Beside other tests, these 27 replicas could not keep up with it.
+    // The default epoch is for an idle machine. Beside other tests, these 27 replicas could not
+    // keep up with it.
     const {
       node,
       urls: [url],
@@ -29,7 +30,8 @@ test(
     };
     await globalCut();
     await open("about:blank", async (tab) => {
-      // The requests of a step go on when all of them are there, so none can depend on another. Nothing else is answered, nor is the socket.
+      // The requests of a step go on when all of them are there, so none can depend on another.
+      // Nothing else is answered, nor is the socket.
       const steps = [["/"], ["/explorer.css", "/explorer.js"], ["smt_nodeInfo", "smt_getActivity"]];
       const held = new Map<string, Route>();
       await tab.routeWebSocket(/./, () => {});

@@ -1,4 +1,5 @@
-// The page's wallet and its check of receipts, when the user reloads, has two tabs, or has a node that lies.
+// The page's wallet and its check of receipts, when the user reloads, has two tabs, or has a node
+// that lies.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { type Page } from "playwright-core";

@@ -1,8 +1,10 @@
-"""Prometheus watches real nodes with the shipped rules. It raises no alert while they are healthy, and each one when its fault is caused.
+"""Prometheus watches real nodes with the shipped rules. It raises no alert while they are healthy,
+and each one when its fault is caused.
 
   scripts/test alerts
 
-The rules are first checked with promtool. Prometheus then gets a copy in which a minute lasts two seconds.
+The rules are first checked with promtool. Prometheus then gets a copy in which a minute lasts two
+seconds.
 """
 
 import contextlib
@@ -168,7 +170,8 @@ def cause_faults(net):
     net.stop("0-2")
     net.expect("a second loss", SmtNodeDown="0-2", SmtNoQuorum="0-0", SmtShardSilent="1-0")
 
-    # Seat 2-0 makes cuts with 2-1, goes back to an old copy of its store, and makes other cuts with 2-2.
+    # Seat 2-0 makes cuts with 2-1, goes back to an old copy of its store, and makes other cuts with
+    # 2-2.
     net.stop("2-0", "2-1", "2-2")
     shutil.copytree(net.folder / "2-0", net.folder / "backup")
     for partner in ("2-1", "2-2"):

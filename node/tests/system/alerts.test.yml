@@ -1,4 +1,5 @@
-# Tests for `promtool test rules`: alerts wait for their time, so a routine restart of a node wakes nobody. alerts.py causes the real faults.
+# Tests for `promtool test rules`: alerts wait for their time, so a routine restart of a node wakes
+# nobody. alerts.py causes the real faults.
 rule_files: [../../deploy/alerts.yml]
 tests:
   - name: a restart of a minute raises nothing

@@ -1,10 +1,15 @@
-"""Archives of real processes: they outlast kills, outages and a replaced seat, and are enough once all stores are gone.
+"""Archives of real processes: they outlast kills, outages and a replaced seat, and are enough once
+all stores are gone.
 
-  scripts/test archive [--payments N] [--seed N]    three shards under faults; then exports, receipts and statements from the archives alone
-  scripts/test archive --size                       the bytes of a payment at 100 a second, and of an idle day
-  scripts/test archive --far [--rate N] [--delay-ms MS]    a distant follower has to keep up, and to serve clients meanwhile
+  scripts/test archive [--payments N] [--seed N]
+      three shards under faults; then exports, receipts and statements from the archives alone
+  scripts/test archive --size
+      the bytes of a payment at 100 a second, and of an idle day
+  scripts/test archive --far [--rate N] [--delay-ms MS]
+      a distant follower has to keep up, and to serve clients meanwhile
 
-By default there are 100,000 payments and operations, which take some minutes. SMT_NODE names an smt-node to test in place of a new build.
+By default there are 100,000 payments and operations, which take some minutes. SMT_NODE names an
+smt-node to test in place of a new build.
 """
 
 import argparse
@@ -45,7 +50,8 @@ def check(is_true, what):
 
 
 class Net:
-    """Replicas on fixed ports, by their seats, such as `1-2`. Each has its own archive unless `flags` says otherwise."""
+    """Replicas on fixed ports, by their seats, such as `1-2`. Each has its own archive unless
+    `flags` says otherwise."""
 
     def __init__(self, folder, shards, epoch_ms, payers, *genesis_flags):
         self.folder, self.processes, self.keys = folder, {}, [Key.make() for _ in range(payers)]
@@ -134,7 +140,8 @@ class Net:
 
 
 class Load:
-    """Each key pays in a thread of its own, and repeats its payments at one replica after another until its account has passed them."""
+    """Each key pays in a thread of its own, and repeats its payments at one replica after another
+    until its account has passed them."""
 
     def __init__(self, net, seed, size, seconds, wait="final"):
         """A key makes `size` payments every so many `seconds`."""
@@ -259,7 +266,8 @@ class Load:
 
 @contextlib.contextmanager
 def published(folder, is_stalling=False):
-    """Serves a folder, and yields its URL. A stalling server begins to send each segment, and never finishes."""
+    """Serves a folder, and yields its URL. A stalling server begins to send each segment, and never
+    finishes."""
 
     class Quiet(http.server.SimpleHTTPRequestHandler):
         def log_message(self, *_):
@@ -411,7 +419,8 @@ def outlast_faults(folder, options):
 
 
 def ask_nodes(net, load, chance):
-    """Nodes answer from their archives for what their stores have pruned. Returns the last balances."""
+    """Nodes answer from their archives for what their stores have pruned. Returns the last
+    balances."""
     with Connection(net.urls("1")[2]) as connection:
         for id in chance.sample(sorted(load.paid), 30):
             url, (payer, payee, amount) = net.url(chance.choice(net.seats)), load.paid[id]
@@ -517,7 +526,8 @@ def audit(net, load, chance, balances, indexed):
 
 def check_interruptions(net):
     def run_twice(note, *words):
-        """Kills a command once it has noted its progress, and repeats it. The first run is paused most of the time, so that it cannot end too soon."""
+        """Kills a command once it has noted its progress, and repeats it. The first run is paused
+        most of the time, so that it cannot end too soon."""
         process = launcher.start(
             *words, log=net.folder / "interrupted.log", env=net.env, cwd=net.folder
         )
@@ -584,7 +594,8 @@ def check_statements_and_pruning(net, postings, sums):
 
 
 def fill_and_mend(folder, options):
-    """The replicas have no archives and keep only a few epochs, so a new follower can get the past only from a web server."""
+    """The replicas have no archives and keep only a few epochs, so a new follower can get the past
+    only from a web server."""
     net = Net(folder, 1, 100, 2)
     for seat in net.seats:
         net.start(seat, "--retain-epochs", RETAINED)
@@ -666,7 +677,8 @@ def check_false_start(net):
 
 
 def check_other_history(net, old_payments):
-    """The network begins again from its genesis, but one node still has the archive of the first time."""
+    """The network begins again from its genesis, but one node still has the archive of the first
+    time."""
     for seat in net.seats:
         shutil.rmtree(net.folder / seat)
         net.peers[seat] = net.smt("init", "--state", seat).split()[1]
@@ -796,7 +808,8 @@ class Distance:
 def follow_from_afar(folder, options):
     net = Net(folder, 1, 1000, 20)
     for seat in net.seats:
-        # Nobody listens at the announced address. With the true one, the follower would bypass the proxies.
+        # Nobody listens at the announced address. With the true one, the follower would bypass the
+        # proxies.
         net.start(seat, "--announce", f"/ip4/{HOST}/tcp/1")
     net.start(
         "follower",

@@ -1,15 +1,19 @@
-"""Runs the commands of README.md, docs/start, docs/apps, and three other pages against a real development network.
+"""Runs the commands of README.md, docs/start, docs/apps, and three other pages against a real
+development network.
 
   scripts/test book [PAGE…]
 
-Each page gets its own bash and a temporary folder with a stand-in for the archive. In a block of `sh`, a line that begins with `$ ` is a
-command, and the lines below it are its whole output, where `…` stands for anything. A command must succeed, unless that output begins
-with `error:`. A block of `rust` whose first line is a comment with a path is written to that file. A block whose first line is
-the comment `from PATH` has to be an excerpt of that file in sdk/examples.
+Each page gets its own bash and a temporary folder with a stand-in for the archive. In a block of
+`sh`, a line that begins with `$ ` is a command, and the lines below it are its whole output, where
+`…` stands for anything. A command must succeed, unless that output begins with `error:`. A block of
+`rust` whose first line is a comment with a path is written to that file. A block whose first line
+is the comment `from PATH` has to be an excerpt of that file in sdk/examples.
 
-Proofs take minutes, so docs/start/first-proof.md runs only if it is named. SMT_NODE then has to name the program of an unpacked archive.
+Proofs take minutes, so docs/start/first-proof.md runs only if it is named. SMT_NODE then has to
+name the program of an unpacked archive.
 
-README's program is compiled too, and its client runs against it with CLIENT_PYTHON, a Python that has the client's libraries.
+README's program is compiled too, and its client runs against it with CLIENT_PYTHON, a Python that
+has the client's libraries.
 """
 
 import contextlib
@@ -67,7 +71,8 @@ def install(node, prefix):
 
 
 class Terminal:
-    """A bash in `folder`. Its networks take free ports, which stand in for the pages' 9100, 9101, …"""
+    """A bash in `folder`. Its networks take free ports, which stand in for the pages' 9100, 9101,
+    …"""
 
     def __init__(self, node, folder):
         self.folder, self.ports, self.count = folder, {}, 0
@@ -77,7 +82,8 @@ class Terminal:
         env = environment(
             SMT_RPC_PORT=0, SMT_LOG="error", XDG_DATA_HOME=folder, TMPDIR=folder, RUST_BACKTRACE=0
         )
-        # Shared with the test of the guide, so that the SDK's libraries, which the workspace's build has fetched, are compiled once.
+        # Shared with the test of the guide, so that the SDK's libraries, which the workspace's
+        # build has fetched, are compiled once.
         env.update(CARGO_TARGET_DIR=str(node.parent.parent / "guide"), CARGO_NET_OFFLINE="true")
         self.bash = Process(
             "bash",
@@ -113,7 +119,8 @@ class Terminal:
         )
 
     def execute(self, command, is_server=False):
-        """Returns exit code and output. A server keeps running, and has no exit code once it has printed how to stop it."""
+        """Returns exit code and output. A server keeps running, and has no exit code once it has
+        printed how to stop it."""
         self.count += 1
         output, code = self.write(f".{self.count}.out", ""), self.write(f".{self.count}.code", "")
         script = f"{{ {command}\n}} </dev/null >{output.name} 2>&1; echo $? >{code.name}"

@@ -1,6 +1,9 @@
-"""Podman with a store of its own, and images that need no registry, for deployments.py and release_check.py.
+"""Podman with a store of its own, and images that need no registry, for deployments.py and
+release_check.py.
 
-python3 -m system.containers WORK PREFIX VERSION COMMIT FILE    saves the image of an unpacked archive, for scripts/release
+scripts/release saves the image of an unpacked archive with:
+
+  python3 -m system.containers WORK PREFIX VERSION COMMIT FILE
 """
 
 import os
@@ -45,7 +48,8 @@ def only(folder, pattern):
 
 
 def set_up_podman(work, debian=DEBIAN):
-    """Installs Podman if need be, removes the containers of an earlier run, and makes BASE a bare system of this release of Debian."""
+    """Installs Podman if need be, removes the containers of an earlier run, and makes BASE a bare
+    system of this release of Debian."""
     check(os.geteuid() == 0, "this needs root")
     installed = subprocess.run(
         ["bash", "-c", f"source scripts/lib/common.sh; need_tools {TOOLS}"], cwd=ROOT
@@ -137,7 +141,8 @@ def load_image(files):
 
 def save_image(work, prefix, version, commit, file):
     set_up_podman(Path(work).resolve())
-    # The full form of the name `smt-node`. Podman would make that `localhost/smt-node`, which Docker does not find by the short name.
+    # The full form of the name `smt-node`. Podman would make that `localhost/smt-node`, which
+    # Docker does not find by the short name.
     names = [f"docker.io/library/smt-node:{tag}" for tag in (version, "latest")]
     labels = {"version": version, "revision": commit, "licenses": "MIT OR Apache-2.0"}
     build_image(

@@ -1,16 +1,20 @@
-"""Runs the files of node/deploy, and shows that each deployment carries payments across a kill and a restart.
+"""Runs the files of node/deploy, and shows that each deployment carries payments across a kill and
+a restart.
 
   scripts/test deployments PROGRAM [image] [compose] [systemd] [helm] [--circuits DIR] [--work DIR]
 
-  PROGRAM         the smt-node to deploy, such as target/release/smt-node, with smt-bench beside it. Or the folder with the files of a
-                  release, whose image and Debian package are then used
+  PROGRAM         the smt-node to deploy, such as target/release/smt-node, with smt-bench beside it.
+                  Or the folder with the files of a release, whose image and Debian package are then
+                  used
   image           three containers of the image, started as the guide says
   compose         compose.yml with compose.tls.yml; all payments go through the proxy
   systemd         three instances of the unit, under a systemd that runs in a container
-  helm            the chart, with nine replicas, a follower and the faucet, and then a load test by its Job of two generators
-  --circuits DIR  also runs the chart's prover until a payment is proven, which takes some minutes. DIR has the files of
-                  'scripts/generate circuits --instance step-3-3-2'
-  --work DIR      for images (2 GB, kept for the next run) and logs (default: target/deployments). Keep its path short, since it has sockets
+  helm            the chart, with nine replicas, a follower and the faucet, and then a load test by
+                  its Job of two generators
+  --circuits DIR  also runs the chart's prover until a payment is proven, which takes some minutes.
+                  DIR has the files of 'scripts/generate circuits --instance step-3-3-2'
+  --work DIR      for images (2 GB, kept for the next run) and logs (default: target/deployments).
+                  Keep its path short, since it has sockets
 
 Without a name, all four run. Each founds a test network and pays without a pause, while
 
@@ -20,13 +24,16 @@ Without a name, all four run. Each founds a test network and pays without a paus
 
 In the end the payee must have exactly what was paid.
 
-It needs root, and a Debian mirror in place of a registry. It installs Podman itself. Compose and the chart also need OpenSSL and:
+It needs root, and a Debian mirror in place of a registry. It installs Podman itself. Compose and
+the chart also need OpenSSL and:
 
-  micromamba create -n deploy -c conda-forge docker-compose kubernetes-helm kubernetes-client kubernetes-server etcd
+  micromamba create -n deploy -c conda-forge \\
+    docker-compose kubernetes-helm kubernetes-client kubernetes-server etcd
 
-Podman gets a store of its own, so your containers are not touched. Helm installs the chart into a real API server, whose controllers
-create the pods and enforce the disruption budgets. There is no kubelet: this script runs those pods with Podman, makes their Services host
-names, and reports their probes.
+Podman gets a store of its own, so your containers are not touched. Helm installs the chart into a
+real API server, whose controllers create the pods and enforce the disruption budgets. There is no
+kubelet: this script runs those pods with Podman, makes their Services host names, and reports their
+probes.
 """
 
 import argparse
@@ -97,7 +104,7 @@ def ip_of(container):
     return addresses[0]
 
 
-# --- Payments -------------------------------------------------------------------------------------------------------
+# --- Payments -------------------------------------------------------------------------------------
 
 
 def new_key(file):
@@ -106,7 +113,8 @@ def new_key(file):
 
 
 class Payer(threading.Thread):
-    """Pays 1, 2, 3, … to one payee. After an error it repeats the command, which continues the same payment."""
+    """Pays 1, 2, 3, … to one payee. After an error it repeats the command, which continues the same
+    payment."""
 
     def __init__(self, deployment):
         super().__init__(daemon=True)
@@ -133,7 +141,8 @@ class Payer(threading.Thread):
 
 
 class Deployment:
-    """A network under test. Subclasses have `start`, and `address`, `container`, `stop_node`, `start_node` and `restart` for the steps."""
+    """A network under test. Subclasses have `start`, and `address`, `container`, `stop_node`,
+    `start_node` and `restart` for the steps."""
 
     def __init__(self, work, folder, options):
         self.work, self.folder, self.options = work, folder, options
@@ -276,7 +285,7 @@ class Containers(Deployment):
         run("podman", "start", self.container(name))
 
 
-# --- The four deployments -------------------------------------------------------------------------------------------
+# --- The four deployments -------------------------------------------------------------------------
 
 
 class Image(Containers):
@@ -348,7 +357,8 @@ class Image(Containers):
 
 class Compose(Containers):
     def container(self, name):
-        # The key replica-4-1 belongs to the service replica-4, whose first container has the same ending.
+        # The key replica-4-1 belongs to the service replica-4, whose first container has the same
+        # ending.
         return f"smt-{name}"
 
     def compose(self, *words):
@@ -709,7 +719,8 @@ class Helm(Containers):
         self.permit_first_starts()
         replicas = [f"smt-{name}-0" for name in self.replicas]
         self.play(*replicas)
-        # Followers exit until there is a replica to join through, and Podman would restart them without a pause.
+        # Followers exit until there is a replica to join through, and Podman would restart them
+        # without a pause.
         self.wait_ready(self.replicas)
         self.play(*(pod for pod in self.pods if pod not in replicas))
         say(f"the API server has admitted {len(self.pods)} pods under the policy 'restricted'")
@@ -791,7 +802,8 @@ class Helm(Containers):
         )
 
     def named_pods(self):
-        """The API server's pods. That of a Deployment has a random name, so it is listed as that of a StatefulSet would be."""
+        """The API server's pods. That of a Deployment has a random name, so it is listed as that of
+        a StatefulSet would be."""
         return {
             re.sub(r"^(smt-prover-root)-.*", r"\1-0", name): pod
             for name, pod in self.objects("pods").items()
@@ -809,7 +821,8 @@ class Helm(Containers):
             for volume in spec.get("volumes", []):
                 self.provide(volume, mounted, name)
             for container in spec["containers"]:
-                # Podman would publish the ports on this machine, and probe with a curl in the image.
+                # Podman would publish the ports on this machine, and probe with a curl in the
+                # image.
                 for field in ("ports", "startupProbe", "livenessProbe", "readinessProbe"):
                     container.pop(field, None)
                 # Podman cannot look up the pod's own fields, such as its index in a Job.

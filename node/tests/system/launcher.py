@@ -1,6 +1,8 @@
-"""Starts smt-node, waits for it and calls it, for all tests and benchmarks in Python. SMT_NODE names the program.
+"""Starts smt-node, waits for it and calls it, for all tests and benchmarks in Python. SMT_NODE
+names the program.
 
-It needs only the standard library. Its counterparts are node/harness for Rust, and sdk/typescript/test/launcher.mjs.
+It needs only the standard library. Its counterparts are node/harness for Rust, and
+sdk/typescript/test/launcher.mjs.
 """
 
 import contextlib
@@ -31,11 +33,12 @@ class Failed(AssertionError):
     """A command, a wait or a check has failed."""
 
 
-# --- Waiting --------------------------------------------------------------------------------------------------------
+# --- Waiting --------------------------------------------------------------------------------------
 
 
 def until(what, look, pause=0.05, seconds=LONG_SECONDS, despite=()):
-    """Waits until `look()` returns something true, and returns that. It retries after the exceptions in `despite`."""
+    """Waits until `look()` returns something true, and returns that. It retries after the
+    exceptions in `despite`."""
     end, why = time.monotonic() + seconds, ""
     while True:
         try:
@@ -53,7 +56,7 @@ def eventually(step):
     return until("a step succeeds", lambda: [step()], 0.2, despite=AssertionError)[0]
 
 
-# --- Commands -------------------------------------------------------------------------------------------------------
+# --- Commands -------------------------------------------------------------------------------------
 
 
 def program():
@@ -65,8 +68,8 @@ def program():
 def environment(**more):
     """This process's variables without those that would change a test, and `more`.
 
-    smt-node takes settings from the variables with its prefix, and refuses unknown ones. PYTHONPATH would hide that a generated client
-    lacks its library.
+    smt-node takes settings from the variables with its prefix, and refuses unknown ones. PYTHONPATH
+    would hide that a generated client lacks its library.
     """
     kept = {
         name: value
@@ -99,13 +102,14 @@ def smt(*words, **options):
     return run(program(), *words, **options)
 
 
-# --- Processes ------------------------------------------------------------------------------------------------------
+# --- Processes ------------------------------------------------------------------------------------
 
 
 class Process(subprocess.Popen):
     """Any program in the background, whose output is appended to `log`.
 
-    It gets the signal `ending` when its `with` block is left. On Linux it also gets it when this process ends, even by SIGKILL.
+    It gets the signal `ending` when its `with` block is left. On Linux it also gets it when this
+    process ends, even by SIGKILL.
     """
 
     def __init__(self, *command, log=None, ending=signal.SIGKILL, **options):
@@ -148,7 +152,8 @@ class Process(subprocess.Popen):
         self.check_running()
 
     def ready(self):
-        """The JSON that `smt-node dev --json` and `smt-node run` print once they serve. It needs `stdout=subprocess.PIPE`."""
+        """The JSON that `smt-node dev --json` and `smt-node run` print once they serve. It needs
+        `stdout=subprocess.PIPE`."""
         if not (line := self.stdout.readline()):
             raise Failed(f"{self.name} has ended before it was ready")
         return json.loads(line.removeprefix("ready "))
@@ -160,7 +165,8 @@ def start(*words, **options):
 
 
 class Dev(Process):
-    """`smt-node dev` on free ports, ready for payments. `about` is what it has printed, and `urls` are its endpoints."""
+    """`smt-node dev` on free ports, ready for payments. `about` is what it has printed, and `urls`
+    are its endpoints."""
 
     def __init__(self, *flags, **options):
         # After SIGTERM it deletes its temporary state.
@@ -188,13 +194,14 @@ def kill(*processes):
 
 
 def exit_on_signals():
-    """Makes SIGTERM and SIGHUP raise SystemExit, so that a test still cleans up. A signal that nohup ignores stays ignored."""
+    """Makes SIGTERM and SIGHUP raise SystemExit, so that a test still cleans up. A signal that
+    nohup ignores stays ignored."""
     for number in (signal.SIGTERM, signal.SIGHUP):
         if signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, lambda number, _: sys.exit(128 + number))
 
 
-# --- Addresses ------------------------------------------------------------------------------------------------------
+# --- Addresses ------------------------------------------------------------------------------------
 
 #: As in node/harness/src/ports.rs, which explains the locks.
 _PORT_FIRST, _PORT_BLOCK = 10_000, 64
@@ -228,11 +235,12 @@ def own_host():
     return "127." + ".".join(str(random.randrange(1, 255)) for _ in range(3))
 
 
-# --- Requests -------------------------------------------------------------------------------------------------------
+# --- Requests -------------------------------------------------------------------------------------
 
 
 def request(url, path="/", body=None, headers=None, seconds=20, tls=None):
-    """Returns status and text of the response; None and the reason if there is none. `tls` is the SSLContext for https."""
+    """Returns status and text of the response; None and the reason if there is none. `tls` is the
+    SSLContext for https."""
     place = urlsplit(url).netloc
     connection = (
         http.client.HTTPSConnection(place, timeout=seconds, context=tls)
@@ -254,7 +262,8 @@ def request(url, path="/", body=None, headers=None, seconds=20, tls=None):
 
 
 def reply(url, method, params=None, headers=None, **options):
-    """Makes a JSON-RPC call, and returns the reply with its `result` or `error`. It is empty if the node does not answer."""
+    """Makes a JSON-RPC call, and returns the reply with its `result` or `error`. It is empty if the
+    node does not answer."""
     body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params or {}})
     status, text = request(
         url, "/", body, {"Content-Type": "application/json"} | (headers or {}), **options

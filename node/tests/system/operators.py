@@ -1,4 +1,5 @@
-"""What operators rely on from day to day: the log, signals, a replica's address, the owner of its files, and its settings.
+"""What operators rely on from day to day: the log, signals, a replica's address, the owner of its
+files, and its settings.
 
 scripts/test operators
 """

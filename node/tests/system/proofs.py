@@ -1,35 +1,46 @@
-"""A network that proves itself, from the outside: real circuits, real proofs, and a prover that gets killed.
+"""A network that proves itself, from the outside: real circuits, real proofs, and a prover that
+gets killed.
 
     scripts/test proofs [--circuits DIR] [--count N] [--no-snarkjs]
-    scripts/test proofs --shards 9       a larger network (9 or 27 shards): every node must accept N proofs (default 2)
+    scripts/test proofs --shards 9       a larger network (9 or 27 shards): every node must accept N
+                                         proofs (default 2)
     scripts/test proofs --shards 81      the tree of proofs, made by three provers; see below
-    scripts/test proofs --relays         payments between random shards of 81, and a proof of relayed money in flight
+    scripts/test proofs --relays         payments between random shards of 81, and a proof of
+                                         relayed money in flight
 
 Starts `smt-node dev` with an empty state and checks that
 
-1. it makes one proof after another, and `smt-node light verify` accepts each proof with the genesis hash alone;
-2. a payment reaches the stage `proven`; it and the payer's account, in at most 2.5 KB with a link, are shown under the proven root, and the payer's balance
-   follows from the one before, to which its file is linked;
+1. it makes one proof after another, and `smt-node light verify` accepts each proof with the genesis
+   hash alone;
+2. a payment reaches the stage `proven`; it and the payer's account, in at most 2.5 KB with a link,
+   are shown under the proven root, and the payer's balance follows from the one before, to which
+   its file is linked;
 3. a prover killed with SIGKILL comes back and goes on;
-4. so does the whole network after kill -9, for N more proofs (default 3), and all proofs have one size, at most 400 bytes;
+4. so does the whole network after kill -9, for N more proofs (default 3), and all proofs have one
+   size, at most 400 bytes;
 5. another genesis hash and a flipped bit are refused;
-6. snarkjs, a program of other people, accepts the proof (fetched from npm; --no-snarkjs leaves it out).
+6. snarkjs, a program of other people, accepts the proof (fetched from npm; --no-snarkjs leaves it
+   out).
 
-Without --circuits, it first compiles those that it needs. Some minutes: a proof takes half a minute of one core.
+Without --circuits, it first compiles those that it needs. Some minutes: a proof takes half a minute
+of one core.
 
-With 81 shards, all 243 replicas run in one process, with epochs of a minute. Each triangle of 27 shards has a prover in a process of its
-own, and the script checks that
+With 81 shards, all 243 replicas run in one process, with epochs of a minute. Each triangle of 27
+shards has a prover in a process of its own, and the script checks that
 
 1. the first global proof takes three Steps and one Join;
-2. after the prover of triangle 1 is killed, a payment and an operation there take one Step and one Join, both by another prover;
-3. every node accepts that proof, and the light client and snarkjs verify it, with the payment and the object's entry under it.
+2. after the prover of triangle 1 is killed, a payment and an operation there take one Step and one
+   Join, both by another prover;
+3. every node accepts that proof, and the light client and snarkjs verify it, with the payment and
+   the object's entry under it.
 
 That takes about twenty minutes on two idle cores, and 12 GB of memory.
 
 With --relays, the same network runs, and the script checks that
 
 1. payments between random shards arrive, and no replica dials beyond its partners for them;
-2. a global proof is made and verified for a cut in which a relay has passed money on that has not arrived.
+2. a global proof is made and verified for a cut in which a relay has passed money on that has not
+   arrived.
 """
 
 import argparse
@@ -100,7 +111,8 @@ class Network(launcher.Dev):
         return int(until("a prover runs", find, 60)[1])
 
     def verified(self, file, *subject, url=None, flags=()):
-        """Fetches the newest proof, with the path to a subject; what the light client says of it."""
+        """Fetches the newest proof, with the path to a subject; what the light client says of
+        it."""
         smt("light", "fetch", "--rpc", url or self.rpc, *subject, "--out", file)
         return smt(
             "light",
@@ -114,7 +126,8 @@ class Network(launcher.Dev):
         )
 
     def next_proof(self, file):
-        """Waits for a newer proof, and checks it. Somebody is paid meanwhile: a network at rest is proven once in ten minutes."""
+        """Waits for a newer proof, and checks it. Somebody is paid meanwhile: a network at rest is
+        proven once in ten minutes."""
         before = proven_epochs(self.rpc)
 
         def is_newer():
@@ -127,7 +140,8 @@ class Network(launcher.Dev):
         return shown
 
     def wait_for_whole_cut(self):
-        """Waits for a new global cut that has a header of every shard. Provers that start right after it choose the same round."""
+        """Waits for a new global cut that has a header of every shard. Provers that start right
+        after it choose the same round."""
         started_us = time.time() * 1e6
 
         def is_whole():
@@ -239,7 +253,8 @@ def larger(options, folder):
 
 
 def change_triangle(network, triangle, folder):
-    """An operation and a payment inside a triangle, in one proof round. Returns the object's address and the payment's id."""
+    """An operation and a payment inside a triangle, in one proof round. Returns the object's
+    address and the payment's id."""
     endpoint = network.endpoint_in(triangle)
     url, table = endpoint["url"], ask(endpoint["url"], "smt_nodeInfo")["object"]
     # A payee in another shard would be credited in the next round, which takes further proofs.
@@ -319,7 +334,8 @@ def relays(options, folder):
         network.wait_for_whole_cut()
         # A replica that has started before a partner has looked for its address at other shards.
         at_start = strangers(network)
-        # Each request goes to the shard that answers it, because a forwarded one would make its node dial.
+        # Each request goes to the shard that answers it, because a forwarded one would make its
+        # node dial.
         urls = {endpoint["shard"]: endpoint["url"] for endpoint in network.about["rpc"]}
         keys = {key["shard"]: key for key in network.about["keys"]}
 
@@ -343,7 +359,8 @@ def relays(options, folder):
                 ask(urls[shard], "smt_getAccount", address=keys[shard]["address"])["balance"]
             )
 
-        # Only these payments are large enough to show in a sum, and they reach their shard by way of 1.0.0.0.
+        # Only these payments are large enough to show in a sum, and they reach their shard by way
+        # of 1.0.0.0.
         rich, marked, large = "0.0.0.0", "1.2.2.2", 100_000
         wanted, draw = (
             {shard: balance(shard) for shard in sorted(keys) if shard not in (rich, marked)},
@@ -366,7 +383,8 @@ def relays(options, folder):
         assert relayed > len(pairs) / 2
 
         def meanwhile(look):
-            """Also makes a large payment every few seconds, so that a relay has one in flight in every later cut."""
+            """Also makes a large payment every few seconds, so that a relay has one in flight in
+            every later cut."""
             return lambda: time.sleep(4) or pay(rich, marked, large) or look()
 
         until(
@@ -407,7 +425,8 @@ def relays(options, folder):
 
 
 def strangers(network):
-    """The connections among 81 shards that are not between partners: members of one committee, or of one index in adjacent shards."""
+    """The connections among 81 shards that are not between partners: members of one committee, or
+    of one index in adjacent shards."""
     found = set()
     for node in network.about["rpc"]:
         peers = [

@@ -1,19 +1,27 @@
-"""Tries the files of scripts/release as their users would, in containers of a bare Debian 12 that have no network.
+"""Tries the files of scripts/release as their users would, in containers of a bare Debian 12 that
+have no network.
 
   scripts/test release-check FILES [CHECK…] [--commit REVISION] [--work DIR]
 
   FILES     the folder with the files, such as target/dist/files
-  contents  every file is there and has its checksum, the program accepts its circuits, and --version names the commit (default: HEAD)
-  archive   from unpacking it: a payment and a shared object's call within one minute, and a verified proof within ten
-  old-cpu   payment, call and a restart on an emulated processor without AVX and SSE 4, which also verifies the proof of 'archive'
-  bench     two of the archive's load generators measure a named network from one key, and their results are merged
-  deb       installs the package, pays and calls, and purges it, which has to leave keys and stores alone
+  contents  every file is there and has its checksum, the program accepts its circuits, and
+            --version names the commit (default: HEAD)
+  archive   from unpacking it: a payment and a shared object's call within one minute, and a
+            verified proof within ten
+  old-cpu   payment, call and a restart on an emulated processor without AVX and SSE 4, which also
+            verifies the proof of 'archive'
+  bench     two of the archive's load generators measure a named network from one key, and their
+            results are merged
+  deb       installs the package, pays and calls, and purges it, which has to leave keys and stores
+            alone
   image     loads the image, pays and calls
-  services  the test 'deployments' with the image and with the package's unit: payments across kills and restarts
+  services  the test 'deployments' with the image and with the package's unit: payments across kills
+            and restarts
 
   --work DIR  for images and logs (default: the folder 'containers' beside FILES)
 
-Without a name, all run. It needs root and a Debian mirror. 'scripts/test packages --from FILES' tries the client libraries.
+Without a name, all run. It needs root and a Debian mirror. 'scripts/test packages --from FILES'
+tries the client libraries.
 """
 
 import argparse
@@ -65,7 +73,8 @@ EMULATOR = "qemu-x86_64 -cpu qemu64"
 
 
 class Machine:
-    """A container with the files in /files. An ordinary user works in /user, which is the folder WORK/checks/NAME."""
+    """A container with the files in /files. An ordinary user works in /user, which is the folder
+    WORK/checks/NAME."""
 
     def __init__(self, options, name, image=BASE, prefix="/usr/local"):
         self.name, self.prefix, self.home = name, prefix, options.work / "checks" / name

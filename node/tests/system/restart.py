@@ -1,9 +1,12 @@
-"""Restarts networks of real processes with the commands of the book. Each operator has a folder and ports of their own.
+"""Restarts networks of real processes with the commands of the book. Each operator has a folder and
+ports of their own.
 
   scripts/test restart disks     three shards of three under load lose two disks of one shard
-  scripts/test restart growth    three shards of three become nine of four, with objects, private notes and new keys for proofs
+  scripts/test restart growth    three shards of three become nine of four, with objects, private
+                                 notes and new keys for proofs
 
-Without an argument it runs both. `scripts/test circuits` includes the second. With `growth --no-proofs` it leaves out the keys and the proof, which take most of the time.
+Without an argument it runs both. `scripts/test circuits` includes the second. With
+`growth --no-proofs` it leaves out the keys and the proof, which take most of the time.
 """
 
 import argparse
@@ -247,7 +250,8 @@ class Aurora:
 
 
 class Payer(threading.Thread):
-    """Pays other keys one by one, and keeps the receipt of each payment. It ends when its shard stops answering."""
+    """Pays other keys one by one, and keeps the receipt of each payment. It ends when its shard
+    stops answering."""
 
     def __init__(self, net, key, payees):
         super().__init__(daemon=True)
@@ -302,7 +306,8 @@ class Payer(threading.Thread):
 
 
 def pay_with_libraries(net, keys, name):
-    """Python and TypeScript each pay under an idempotency key. Returns "paid" or the kind of the error for each."""
+    """Python and TypeScript each pay under an idempotency key. Returns "paid" or the kind of the
+    error for each."""
     try:
         with Connection([net.url], genesis=net.hash) as connection:
             python = (
@@ -362,7 +367,8 @@ def disks(stack, _):
         payer.start()
     time.sleep(8)
 
-    # The survivor goes first, so that it lacks the last payments of its shard. Then the two other disks are lost.
+    # The survivor goes first, so that it lacks the last payments of its shard. Then the two other
+    # disks are lost.
     nodes = [
         next((state, url) for state, url in operator.nodes().items() if url in net.urls["1"])
         for operator in net.operators

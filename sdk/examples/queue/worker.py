@@ -8,7 +8,8 @@ from session import SmtError, connect, parser
 
 
 def work(payload: bytes) -> bytes:
-    """Your code goes here. It can run more than once for one job, so make its side effects idempotent."""
+    """Your code goes here. It can run more than once for one job, so make its side effects
+    idempotent."""
     if not payload:
         raise ValueError("the payload is empty")
     return hashlib.sha256(payload).hexdigest().encode()

@@ -4,7 +4,8 @@
     pip install -r smt_client/requirements.txt
     thermometer | python3 device.py device.db OBJECT ws://127.0.0.1:9100
 
-The database holds the device's key, and each reading until the log has it. So readings outlast a lost network and a loss of power.
+The database holds the device's key, and each reading until the log has it. So readings outlast a
+lost network and a loss of power.
 """
 
 import os

@@ -4,8 +4,9 @@
     python3 shop.py run                         follows the payments to the shop
     python3 shop.py orders                      lists the orders, with the payment of each
 
-You can kill it at any line and repeat the command. Each step can be done twice without harm, and the position in the stream of payments is
-stored last. So no order is lost, no payment counts twice, and nothing is refunded twice.
+You can kill it at any line and repeat the command. Each step can be done twice without harm, and
+the position in the stream of payments is stored last. So no order is lost, no payment counts twice,
+and nothing is refunded twice.
 """
 
 import argparse
@@ -37,7 +38,8 @@ def open_books(folder: Path) -> sqlite3.Connection:
 
 
 def take_order(books: sqlite3.Connection, wallet: Wallet, name: str, item: str) -> None:
-    # Nobody can guess the memo. So its payment cannot come before the order, be refunded, and count for the order after a restart.
+    # Nobody can guess the memo. So its payment cannot come before the order, be refunded, and count
+    # for the order after a restart.
     memo = secrets.token_hex(12).encode()
     books.execute(
         "INSERT OR IGNORE INTO orders VALUES (?, ?, ?, ?, NULL, NULL)",
@@ -53,7 +55,8 @@ def take_order(books: sqlite3.Connection, wallet: Wallet, name: str, item: str) 
 
 def follow_payments(books: sqlite3.Connection, wallet: Wallet) -> None:
     (cursor,) = books.execute("SELECT cursor FROM shop").fetchone()
-    # The library has verified the receipt of each payment, and takes payee, amount and memo from it.
+    # The library has verified the receipt of each payment, and takes payee, amount and memo from
+    # it.
     for payment in wallet.incoming(after=cursor):
         if not pays_order(books, payment):
             refund(wallet, payment)
@@ -61,7 +64,8 @@ def follow_payments(books: sqlite3.Connection, wallet: Wallet) -> None:
 
 
 def pays_order(books: sqlite3.Connection, payment: Payment) -> bool:
-    """Marks the payment's order as paid. After a restart the same payment may come again, and is still the order's."""
+    """Marks the payment's order as paid. After a restart the same payment may come again, and is
+    still the order's."""
     if payment.amount >= 2**63:  # More than any price, and than SQLite's integers hold.
         return False
     update = "UPDATE orders SET payment = ?, receipt = ? WHERE memo = ? AND price = ? AND (payment IS NULL OR payment = ?)"
@@ -74,11 +78,13 @@ def pays_order(books: sqlite3.Connection, payment: Payment) -> bool:
 
 
 def refund(wallet: Wallet, payment: Payment) -> None:
-    # The payer bears the fee, or small payments could drain the shop. A refund is not refunded, or two shops would never stop.
+    # The payer bears the fee, or small payments could drain the shop. A refund is not refunded, or
+    # two shops would never stop.
     amount = payment.amount - wallet.fee()
     while amount > 0 and payment.memo != REFUND:
         try:
-            # The payer may be an object. Its refusal must not stop the shop, so we do not wait for its outcome.
+            # The payer may be an object. Its refusal must not stop the shop, so we do not wait for
+            # its outcome.
             wallet.pay(
                 payment.payer, amount, REFUND, "final", idempotency_key=f"refund {payment.id}"
             )

@@ -2,10 +2,12 @@
 
     scripts/test shop [EVERY]
 
-A first run records the lines that the shop executes: each pass through a line of shop.py, and the first through each line of the library's
-wallet and journal. Then one new shop for each of them gets SIGKILL just before that line. With EVERY, only one in so many does.
+A first run records the lines that the shop executes: each pass through a line of shop.py, and the
+first through each line of the library's wallet and journal. Then one new shop for each of them gets
+SIGKILL just before that line. With EVERY, only one in so many does.
 
-Every shop takes one order and is paid for it twice. In the end the order must have the first payment, and the second must be refunded once.
+Every shop takes one order and is paid for it twice. In the end the order must have the first
+payment, and the second must be refunded once.
 """
 
 import collections
@@ -31,7 +33,8 @@ PROCESSES = multiprocessing.get_context("forkserver")
 
 
 def traced(arguments, output, fatal, record):
-    """Runs a command of the shop. It dies before the line `fatal`, and writes the lines that it passes to the file `record`."""
+    """Runs a command of the shop. It dies before the line `fatal`, and writes the lines that it
+    passes to the file `record`."""
     passes = collections.Counter()
 
     def on_line(frame, event, _):
@@ -77,7 +80,8 @@ class Trial:
         return f"killed in `{self.command}` before {self.fatal}"
 
     def do(self, command, *arguments, until=lambda: False):
-        """Runs a command, again after the kill, to its end or until a condition holds. Returns what it has printed."""
+        """Runs a command, again after the kill, to its end or until a condition holds. Returns what
+        it has printed."""
         fatal = self.fatal if command == self.command and not self.is_killed else None
         record = self.folder / f"{command}.lines" if self.command is None else None
         process = PROCESSES.Process(

@@ -1,4 +1,5 @@
-"""What only Python has: forks, threads, asyncio and its cancellation. The common cases in sdk/cases test the rules of all clients.
+"""What only Python has: forks, threads, asyncio and its cancellation. The common cases in sdk/cases
+test the rules of all clients.
 
 SMT_NODE names the node's binary.
 """

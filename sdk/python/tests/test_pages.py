@@ -1,4 +1,5 @@
-"""Walking pages with asyncio. The common cases in sdk/cases test the blocking form against a network."""
+"""Walking pages with asyncio. The common cases in sdk/cases test the blocking form against a
+network."""
 
 import unittest
 from types import SimpleNamespace

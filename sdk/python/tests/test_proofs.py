@@ -1,4 +1,5 @@
-"""The verifiers, against the vectors that the node's own code is tested with, and the worked example of the book."""
+"""The verifiers, against the vectors that the node's own code is tested with, and the worked
+example of the book."""
 
 import asyncio
 import json

@@ -21,7 +21,10 @@ const TYPES: Record<string, string> = {
   ".css": "text/css",
 };
 
-/** Starts a network of one shard, creates the application's object, and serves its page as any web server would. */
+/**
+ * Starts a network of one shard, creates the application's object, and serves its page as any web
+ * server would.
+ */
 export async function deploy(name: string, ...flags: string[]) {
   const folder = `out/apps/${name}`;
   const { node, urls } = await launch("--shards", "1", ...flags);
@@ -64,7 +67,10 @@ export const quantile = (values: number[], share: number) =>
 
 type Figure = [name: string, value: number, relation?: "≥" | "≤", bound?: number];
 
-/** Prints figures. Their bounds apply only at full size, because other tests share the machine with a small run. */
+/**
+ * Prints figures. Their bounds apply only at full size, because other tests share the machine with
+ * a small run.
+ */
 export function report(context: TestContext, ...figures: Figure[]) {
   const line = ([name, value, relation, bound]: Figure) =>
     `${name}: ${+value.toFixed(1)}${isFull && relation ? ` (bound ${relation} ${+bound!.toFixed(1)})` : ""}`;
@@ -76,7 +82,10 @@ export function report(context: TestContext, ...figures: Figure[]) {
   if (isFull) assert.deepEqual(missed.map(line), [], "bounds were missed");
 }
 
-/** Checks that the page fits a phone and a desktop. With APPS_PICTURES, it saves a screenshot of each in that folder. */
+/**
+ * Checks that the page fits a phone and a desktop. With APPS_PICTURES, it saves a screenshot of
+ * each in that folder.
+ */
 export async function checkLayout(tab: Page, name: string) {
   for (const [width, height, colorScheme] of [
     [390, 720, "dark"],

@@ -25,7 +25,10 @@ const pay = (seconds: number) =>
     ).stdout!,
   ) as Promise<number[]>;
 
-/** Real players sign on their own machines. Here all share one thread, which signing in JavaScript would fill. */
+/**
+ * Real players sign on their own machines. Here all share one thread, which signing in JavaScript
+ * would fill.
+ */
 function nativeKey(): Key {
   const { privateKey } = generateKeyPairSync("ed25519");
   const secret = privateKey.export({ type: "pkcs8", format: "der" }).subarray(-32).toString("hex");
@@ -34,7 +37,10 @@ function nativeKey(): Key {
   });
 }
 
-/** A player with a key and a socket of its own. It watches with the page's code, chases food, and starts again when it is eaten. */
+/**
+ * A player with a key and a socket of its own. It watches with the page's code, chases food, and
+ * starts again when it is eaten.
+ */
 async function bot(name: string) {
   const connection = new Connection(app.endpoint);
   const arena = new Arena(connection, app.object, nativeKey());

@@ -85,7 +85,9 @@ test("two tabs chat, search, share a private channel, and see who is online", { 
   }),
 );
 
-/** Runs in the page: scrolls up to message 0, and fails unless it is shown all messages in order. */
+/**
+ * Runs in the page: scrolls up to message 0, and fails unless it is shown all messages in order.
+ */
 async function scrollUp(count: number) {
   const list = document.querySelector("#messages")!;
   for (

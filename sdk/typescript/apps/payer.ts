@@ -1,5 +1,6 @@
-// `payer.js ENDPOINT SECONDS` pays for so long, and prints the milliseconds that the node took to make each payment final.
-// It is a process of its own, so that simulated players do not delay its event loop.
+// `payer.js ENDPOINT SECONDS` pays for so long, and prints the milliseconds that the node took to
+// make each payment final. It is a process of its own, so that simulated players do not delay its
+// event loop.
 import { setTimeout as sleep } from "node:timers/promises";
 import { WebSocket } from "ws";
 import { Connection, Journal, Key, Wallet } from "../src/index.js";

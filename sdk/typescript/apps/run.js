@@ -1,5 +1,6 @@
-// Builds the example applications in out/apps, checks their types, and runs their tests: `node apps/run.js [--full] [NAME…]`.
-// With --full, which `scripts/bench apps` passes, the tests have their full sizes and their bounds on time.
+// Builds the example applications in out/apps, checks their types, and runs their tests:
+// `node apps/run.js [--full] [NAME…]`. With --full, which `scripts/bench apps` passes, the tests
+// have their full sizes and their bounds on time.
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, rmSync } from "node:fs";

@@ -16,7 +16,10 @@ export const skipBrowser = found.length === 0 && "there is no Chromium on the PA
 let launched: Browser | undefined;
 after(() => launched?.close());
 
-/** Lends a test the browser, without pages or stored data. The tests of a file share one, because Chromium is slow to start. */
+/**
+ * Lends a test the browser, without pages or stored data. The tests of a file share one, because
+ * Chromium is slow to start.
+ */
 export async function browse(use: (browser: Browser) => Promise<void>) {
   const browser = (launched ??= await chromium.launch({
     executablePath: found[0]!,

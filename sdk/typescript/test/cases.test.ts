@@ -1,5 +1,6 @@
-// All three clients run the cases of sdk/cases at the same time, each with a key and an object of its own in one network of three shards.
-// They reach it through an endpoint with TLS that the cases steer. sdk/cases/README.md explains the steps.
+// All three clients run the cases of sdk/cases at the same time, each with a key and an object of
+// its own in one network of three shards. They reach it through an endpoint with TLS that the cases
+// steer. sdk/cases/README.md explains the steps.
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
@@ -34,7 +35,10 @@ const FAMILY_TRITS = 9;
 /** Keys that all languages use. */
 const SHARED = { common: keyApart(NOWHERE), shop: keyApart(NOWHERE) };
 
-/** What happens to the next definite reply to the method `on`, or to the next notification of the topic `on`. */
+/**
+ * What happens to the next definite reply to the method `on`, or to the next notification of the
+ * topic `on`.
+ */
 interface Fault {
   on: string;
   /** The connection ends instead. */
@@ -43,7 +47,9 @@ interface Fault {
   kill?: boolean;
   /** The network is killed instead, once all clients are so far, and started again. */
   restart?: boolean;
-  /** The node does not get the call, and the client gets an empty result or the error of `refuse`. */
+  /**
+   * The node does not get the call, and the client gets an empty result or the error of `refuse`.
+   */
   swallow?: boolean;
   /** It swallows every such call, until `end faults`. */
   lasts?: boolean;

@@ -47,7 +47,10 @@ function connect(
   return { connection, client: new Client(connection, TABLE, signer) };
 }
 
-/** An endpoint in front of a counter. It answers the methods in `lies` otherwise. `sent` has the operations that it was sent. */
+/**
+ * An endpoint in front of a counter. It answers the methods in `lies` otherwise. `sent` has the
+ * operations that it was sent.
+ */
 async function endpoint(
   context: TestContext,
   lies: Record<string, Answers> = {},

@@ -1,4 +1,5 @@
-// The launcher, with programs and proxies, for the tests here and those of node/explorer. Paths start at either project's folder.
+// The launcher, with programs and proxies, for the tests here and those of node/explorer. Paths
+// start at either project's folder.
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync, rmdirSync, rmSync } from "node:fs";
@@ -26,7 +27,9 @@ export const skipCompiler =
   !(compiler && compiler.status === 0 && existsSync(compiler.stdout.trim())) &&
   "there is no Rust for WebAssembly";
 
-/** Publishes the fixture of this name, or else the example, and returns the address of its object. */
+/**
+ * Publishes the fixture of this name, or else the example, and returns the address of its object.
+ */
 export async function publish(
   program: string,
   endpoint: string,
@@ -79,7 +82,10 @@ export function random(seed: number): (below: number) => number {
   };
 }
 
-/** Starts a network of three replicas. Its endpoints are behind proxies, whose connections can be cut. */
+/**
+ * Starts a network of three replicas. Its endpoints are behind proxies, whose connections can be
+ * cut.
+ */
 export async function dev() {
   const { node, urls } = await launch("--shards", "1");
   const proxies = await Promise.all(urls.map((url) => proxy(Number(new URL(url).port))));

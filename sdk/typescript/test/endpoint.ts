@@ -1,4 +1,5 @@
-// An endpoint between a client and an honest network. A test decides what it answers, and learns what the client has signed.
+// An endpoint between a client and an honest network. A test decides what it answers, and learns
+// what the client has signed.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";

@@ -24,7 +24,9 @@ const word = (max: number) => "é".repeat(draw(3)).padEnd(draw(max), "word ");
 type Made = [method: number, form: Form<any>, values: unknown[]];
 const one = <T extends unknown[]>(...made: T): T[number] => made[draw(made.length)];
 
-/** Draws a call of each program. Some are refused, some panic. `cells`: those of the game's board. */
+/**
+ * Draws a call of each program. Some are refused, some panic. `cells`: those of the game's board.
+ */
 const programs: Record<string, (cells: number[]) => Made> = {
   counter: () =>
     one<Made[]>(
@@ -130,7 +132,8 @@ test("programs do the same in another engine", { skip: skip || skipCompiler }, a
           );
         const fits = (outcome: Outcome) =>
           [...changed].every(([key, after]) => outcome.state.get(key) === after);
-        // The seed comes from the log, which clients do not see. These programs use no more than its first byte, so one of 256 fits.
+        // The seed comes from the log, which clients do not see. These programs use no more than
+        // its first byte, so one of 256 fits.
         let outcome = run(0);
         for (let first = 1; first < 256 && !fits(outcome); first++) outcome = run(first);
         const { state: next, ...result } = outcome;

@@ -1,4 +1,5 @@
-// A second engine for programs: V8, with the host functions of consensus/ledger/src/objects/host.rs on a Map. It has no fuel and no limits.
+// A second engine for programs: V8, with the host functions of consensus/ledger/src/objects/host.rs
+// on a Map. It has no fuel and no limits.
 import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 import { decode } from "../src/index.js";
 import { little } from "../src/key.js";

@@ -12,7 +12,10 @@ export const example = (name: string) =>
 
 const REPLICAS = [...formats.matchAll(/^  "[012]": "(\w{384})"/gm)].map(([, record]) => record!);
 
-/** The reply of a network without accounts, whose shards all have these replicas. `purpose`: 0 value, 1 development, 3 test. */
+/**
+ * The reply of a network without accounts, whose shards all have these replicas. `purpose`: 0
+ * value, 1 development, 3 test.
+ */
 export function genesisOf({
   network = 2 ** 31 + 7,
   purpose = 1,

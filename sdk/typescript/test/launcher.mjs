@@ -1,5 +1,6 @@
 // Starts smt-node for all tests and tools in TypeScript and JavaScript. SMT_NODE names the program.
-// It is plain JavaScript, so that Node runs it without a build. launcher.d.mts has its types and their documentation.
+// It is plain JavaScript, so that Node runs it without a build. launcher.d.mts has its types and
+// their documentation.
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
@@ -8,8 +9,8 @@ import { resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 
-// smt-node refuses variables with its prefix that it does not know. With the circuits, each network would start a prover.
-// PYTHONPATH would hide that a generated client lacks its library.
+// smt-node refuses variables with its prefix that it does not know. With the circuits, each network
+// would start a prover. PYTHONPATH would hide that a generated client lacks its library.
 const { SMT_NODE: binary, SMT_CIRCUITS: circuits, PYTHONPATH: _, ...env } = process.env;
 export { binary, circuits, env };
 

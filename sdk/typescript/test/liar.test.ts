@@ -1,7 +1,9 @@
-// Each client pays and calls behind an endpoint that lies at random. Afterwards the endpoint submits all that it has held back, an honest one
-// finishes the open payments, and the network's record is compared with what the client has reported.
+// Each client pays and calls behind an endpoint that lies at random. Afterwards the endpoint
+// submits all that it has held back, an honest one finishes the open payments, and the network's
+// record is compared with what the client has reported.
 //
-// `scripts/test liar` makes the long run. It sets LIES, SEED and LANGUAGES, and CARELESS to show that the comparison catches a careless application.
+// `scripts/test liar` makes the long run. It sets LIES, SEED and LANGUAGES, and CARELESS to show
+// that the comparison catches a careless application.
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { resolve } from "node:path";
@@ -19,7 +21,10 @@ const FUNDS = 100_000;
 const TIMEOUT_MS = 1_500;
 /** How much later than its timeout a step may end, on a busy machine. */
 const LATE_MS_MAX = 15_000;
-/** Clients mostly wait between their tries, so a long run has several accounts at once. Two processes share each key and journal. */
+/**
+ * Clients mostly wait between their tries, so a long run has several accounts at once. Two
+ * processes share each key and journal.
+ */
 const ACCOUNTS = Math.min(6, Math.ceil(LIES / 500));
 
 interface World {
@@ -161,7 +166,10 @@ class Run {
     return endpoint;
   }
 
-  /** Each call has an argument of its own. Payments often have the terms of an earlier one, with its idempotency key if it had one. */
+  /**
+   * Each call has an argument of its own. Payments often have the terms of an earlier one, with its
+   * idempotency key if it had one.
+   */
   #step(draw: Draw, settings: object, asked: [Step, Outcome][]): Step {
     const kind = draw(20);
     if (kind === 0) return ["connect", settings];

@@ -1,4 +1,5 @@
-// What a hostile endpoint can answer. It holds no committee's keys, but it has everything that other networks and other payments have proven.
+// What a hostile endpoint can answer. It holds no committee's keys, but it has everything that
+// other networks and other payments have proven.
 import { writeFileSync } from "node:fs";
 import { Key } from "../src/index.js";
 import { command, launch, launchReplica } from "./dev.js";
@@ -26,7 +27,10 @@ const identity = async (url: string) => ({
 const anyPayment = (url: string) =>
   ask(url, "smt_faucet", { address: Key.make().address("smtdev"), amount: "1", wait: "final" });
 
-/** Collects from the network at `url`, from a development network with the same keys, and from a network of value that it makes in `folder`. */
+/**
+ * Collects from the network at `url`, from a development network with the same keys, and from a
+ * network of value that it makes in `folder`.
+ */
 export async function loot(url: string, folder: string) {
   const twin = await launch("--shards", "1");
   const [development, foreign] = [await identity(twin.urls[0]!), await anyPayment(twin.urls[0]!)];
@@ -137,7 +141,10 @@ export function plans(loot: Loot) {
         },
       }));
     },
-    /** Lets a run take effect, and gives each payment the receipt of its neighbour, which has the same signatures. */
+    /**
+     * Lets a run take effect, and gives each payment the receipt of its neighbour, which has the
+     * same signatures.
+     */
     "shifts receipts": async (call) => {
       if (!call.params.payments) return isSubmission(call) ? denial(call) : misprove(call);
       const reply = await call.honest();
@@ -149,7 +156,10 @@ export function plans(loot: Loot) {
       );
       return reply;
     },
-    /** Lets a run take effect, and changes a bit of each receipt's path but the last one's. So the signatures are those of a valid receipt. */
+    /**
+     * Lets a run take effect, and changes a bit of each receipt's path but the last one's. So the
+     * signatures are those of a valid receipt.
+     */
     "breaks paths": async (call) => {
       if (!call.params.payments) return isSubmission(call) ? denial(call) : misprove(call);
       const reply = await call.honest();
@@ -182,7 +192,10 @@ export function plans(loot: Loot) {
         (payment) => outcomes?.[early.indexOf(payment)] ?? { error: refuse("overloaded", true) },
       );
     },
-    /** Lets a run take effect, but answers only for a few payments at once, as a node with a small limit on replies does. */
+    /**
+     * Lets a run take effect, but answers only for a few payments at once, as a node with a small
+     * limit on replies does.
+     */
     "limits replies": (call) =>
       call
         .honest()
@@ -201,7 +214,9 @@ export function plans(loot: Loot) {
       if (call.method === "smt_getAccount") return edit(call, { next_seq: "1000000" });
       return isSubmission(call) ? denial(call) : misprove(call);
     },
-    /** Names the first seq again, so that the receipt of the first payment might pass for a new one. */
+    /**
+     * Names the first seq again, so that the receipt of the first payment might pass for a new one.
+     */
     "lags behind": (call) =>
       call.method === "smt_getAccount" ? edit(call, { next_seq: "0" }) : call.honest(),
     "never credits": (call) =>
@@ -352,7 +367,8 @@ export function liar(loot: Loot, draw: Draw): Answerer {
       call.method === "smt_submitTransaction"
         ? edit(call, { receipt: pick(draw, [loot.foreignReceipt, undefined]) })
         : damaged(call),
-    // The true answer to an earlier call, such as an old balance or the receipt of the payment before.
+    // The true answer to an earlier call, such as an old balance or the receipt of the payment
+    // before.
     async ({ method, honest }) => {
       const stale = earlier.get(method) ?? refusal();
       earlier.set(method, await honest());

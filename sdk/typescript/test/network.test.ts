@@ -167,7 +167,8 @@ test(
       );
     await writer.add("confirmed", 1234567n);
     assert.equal(await reader.get("confirmed").confirmed(), "1234567");
-    // Replicas are seldom behind here. That the read is confirmed shows in the log, which it moves on.
+    // Replicas are seldom behind here. That the read is confirmed shows in the log, which it moves
+    // on.
     const before = await end();
     await reader.get("confirmed").confirmed();
     assert.ok((await end()) > before);

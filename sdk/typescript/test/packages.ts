@@ -1,4 +1,5 @@
-// Installs the three packed client libraries into empty projects, and runs the book's examples there. `scripts/test packages` starts this.
+// Installs the three packed client libraries into empty projects, and runs the book's examples
+// there. `scripts/test packages` starts this.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import {
@@ -129,7 +130,10 @@ function project(name: string, use: (project: Project, context: TestContext) => 
   });
 }
 
-/** Opens the project in Vite's development server, where StrictMode acts, and posts from one tab to another. Then builds it. */
+/**
+ * Opens the project in Vite's development server, where StrictMode acts, and posts from one tab to
+ * another. Then builds it.
+ */
 async function vite(
   app: Project,
   context: TestContext,

@@ -1,4 +1,5 @@
-// Measures how many single payments take as long as a list of 1,000, in each language. `scripts/bench payroll` starts this.
+// Measures how many single payments take as long as a list of 1,000, in each language.
+// `scripts/bench payroll` starts this.
 import { resolve } from "node:path";
 import { launch } from "./dev.js";
 import { employers, payouts } from "./payroll.js";

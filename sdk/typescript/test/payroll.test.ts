@@ -1,4 +1,5 @@
-// Each library pays long lists: under kills, beside single payments, past a void seq, and through an endpoint that limits it.
+// Each library pays long lists: under kills, beside single payments, past a void seq, and through
+// an endpoint that limits it.
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import { test } from "node:test";
@@ -28,7 +29,10 @@ const REFUSAL: Reply = {
   },
 };
 
-/** Checks that the results are the list's payments, and that the account has made no others but `extra` ones of 1. */
+/**
+ * Checks that the results are the list's payments, and that the account has made no others but
+ * `extra` ones of 1.
+ */
 async function audit(url: string, { address }: Employer, lines: Line[], results: any[], extra = 0) {
   assert.deepEqual(
     results.map(({ fails, payee, amount, memo, key }) => fails ?? [payee, amount, memo, key]),
@@ -46,7 +50,9 @@ async function audit(url: string, { address }: Employer, lines: Line[], results:
   assert.deepEqual({ next_seq: account.next_seq, balance: account.balance }, wanted);
 }
 
-/** Waits until a certified cut of a network with three shards has an account's payments below `seq`. */
+/**
+ * Waits until a certified cut of a network with three shards has an account's payments below `seq`.
+ */
 async function certified(url: string, address: string, seq: bigint) {
   for (; ; await sleep(100)) {
     const { proof, header } = await ask(url, "smt_getProof", { address });
@@ -147,7 +153,10 @@ test("lists of payments", { skip: skip || skipCompiler }, async (context) => {
     },
   );
 
-  /** A new journal starts with the payment that another one has made at seq 0, so it gets a valid receipt. `prove` answers `smt_getProof`. */
+  /**
+   * A new journal starts with the payment that another one has made at seq 0, so it gets a valid
+   * receipt. `prove` answers `smt_getProof`.
+   */
   const replayReceipt = async (
     employer: Employer,
     prove: (call: Call) => Reply | Promise<Reply>,
@@ -156,7 +165,8 @@ test("lists of payments", { skip: skip || skipCompiler }, async (context) => {
     await audit(url, employer, paid, await office.get("pay many", paid));
     await certified(url, employer.address, 3n);
     const endpoint = await new Endpoint(() => urls).listen();
-    // It lies until the wallet has signed at seq 1. A run from there would have the other paid keys at seqs 4 and 5, which are free.
+    // It lies until the wallet has signed at seq 1. A run from there would have the other paid keys
+    // at seqs 4 and 5, which are free.
     endpoint.answer = async (call) => {
       const seq = endpoint.payments.size;
       const reply = await (seq < 2 && call.method === "smt_getProof" ? prove(call) : call.honest());
@@ -265,7 +275,8 @@ test("lists of payments", { skip: skip || skipCompiler }, async (context) => {
       ];
       const { key, address } = employer;
       const runner = await employer.start([endpoint.url(0)]);
-      // Each replica gets another payment for the run's second seq while the network is stopped. It is void unless one is much faster.
+      // Each replica gets another payment for the run's second seq while the network is stopped. It
+      // is void unless one is much faster.
       for (let [round, isVoid] = [0, false]; !isVoid; round++) {
         assert.ok(round < 30, "no seq has become void");
         const lines = payouts(5, `round ${round}`);

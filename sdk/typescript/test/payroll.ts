@@ -1,4 +1,5 @@
-// What the tests and the measurement of `payMany` share: a network, and each language's runner with an account of its own.
+// What the tests and the measurement of `payMany` share: a network, and each language's runner with
+// an account of its own.
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { addressText, Key } from "../src/index.js";

@@ -63,7 +63,8 @@ test(
         [5, 0],
       );
 
-      // The first change arrives, but Ann does not hear so. It must not come back after Bob has removed it.
+      // The first change arrives, but Ann does not hear so. It must not come back after Bob has
+      // removed it.
       line = "deaf";
       // Ann's pause between attempts to connect has grown meanwhile.
       await bob.waitForSelector("li:has-text('milk')", { timeout: 60_000 });

@@ -1,4 +1,5 @@
-// Drives a client library in a process of its own. sdk/cases/README.md lists the verbs that the runners of all languages understand.
+// Drives a client library in a process of its own. sdk/cases/README.md lists the verbs that the
+// runners of all languages understand.
 import type { ChildProcess } from "node:child_process";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
@@ -32,7 +33,10 @@ export interface Outcome {
 /** Longer than any default timeout that a step meets. */
 const STEP_MS_MAX = 90_000;
 
-/** Fills a folder with the runner of a language, and the client that it imports: that of the sampler at `object`. */
+/**
+ * Fills a folder with the runner of a language, and the client that it imports: that of the sampler
+ * at `object`.
+ */
 export async function prepare(
   language: Language,
   folder: string,
@@ -88,7 +92,10 @@ export class Runner {
     this.#ended = once(this.#process, "close");
   }
 
-  /** Does one step. It fails as `killed` if `kill` comes first, and throws if the process crashes or hangs. */
+  /**
+   * Does one step. It fails as `killed` if `kill` comes first, and throws if the process crashes or
+   * hangs.
+   */
   async do(...step: Step): Promise<Outcome> {
     this.#process.stdin!.write(`${JSON.stringify(step)}\n`);
     const watchdog = setTimeout(

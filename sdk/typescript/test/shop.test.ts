@@ -1,4 +1,5 @@
-// The shop of the examples, killed at some of its lines. `scripts/test shop` kills it at all of them.
+// The shop of the examples, killed at some of its lines. `scripts/test shop` kills it at all of
+// them.
 import { execFile } from "node:child_process";
 import { resolve } from "node:path";
 import { test } from "node:test";

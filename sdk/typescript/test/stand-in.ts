@@ -11,7 +11,10 @@ export type Notify = {
   isActive(): boolean;
 };
 
-/** An endpoint whose answers are those of a function. It may throw errors of the node, made by `refuse`. */
+/**
+ * An endpoint whose answers are those of a function. It may throw errors of the node, made by
+ * `refuse`.
+ */
 export async function serve(
   answer: (method: string, params: any, notify: Notify, socket: WebSocket) => unknown,
 ) {
@@ -76,7 +79,10 @@ export const nodeInfo = (time = Date.now()) => ({
   time_us: `${time}000`,
 });
 
-/** A shared object as in `docs/reference/rpc.md`: a total (method 1) that grows (method 2). Several endpoints can serve one. */
+/**
+ * A shared object as in `docs/reference/rpc.md`: a total (method 1) that grows (method 2). Several
+ * endpoints can serve one.
+ */
 export class Counter {
   total = 0;
   readonly log: { id: string; caller: string; seq: number; by: number; answer: number }[] = [];

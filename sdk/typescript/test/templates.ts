@@ -1,5 +1,5 @@
-// From `object new --template` to a page that is served. The examples' own tests cover what the applications do.
-// `scripts/test templates` runs this.
+// From `object new --template` to a page that is served. The examples' own tests cover what the
+// applications do. `scripts/test templates` runs this.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";

@@ -1,4 +1,5 @@
-// The wallet on a real network: with several tabs and processes, with kills, and behind endpoints that fail or lie.
+// The wallet on a real network: with several tabs and processes, with kills, and behind endpoints
+// that fail or lie.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -47,7 +48,10 @@ async function ask(method: string, params: object) {
   return result;
 }
 
-/** An endpoint in front of the network. `lie` returns a result, throws an error, or returns nothing for the node's own answer. */
+/**
+ * An endpoint in front of the network. `lie` returns a result, throws an error, or returns nothing
+ * for the node's own answer.
+ */
 async function liar(
   lie: (method: string, honest: () => Promise<any>, params: any) => unknown,
 ): Promise<string> {
@@ -337,7 +341,8 @@ test("a search for an idempotency key passes a void seq", { skip }, async (conte
   const [laptop, { network }] = [device(), await connect(urls[0]!).network()];
   await laptop.faucet(1000n);
   const first = await laptop.pay(payee, 1n, { idempotencyKey: "order 1" });
-  // Each replica gets another payment while the network is stopped. The seq is void unless one replica is much faster than the others.
+  // Each replica gets another payment while the network is stopped. The seq is void unless one
+  // replica is much faster than the others.
   for (let seq = 1n, isVoid = false; !isVoid; seq++) {
     assert.ok(seq < 30n, "no seq has become void");
     const sign = (amount: bigint) =>

@@ -1,4 +1,7 @@
-{{- /* The operator creates these Jobs once, by hand. As part of a release they could run again, and find a volume that was lost. */}}
+{{- /*
+The operator creates these Jobs once, by hand. As part of a release they could run again, and find a
+volume that was lost.
+*/}}
 {{- range $name := .Values.replicas.firstStart }}
 {{- if $.Release.IsUpgrade }}{{ fail "replicas.firstStart is only for `helm template`: remove it from the release's values" }}{{ end }}
 ---

@@ -1,4 +1,7 @@
-{{- /* The operator creates this Job by hand. As part of a release, an upgrade could start a load test that nobody has asked for. */}}
+{{- /*
+The operator creates this Job by hand. As part of a release, an upgrade could start a load test that
+nobody has asked for.
+*/}}
 {{- with $own := .Values.generators }}
 {{- if $own.count }}
 {{- if $.Release.IsUpgrade }}{{ fail "generators.count is only for `helm template`: remove it from the release's values" }}{{ end }}
@@ -18,7 +21,8 @@ metadata:
   name: {{ $.Release.Name }}-generators
   labels: {{- $labels | nindent 4 }}
 spec:
-  # The generators wait for each other and start together, so all of them have to run at once, and none can be repeated alone.
+  # The generators wait for each other and start together, so all of them have to run at once, and
+  # none can be repeated alone.
   completionMode: Indexed
   completions: {{ $own.count }}
   parallelism: {{ $own.count }}
@@ -41,7 +45,8 @@ spec:
       containers:
         - name: generator
           image: {{ required "image is not set: push the image of node/deploy/Dockerfile and name it" $.Values.image | quote }}
-          # Indexes start at 0, and parts at 1. With one stream, the log cannot mix the report into the line of JSON.
+          # Indexes start at 0, and parts at 1. With one stream, the log cannot mix the report into
+          # the line of JSON.
           command: [sh, -c, 'exec smt-bench tps --part $((JOB_COMPLETION_INDEX + 1))/{{ $own.count }} "$@" 2>&1', sh]
           args: {{ concat (list "--endpoints" (join "," $endpoints) "--key-file" "/keys/load.key" "--json" "-") $own.args | toJson }}
           env: [{name: SMT_MOUNTED_SECRETS, value: "true"}]

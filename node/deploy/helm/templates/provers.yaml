@@ -1,4 +1,6 @@
-{{- /* A prover has no state, no secret and no port. It exits if it cannot go on, so it needs no probe. */}}
+{{- /*
+A prover has no state, no secret and no port. It exits if it cannot go on, so it needs no probe.
+*/}}
 {{- range $triangle := .Values.provers.triangles }}
 {{- $name := printf "prover-%s" (replace "." "-" $triangle) }}
 {{- $labels := include "smt.labels" (list $ $name) }}

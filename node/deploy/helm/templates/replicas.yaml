@@ -1,4 +1,6 @@
-{{- /* Each replica has a StatefulSet of its own, because all pods of one would mount the same Secret. */}}
+{{- /*
+Each replica has a StatefulSet of its own, because all pods of one would mount the same Secret.
+*/}}
 {{- with $operator := .Values.replicas.operator }}
 {{- $labels := include "smt.labels" (list $ "replicas") }}
 {{- $seatsByShard := dict }}
@@ -32,7 +34,10 @@ spec:
     {{- $labels | nindent 4 }}
     smt-node/replica: {{ quote $name }}
   ports: [{name: peers, port: {{ $seat.port }}, targetPort: peers}]
-{{- /* A load generator has to reach each replica's endpoint by itself. The Service above may be public, so it must not have that port. */}}
+{{- /*
+A load generator has to reach each replica's endpoint by itself. The Service above may be public, so
+it must not have that port.
+*/}}
 ---
 apiVersion: v1
 kind: Service
@@ -59,7 +64,8 @@ metadata:
   name: {{ $.Release.Name }}-shard-{{ $shard }}
   labels: {{- $labels | nindent 4 }}
 spec:
-  # Every committee keeps its quorum without one replica. maxUnavailable would not count a pod that is deleted and not yet replaced.
+  # Every committee keeps its quorum without one replica. maxUnavailable would not count a pod that
+  # is deleted and not yet replaced.
   minAvailable: {{ sub $seats 1 }}
   selector:
     matchLabels:

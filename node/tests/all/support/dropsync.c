@@ -1,23 +1,30 @@
-/* A file layer that forgets everything after the last sync: a shared library for LD_PRELOAD.
+/*
+ * A file layer that forgets everything after the last sync: a shared library for LD_PRELOAD.
  *
- * It watches the files below $DROPSYNC_DIR and keeps in $DROPSYNC_SHADOW what a disk is bound to hold after a power loss:
+ * It watches the files below $DROPSYNC_DIR and keeps in $DROPSYNC_SHADOW what a disk is bound to
+ * hold after a power loss:
  *   - the bytes of a file as of its last successful fsync or fdatasync, nothing written later;
- *   - the names in a directory as of the last fsync of that directory: a file created, renamed or removed since then is not created,
- *     renamed or removed. (File systems often keep more. A program that needs more than this is wrong by POSIX.)
- * sync_file_range and plain write-back promise nothing and change nothing. What existed at the start counts as durable.
- * sync(), syncfs() and msync() are not counted either, nor is O_SYNC: a program that relies on them loses data here.
+ *   - the names in a directory as of the last fsync of that directory: a file created, renamed or
+ *     removed since then is not created, renamed or removed. (File systems often keep more. A
+ *     program that needs more than this is wrong by POSIX.)
+ * sync_file_range and plain write-back promise nothing and change nothing. What existed at the
+ * start counts as durable. sync(), syncfs() and msync() are not counted either, nor is O_SYNC: a
+ * program that relies on them loses data here.
  *
- * Shadow format, read by dropsync.rs: every file and directory has a number; `<n>.data` holds a file's durable bytes (missing: empty),
- * `<n>.dir` a directory's durable names, one per line: `f <n> <name>` or `d <n> <name>`. The watched directory is 1.
+ * Shadow format, read by dropsync.rs: every file and directory has a number; `<n>.data` holds a
+ * file's durable bytes (missing: empty), `<n>.dir` a directory's durable names, one per line:
+ * `f <n> <name>` or `d <n> <name>`. The watched directory is 1.
  *
- * Failures: while the file $DROPSYNC_FAIL exists, a sync of a watched regular file answers EIO and drops the unsynced bytes for good, as
- * Linux does: the next sync of that file succeeds without them.
+ * Failures: while the file $DROPSYNC_FAIL exists, a sync of a watched regular file answers EIO and
+ * drops the unsynced bytes for good, as Linux does: the next sync of that file succeeds without
+ * them.
  *
- * Crash points: with $DROPSYNC_KILL_AT = n the process is killed (SIGKILL) in its n-th sync, before that sync has done anything; with
- * $DROPSYNC_KILL_AFTER = n as soon as that sync is done, before the program hears of it.
+ * Crash points: with $DROPSYNC_KILL_AT = n the process is killed (SIGKILL) in its n-th sync, before
+ * that sync has done anything; with $DROPSYNC_KILL_AFTER = n as soon as that sync is done, before
+ * the program hears of it.
  *
- * Only this process is watched: the environment is cleaned so that children are left alone. Files opened with fopen are seen when
- * synced by descriptor. Writes through mmap are not seen.
+ * Only this process is watched: the environment is cleaned so that children are left alone. Files
+ * opened with fopen are seen when synced by descriptor. Writes through mmap are not seen.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -211,7 +218,10 @@ __attribute__((constructor)) static void at_fork(void) {
 }
 void dropsync_off(void) { active = 0; }
 
-/* After an open: a file that was not there before is new whatever its inode number says, and a truncated one is dirty throughout. */
+/*
+ * After an open: a file that was not there before is new whatever its inode number says, and a
+ * truncated one is dirty throughout.
+ */
 static void opened(int fd, int flags, int existed) {
   struct stat st;
   if (fd < 0 || fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) || !fd_below_root(fd)) return;
@@ -256,8 +266,10 @@ int __open64_2(const char *path, int flags) { return do_openat(AT_FDCWD, path, f
 int creat(const char *path, mode_t mode) { return do_openat(AT_FDCWD, path, O_CREAT | O_WRONLY | O_TRUNC, mode); }
 int creat64(const char *path, mode_t mode) { return do_openat(AT_FDCWD, path, O_CREAT | O_WRONLY | O_TRUNC, mode); }
 
-/* Notes that bytes from `offset` on changed; -1: the ones just written at the descriptor's position.
- * Files are known by inode, so dup, fork and close need no care. */
+/*
+ * Notes that bytes from `offset` on changed; -1: the ones just written at the descriptor's
+ * position. Files are known by inode, so dup, fork and close need no care.
+ */
 static void wrote(int fd, int64_t offset, ssize_t count) {
   struct stat st;
   int error = errno;
@@ -325,7 +337,8 @@ int truncate64(const char *path, off64_t size) {
 int truncate(const char *path, off_t size) { return truncate64(path, size); }
 int fallocate64(int fd, int mode, off64_t offset, off64_t length) {
   int result = (int)syscall(SYS_fallocate, fd, mode, offset, length);
-  if (result == 0 && mode != 1 /* FALLOC_FL_KEEP_SIZE alone changes no byte */) wrote(fd, offset, 1);
+  /* Mode 1, FALLOC_FL_KEEP_SIZE alone, changes no byte. */
+  if (result == 0 && mode != 1) wrote(fd, offset, 1);
   return result;
 }
 int fallocate(int fd, int mode, off_t offset, off_t length) { return fallocate64(fd, mode, offset, length); }
@@ -334,7 +347,10 @@ int posix_fallocate64(int fd, off64_t offset, off64_t length) {
 }
 int posix_fallocate(int fd, off_t offset, off_t length) { return posix_fallocate64(fd, offset, length); }
 
-/* Names change at once and become durable with their directory. A name that goes takes its node along once it was the last. */
+/*
+ * Names change at once and become durable with their directory. A name that goes takes its node
+ * along once it was the last.
+ */
 static void leaving(int dirfd, const char *path, struct stat *st, int *last) {
   *last = fstatat(dirfd, path, st, AT_SYMLINK_NOFOLLOW) == 0 && (S_ISDIR(st->st_mode) || st->st_nlink == 1);
 }

@@ -1,4 +1,5 @@
-"""Records a history under faults, and checks it. The script `run` beside it starts this, and describes the options."""
+"""Records a history under faults, and checks it. The script `run` beside it starts this, and
+describes the options."""
 
 import argparse
 import json
@@ -71,7 +72,8 @@ def inject_faults(net, work, chance, seconds):
 
 
 def logged_ordinals(net, replica, address):
-    """The ordinals of all operations as a replica lists them; None if it has deleted some, or never had them."""
+    """The ordinals of all operations as a replica lists them; None if it has deleted some, or never
+    had them."""
     ordinals, start = [], "0"
 
     def ask():

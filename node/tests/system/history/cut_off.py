@@ -1,4 +1,5 @@
-"""A replica is cut off from its shard while clients still reach it. Then it restarts with its old store."""
+"""A replica is cut off from its shard while clients still reach it. Then it restarts with its old
+store."""
 
 import json
 import threading

@@ -1,4 +1,5 @@
-"""One shard of three replicas and a follower, each a process. Replicas reach each other only through proxies, which can hold traffic back."""
+"""One shard of three replicas and a follower, each a process. Replicas reach each other only
+through proxies, which can hold traffic back."""
 
 import asyncio
 import contextlib
@@ -15,7 +16,8 @@ NODES = range(4)
 
 
 class Links:
-    """A proxy for each ordered pair of replicas. To a replica, a cut link looks like lost packets: silence, and then everything at once."""
+    """A proxy for each ordered pair of replicas. To a replica, a cut link looks like lost packets:
+    silence, and then everything at once."""
 
     def __init__(self, peer_ports):
         #: Pairs of sender and receiver.
@@ -100,7 +102,8 @@ class Net:
             "--rpc",
             f"{HOST}:{self._rpc_ports[node]}",
         ]
-        # Nobody listens at the announced address. With the true one, replicas would bypass the proxies.
+        # Nobody listens at the announced address. With the true one, replicas would bypass the
+        # proxies.
         words += (
             ["--follow", "root"]
             if node == FOLLOWER
@@ -120,7 +123,8 @@ class Net:
         self._processes[node].send_signal(signal.SIGSTOP)
 
     def mute(self, sender, *receivers):
-        """Holds back what one replica sends to others. Clients and the follower still reach all of them."""
+        """Holds back what one replica sends to others. Clients and the follower still reach all of
+        them."""
         self.links.cut |= {(sender, receiver) for receiver in receivers}
 
     def separate(self, replica, *others):
@@ -139,7 +143,8 @@ class Net:
             self._processes[node].send_signal(signal.SIGCONT)
 
     def call(self, node, method, params=None):
-        """Makes one call over HTTP. Returns its result, the kind of its error, or None if the node does not answer."""
+        """Makes one call over HTTP. Returns its result, the kind of its error, or None if the node
+        does not answer."""
         if reply := launcher.reply(self.urls[node], method, params):
             return reply["result"] if "result" in reply else reply["error"]["data"]["kind"]
         return None

@@ -1,4 +1,5 @@
-"""Judges the history that a `Workload` has recorded. A verdict is a promise, whether it holds, and what was seen."""
+"""Judges the history that a `Workload` has recorded. A verdict is a promise, whether it holds, and
+what was seen."""
 
 import bisect
 import itertools
@@ -7,7 +8,8 @@ import subprocess
 
 
 def staleness(operations, reads):
-    """For each read that misses an answered operation: how many seconds before the read that was answered. `operations` are in order."""
+    """For each read that misses an answered operation: how many seconds before the read that was
+    answered. `operations` are in order."""
     ordinals = [call["ordinal"] for call in operations]
     # When somebody first had the answer to this operation or a later one.
     answered = list(itertools.accumulate((call["end"] for call in reversed(operations)), min))[

@@ -1,4 +1,5 @@
-"""Clients that call the program cells.rs at the same time, and record when each call began and ended."""
+"""Clients that call the program cells.rs at the same time, and record when each call began and
+ended."""
 
 import itertools
 import random
@@ -17,7 +18,8 @@ WRITERS = 5
 
 class Workload:
     def __init__(self, net, address, seed, genesis=None, pause=0.1, payer=None):
-        """`net` has the `urls` of the nodes, and makes a `call` at one of them. `pause` is the longest between two calls of a writer.
+        """`net` has the `urls` of the nodes, and makes a `call` at one of them. `pause` is the
+        longest between two calls of a writer.
 
         With a `payer`, all writers sign with that key and pay with its gas.
         """
@@ -98,7 +100,8 @@ class Workload:
                 newest = call["ordinal"]
 
     def _write(self, chance, first):
-        """The client sends each operation to one endpoint after another until its answer is definite."""
+        """The client sends each operation to one endpoint after another until its answer is
+        definite."""
         urls = self._net.urls
         connection = Connection(urls[first:] + urls[:first], self._genesis)
         cells = SharedObject(
@@ -117,7 +120,8 @@ class Workload:
                 ordinal, *answer = cells.change(*MUTATORS[method], arguments, t.list(t.u64))
             except SmtError as error:
                 if error.kind != "too_little":
-                    # After a retryable error nothing was signed: the client could not learn the node's time.
+                    # After a retryable error nothing was signed: the client could not learn the
+                    # node's time.
                     self.failures += [] if error.retryable else [str(error)]
                     continue
                 ordinal, answer = int(error.details["ordinal"]), None

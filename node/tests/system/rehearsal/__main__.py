@@ -1,4 +1,5 @@
-"""The dress rehearsal. The script `run` beside it starts this, and describes the options; docs/internals/releasing.md describes the run."""
+"""The dress rehearsal. The script `run` beside it starts this, and describes the options;
+docs/internals/releasing.md describes the run."""
 
 import argparse
 import contextlib

@@ -10,7 +10,8 @@ from ..launcher import LONG_SECONDS
 class Actor:
     """Repeats its `step` on a thread of its own. The first error ends it, and fails the rehearsal.
 
-    Once all actors have stopped, `verdicts` yields a promise, whether it holds, and what was seen, for each of its checks.
+    Once all actors have stopped, `verdicts` yields a promise, whether it holds, and what was seen,
+    for each of its checks.
     """
 
     pause_seconds = 2
@@ -43,7 +44,8 @@ class Actor:
 
 
 def same(promise, expected, found, unit):
-    """Compares two numbers or two lists. Expecting nothing fails, because then nothing was tried."""
+    """Compares two numbers or two lists. Expecting nothing fails, because then nothing was
+    tried."""
     if expected == found:
         return (
             promise,

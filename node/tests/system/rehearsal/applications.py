@@ -1,4 +1,5 @@
-"""Users of the release's example applications, with the clients that the release generates, and the clients of the history test."""
+"""Users of the release's example applications, with the clients that the release generates, and the
+clients of the history test."""
 
 import contextlib
 import hashlib
@@ -158,7 +159,8 @@ class Arena(Application):
 
 
 class Probe(Actor):
-    """Offers operations to one replica only. Without probes, a shard would seem to rest while its few users wait for a replica that is behind."""
+    """Offers operations to one replica only. Without probes, a shard would seem to rest while its
+    few users wait for a replica that is behind."""
 
     def __init__(self, net, node, cells):
         super().__init__(f"the probe of {node.name}")
@@ -175,7 +177,8 @@ class Probe(Actor):
 
 
 class History(Actor):
-    """Runs the clients of the history test. Its own steps copy the object's log before the replicas prune it."""
+    """Runs the clients of the history test. Its own steps copy the object's log before the replicas
+    prune it."""
 
     def __init__(self, net, shard):
         super().__init__("history")
@@ -185,7 +188,8 @@ class History(Actor):
             publish(net, shard, net.options.cells),
         )
         self.urls, self._log, self._next = [node.url for node in self._nodes], [], "0"
-        # The history needs the ordinals of refused calls. Those of a guest would fail their trial, and never reach the log.
+        # The history needs the ordinals of refused calls. Those of a guest would fail their trial,
+        # and never reach the log.
         as_developer(net, shard, f"fund --gas {plan.GAS_AMOUNT}")
         self._payer = Key((net.users.home / f"developer-{shard}.key").read_text())
 

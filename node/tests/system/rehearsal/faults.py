@@ -1,4 +1,5 @@
-"""What goes wrong, and when. A fault that does not have its effect, or from which the network does not recover, raises an error."""
+"""What goes wrong, and when. A fault that does not have its effect, or from which the network does
+not recover, raises an error."""
 
 import shutil
 import subprocess
@@ -19,8 +20,9 @@ class Faults:
     def schedule(self):
         """The share of the run after which each begins.
 
-        The second half has none, so that only traffic can make a node grow in it. A restart is followed by 15 minutes in which a node
-        collects recent cuts again, so all restarts are in the first quarter. The disk is lost after pruning has begun.
+        The second half has none, so that only traffic can make a node grow in it. A restart is
+        followed by 15 minutes in which a node collects recent cuts again, so all restarts are in
+        the first quarter. The disk is lost after pruning has begun.
         """
         ada, bob, eve = self._net.operators
         return [
@@ -75,7 +77,8 @@ class Faults:
         self.outages.append((began, self._clock()))
 
     def cut(self, operator, others):
-        """Drops the operator's packets to the others, which stalls TCP in both directions. Users still reach everybody."""
+        """Drops the operator's packets to the others, which stalls TCP in both directions. Users
+        still reach everybody."""
         for other in others:
             operator.run(f"ip route add blackhole {other.host}")
         self._hold()
@@ -89,7 +92,8 @@ class Faults:
             operator.run(f"ip route del blackhole {other.host}")
 
     def set_clock(self, operator, ahead_seconds):
-        """Restarts the operator's nodes, because the library that shifts their clocks has to be preloaded."""
+        """Restarts the operator's nodes, because the library that shifts their clocks has to be
+        preloaded."""
         library = operator.home / "wrongclock.so"
         subprocess.run(
             ["cc", "-shared", "-fPIC", "-o", library, ROOT / "node/tests/all/support/wrongclock.c"],

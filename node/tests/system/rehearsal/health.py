@@ -1,4 +1,5 @@
-"""Judges the monitors' samples. `nodes` has those of each node by its name. A verdict of None means that the run is too short to tell."""
+"""Judges the monitors' samples. `nodes` has those of each node by its name. A verdict of None means
+that the run is too short to tell."""
 
 from itertools import pairwise
 from statistics import mean
@@ -6,7 +7,8 @@ from statistics import mean
 from . import plan
 
 REST_SECONDS_MAX = 10
-#: The mean of the last quarter over that of the third. What grows with traffic from the start has 1.4.
+#: The mean of the last quarter over that of the third. What grows with traffic from the start has
+#: 1.4.
 GROWTH_MAX = {"memory": 1.05, "disk": 1.15}
 #: In a shorter run, quotas and buffers are still filling in the second half.
 GROWTH_SECONDS_MIN = 3600
@@ -36,7 +38,8 @@ def replicas_of(nodes, shard):
 
 
 def progress(replicas, kind):
-    """The times at which a shard was seen to have advanced. A replica that only catches up does not count."""
+    """The times at which a shard was seen to have advanced. A replica that only catches up does not
+    count."""
     pairs = [
         pair
         for samples in replicas
@@ -44,7 +47,8 @@ def progress(replicas, kind):
     ]
     highest = newest_cut = 0
     for before, now in sorted(pairs, key=lambda pair: pair[1]["at"]):
-        # Each process counts payments from its own start, while cuts and operations have the shard's numbers.
+        # Each process counts payments from its own start, while cuts and operations have the
+        # shard's numbers.
         is_new = before["cuts"] + 3 >= newest_cut if kind == "payments" else now[kind] > highest
         if is_new and now[kind] > before[kind]:
             yield now["at"]
@@ -69,7 +73,8 @@ def growth(samples, seconds):
     cached = max(0, max(values(last, "cache")) - max(values(third, "cache")))
     return {
         "memory": (mean(values(last, "memory")) - cached) / mean(values(third, "memory")),
-        # A peak would only tell whether a sample has met the moment in which a compaction has both its old and its new files.
+        # A peak would only tell whether a sample has met the moment in which a compaction has both
+        # its old and its new files.
         "disk": mean(values(last, "disk")) / mean(values(third, "disk")),
     }
 

@@ -1,4 +1,5 @@
-"""Machines, which are network namespaces with a home folder each, and the nodes that run on them."""
+"""Machines, which are network namespaces with a home folder each, and the nodes that run on
+them."""
 
 import os
 import shlex
@@ -9,7 +10,8 @@ from ..launcher import LONG_SECONDS, until
 
 
 class Machine:
-    """`stack` ends its processes. The machine without a `number` is this one, which reaches all others without delay."""
+    """`stack` ends its processes. The machine without a `number` is this one, which reaches all
+    others without delay."""
 
     def __init__(self, stack, home, number=None):
         self.name, self.home, self._stack = home.name, home, stack
@@ -41,7 +43,8 @@ class Machine:
         return done.stdout
 
     def spawn(self, name, command, ready=None, **settings):
-        """Starts a program with its output in NAME.log, and waits until it has printed the word `ready`."""
+        """Starts a program with its output in NAME.log, and waits until it has printed the word
+        `ready`."""
         # SIGTERM, because the shaper has to delete its namespaces.
         options = {
             "log": self.home / f"{name}.log",

@@ -1,4 +1,5 @@
-"""Customers who pay each other across shards and keep their receipts, and an auditor who verifies proofs of their accounts."""
+"""Customers who pay each other across shards and keep their receipts, and an auditor who verifies
+proofs of their accounts."""
 
 import json
 import random
@@ -108,7 +109,8 @@ def _proven(connection, receipt):
 
 
 class Auditor(Actor):
-    """Keeps a chain of proof files for each customer, in which each file continues the one before."""
+    """Keeps a chain of proof files for each customer, in which each file continues the one
+    before."""
 
     #: A new proof takes longer.
     pause_seconds = 30
@@ -132,7 +134,8 @@ class Auditor(Actor):
                 chain.append(shown)
 
     def _fetch(self, shard, file, subject, after="", flags=""):
-        """Returns what the file proves. A replica may have none to give, but one that it gives has to be valid."""
+        """Returns what the file proves. A replica may have none to give, but one that it gives has
+        to be valid."""
         users, node = self._net.users, random.choice(self._net.shards[shard])
         (users.home / file).unlink(missing_ok=True)
         if users.attempt(

@@ -28,7 +28,8 @@ class Monitor(Actor):
         self._node, self._clock, self.samples = node, clock, []
 
     def step(self):
-        """A sample lacks what the node has not reported: a busy one leaves out the values of its core."""
+        """A sample lacks what the node has not reported: a busy one leaves out the values of its
+        core."""
         node, process = self._node, self._node.process
         if not (process and (metrics := node.metrics())):
             return

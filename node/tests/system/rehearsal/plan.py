@@ -1,4 +1,5 @@
-"""The size of the rehearsal. Ten nodes, a prover, the users and the attackers fit two slow cores together."""
+"""The size of the rehearsal. Ten nodes, a prover, the users and the attackers fit two slow cores
+together."""
 
 OPERATORS = ("ada", "bob", "eve")
 SHARDS = range(3)
@@ -13,7 +14,8 @@ LIMITS = {
     "fuel_per_second": 30_000_000,
     "bytes_per_second": 1 << 20,
 }
-#: What each application and each developer spends on gas, and the gas a second that an application spends on its callers. No run reaches them.
+#: What each application and each developer spends on gas, and the gas a second that an application
+#: spends on its callers. No run reaches them.
 GAS_AMOUNT, GAS_RATE = 100_000_000, LIMITS["fuel_per_second"]
 
 #: Of the load generator, in each shard.
@@ -21,12 +23,14 @@ PAYMENTS_PER_SECOND, PAYERS = 10, 500
 #: The accounts that `smt-bench attack` needs, and the balance of every funded account.
 ATTACKERS, BALANCE = 32, 1 << 44
 ATTACKED_SHARD = 0
-#: The attackers' requests come so many times as seldom as in `scripts/bench hostile`. Their scheduled calls take the whole budget anyway.
+#: The attackers' requests come so many times as seldom as in `scripts/bench hostile`. Their
+#: scheduled calls take the whole budget anyway.
 ATTACKS_SLOWER = 8
 
 
 def retained_epochs(seconds):
-    """In a run of an hour, the ten minutes that the guide asks for. A payment has to be kept until it is proven."""
+    """In a run of an hour, the ten minutes that the guide asks for. A payment has to be kept until
+    it is proven."""
     return max(seconds // 6, 240) * 1000 // EPOCH_MS
 
 

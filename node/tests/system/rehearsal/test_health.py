@@ -1,4 +1,5 @@
-"""Each check of the samples passes on a healthy hour, and fails on the flaw that it is there for."""
+"""Each check of the samples passes on a healthy hour, and fails on the flaw that it is there
+for."""
 
 import unittest
 

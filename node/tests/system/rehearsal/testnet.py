@@ -1,6 +1,8 @@
-"""Founds the network with the commands and the description that the page "Found a testnet" has today.
+"""Founds the network with the commands and the description that the page "Found a testnet" has
+today.
 
-The page has four operators. The rehearsal leaves out the last one and founds triads, because its faults and its load are planned for those.
+The page has four operators. The rehearsal leaves out the last one and founds triads, because its
+faults and its load are planned for those.
 """
 
 import re
@@ -119,13 +121,15 @@ class Testnet:
         self.follower = Node("faucet", coordinator, f"{run} {flags}", "state/faucet", 9500)
         self.replicas = [node for shard in self.shards for node in shard]
         self.nodes = [*self.replicas, self.follower]
-        # All users share one address, and all attackers another. With a rate limit, the attack on getters would silence the others.
+        # All users share one address, and all attackers another. With a rate limit, the attack on
+        # getters would silence the others.
         settings = {
             "SMT_RPC_CONNECTIONS_PER_ADDRESS_MAX": "256",
             "SMT_RPC_RATE_PER_S": "0",
             "SMT_LOG": "info",
         }
-        # The kernel fills up the huge pages of one process after another, for hours. That would look like growth with traffic.
+        # The kernel fills up the huge pages of one process after another, for hours. That would
+        # look like growth with traffic.
         settings["MIMALLOC_ALLOW_THP"] = "0"
         for operator in self.operators:
             operator.env |= settings | {

@@ -1,4 +1,5 @@
-"""The client libraries. Each verifies a receipt and pays under an idempotency key, with its own key and journal."""
+"""The client libraries. Each verifies a receipt and pays under an idempotency key, with its own key
+and journal."""
 
 import json
 

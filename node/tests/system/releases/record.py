@@ -1,4 +1,5 @@
-"""Uses a release as its operators and users would, and archives their files. `freeze` runs it, with PROGRAMS and CIRCUITS."""
+"""Uses a release as its operators and users would, and archives their files. `freeze` runs it, with
+PROGRAMS and CIRCUITS."""
 
 import json
 import re
@@ -16,7 +17,8 @@ from ..launcher import ROOT, eventually
 from . import clients
 from .home import HERE, Home
 
-#: The recording's clock starts on 1 January 2020. So the data is years old from its first day, and in no test machine's future.
+#: The recording's clock starts on 1 January 2020. So the data is years old from its first day, and
+#: in no test machine's future.
 BEGIN = 1_577_836_800
 DAY = 86_400
 OPERATORS = ["ada", "ben", "eve"]

@@ -1,4 +1,5 @@
-"""This commit continues with the files of every release. docs/concepts/compatibility.md makes the promises that are tested here.
+"""This commit continues with the files of every release. docs/concepts/compatibility.md makes the
+promises that are tested here.
 
 If one of these tests fails, mend the code. An archive never changes once its release is out.
 """
@@ -21,7 +22,8 @@ PASSING = {"old", "text", "warning"}
 
 
 class Release:
-    """An unpacked archive whose networks are running again. Its tests share them, and run in the order of their names."""
+    """An unpacked archive whose networks are running again. Its tests share them, and run in the
+    order of their names."""
 
     archive = None
 

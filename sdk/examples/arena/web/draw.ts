@@ -5,7 +5,10 @@ const canvas = document.querySelector("canvas")!;
 const pen = canvas.getContext("2d", { alpha: false })!;
 const colour = (seed: number, lightness = 62) => `hsl(${(seed * 137.5) % 360} 85% ${lightness}%)`;
 
-/** CSS pixels for one unit of the world. The window reaches at most one cell to each side, which is what a player is sure to watch. */
+/**
+ * CSS pixels for one unit of the world. The window reaches at most one cell to each side, which is
+ * what a player is sure to watch.
+ */
 export const zoom = () => Math.max(innerWidth, innerHeight, 1000) / (2 * CELL);
 
 export function draw(

@@ -57,7 +57,10 @@ async function findPlayer() {
   setPlayer(undefined);
 }
 
-/** Each call is an operation, so skip small changes, and do not let calls pile up on a slow connection. */
+/**
+ * Each call is an operation, so skip small changes, and do not let calls pile up on a slow
+ * connection.
+ */
 async function steer(split = false) {
   const next: Point = [camera[0] + pointer[0], camera[1] + pointer[1]];
   const isSmall =

@@ -1,7 +1,10 @@
 import type { Frame } from "./generated/Arena.js";
 
 const TICK_MS = 50;
-/** The picture stays this many ticks behind the newest frame, so that a late frame causes no stutter. */
+/**
+ * The picture stays this many ticks behind the newest frame, so that a late frame causes no
+ * stutter.
+ */
 const DELAY_TICKS = 2;
 
 /** Turns 20 frames a second into smooth motion. */
@@ -13,7 +16,10 @@ export class Playback {
     this.frames = [...this.frames.filter(({ tick }) => tick < frame.tick).slice(-10), frame];
   }
 
-  /** Moves on by so many milliseconds, and returns the blobs between the two frames around that moment. */
+  /**
+   * Moves on by so many milliseconds, and returns the blobs between the two frames around that
+   * moment.
+   */
   advance(ms: number): Frame["blobs"] {
     const newest = this.frames.at(-1);
     if (!newest) return [];

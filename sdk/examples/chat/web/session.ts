@@ -6,7 +6,8 @@ const status = (isConnected: boolean) =>
   void (document.getElementById("offline")!.hidden = isConnected);
 
 export const connection = new Connection(endpoints, { genesis, status });
-// Each tab is another user, which helps while you develop. For one user in each browser, use `await BrowserKey.open("chat")`.
+// Each tab is another user, which helps while you develop. For one user in each browser, use
+// `await BrowserKey.open("chat")`.
 export const key = Key.import((sessionStorage.secret ??= Key.make().export()));
 export const me = key.address(addressPrefix(object));
 export const chat = new Chat(connection, object, key);

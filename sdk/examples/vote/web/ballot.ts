@@ -1,4 +1,5 @@
-// The member's secret, and the proof that it belongs to one of a poll's cards. The secret never leaves the browser.
+// The member's secret, and the proof that it belongs to one of a poll's cards. The secret never
+// leaves the browser.
 import { poseidon1 } from "poseidon-lite/poseidon1";
 import { poseidon4 } from "poseidon-lite/poseidon4";
 import { groth16 } from "snarkjs";

@@ -7,5 +7,8 @@ const status = (isConnected: boolean) =>
 const connection = new Connection(endpoints, { genesis, status });
 
 export const vote = new Vote(connection, object, Key.make());
-/** The same object under a key that has signed nothing else. The object pays for the call, so the key needs no account. */
+/**
+ * The same object under a key that has signed nothing else. The object pays for the call, so the
+ * key needs no account.
+ */
 export const anonymously = () => new Vote(connection, object, Key.make());
