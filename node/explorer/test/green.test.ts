@@ -194,8 +194,8 @@ test("the same trials find the faults of a page that believes the node", options
     const believe = (source: string) =>
       source
         .replace(
-          "receipt ? verifiedTerms(receipt) :",
-          "receipt ? { ...verifiedTerms(receipt), ...(reported && { memo: reported.payment.memo }) } :",
+          "? verifiedTerms(receipt)",
+          "? { ...verifiedTerms(receipt), ...(reported && { memo: reported.payment.memo }) }",
         )
         .replace("need(paid.id === id,", "need(true,");
     const setting = {
