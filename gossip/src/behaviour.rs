@@ -203,6 +203,8 @@ fn behaviour(
         shared: Arc::clone(shared),
         delivery: delivery.clone(),
         reading,
+        admission: Arc::clone(&config.admission),
+        partner_budgets: Arc::default(),
     });
     let member_protocols = MemberProtocols { exchange, gossip: gossip(config)?, messages };
     let others_max = usize::try_from(config.limits.other_peers_max).unwrap_or(usize::MAX);

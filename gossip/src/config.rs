@@ -122,7 +122,7 @@ pub struct Limits {
     /// allowed, however large.
     pub inbox_bytes_max: usize,
     /// The maximum number of bytes of large bodies (above 132 KiB) being read at once, across all
-    /// peers.
+    /// peers. Beyond that, each [partner](Admission::partner_number) has room for one message.
     pub reading_bytes_max: usize,
     /// The maximum number of inbound connections from peers that are not committee members. Above
     /// the limit, the swarm closes the oldest connection of the address that has the largest number

@@ -155,6 +155,14 @@ pub trait Admission: fmt::Debug + Send + Sync {
     fn enter(&self, member: &[u8], peer: PeerId) {
         let _ = (member, peer);
     }
+
+    /// Returns a number that identifies `peer` if it is a *partner*: one of the few members whose
+    /// messages must arrive whatever the others do. Each number gets its own memory for one message
+    /// of the largest size, so a partner must keep its number when it changes its peer id.
+    fn partner_number(&self, peer: PeerId) -> Option<usize> {
+        let _ = peer;
+        None
+    }
 }
 
 /// Why a handshake failed.

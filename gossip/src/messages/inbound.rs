@@ -83,9 +83,9 @@ async fn receive_one(
             "the messages are stale after a stall",
         ));
     }
-    // Large bodies from all peers share one memory budget. If it is used up, read and discard this
-    // body, so that the messages behind it are not lost as well.
-    let budget = parts.reading.budget(header.length);
+    // If there is no memory for a large body, read and discard it, so that the messages behind it
+    // are not lost as well.
+    let budget = parts.budget(from, header.length);
     let body = read_body(stream, header.length, budget.is_ok(), limits.stream_timeout).await?;
     let arrival = Arrival { written_ms: header.written_ms, at: Instant::now() };
     if budget.is_err() {

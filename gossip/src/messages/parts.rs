@@ -1,10 +1,14 @@
 //! The state that the connections of a swarm share for one-way messages.
 
-use libp2p::StreamProtocol;
-use std::sync::Arc;
+use libp2p::{PeerId, StreamProtocol};
+use std::collections::HashMap;
+use std::io;
+use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::codec::ReadingBudget;
+use crate::codec::{Budget, ReadingBudget};
+use crate::config::MESSAGE_BYTES_MAX;
 use crate::handle::Shared;
+use crate::handshake::Admission;
 use crate::inbox::Delivery;
 
 /// The parts of the swarm that every connection's message handler needs.
@@ -16,6 +20,26 @@ pub(crate) struct Parts {
     pub(crate) shared: Arc<Shared>,
     /// The queue into which received messages are put.
     pub(crate) delivery: Delivery,
-    /// The memory limit for large message bodies that are being read.
+    /// The memory limit for large message bodies that are being read. All peers share it.
     pub(crate) reading: ReadingBudget,
+    /// The hooks that tell which peers are *partners*, whose messages must always have room.
+    pub(crate) admission: Arc<dyn Admission>,
+    /// The additional budget that each partner has for itself, by the partner's number.
+    pub(crate) partner_budgets: Arc<Mutex<HashMap<usize, ReadingBudget>>>,
+}
+
+impl Parts {
+    /// Reserves memory for a message of `length` bytes, or fails if there is none.
+    ///
+    /// A faulty peer can occupy the shared budget with bodies that it never finishes. A partner
+    /// then uses its own budget, which is enough because its messages are read one at a time.
+    pub(super) fn budget(&self, from: PeerId, length: usize) -> io::Result<Budget> {
+        self.reading.budget(length).or_else(|error| {
+            let number = self.admission.partner_number(from).ok_or(error)?;
+            let mut budgets = self.partner_budgets.lock().unwrap_or_else(PoisonError::into_inner);
+            let own =
+                budgets.entry(number).or_insert_with(|| ReadingBudget::new(MESSAGE_BYTES_MAX));
+            own.budget(length)
+        })
+    }
 }

@@ -15,8 +15,9 @@ use super::{Parts, header::Header, inbound};
 use crate::codec::ReadingBudget;
 use crate::config::{Limits, MESSAGE_BYTES_MAX};
 use crate::handle::Shared;
+use crate::handshake::{Admission, Challenge, PeerRole};
 use crate::inbox::Delivery;
-use crate::tests::{Node, config, pair, start, until};
+use crate::tests::{Claim, Node, config, pair, start, until};
 
 pub(crate) mod raw;
 
@@ -54,6 +55,8 @@ async fn received(pieces: Vec<(u64, Vec<u8>)>) -> (Vec<usize>, io::ErrorKind) {
         shared,
         delivery,
         reading: ReadingBudget::new(1 << 20),
+        admission: Arc::new(Claim("member")),
+        partner_budgets: Arc::default(),
     };
     let stream = futures::stream::iter(pieces).then(|(pause_ms, bytes)| async move {
         sleep(Duration::from_millis(pause_ms)).await;
@@ -115,6 +118,48 @@ async fn a_message_beyond_the_budget_is_skipped_and_one_beyond_the_limit_ends_th
         |size| received(vec![(0, encoded(0, &vec![7; size])), (0, encoded(0, b"a"))]);
     assert_eq!(before_small(MESSAGE_BYTES_MAX - 1).await, (vec![1], io::ErrorKind::UnexpectedEof));
     assert_eq!(before_small(MESSAGE_BYTES_MAX + 1).await, (vec![], io::ErrorKind::InvalidData));
+}
+
+/// Treats the listed peers as partners.
+#[derive(Debug)]
+struct Partners([PeerId; 2]);
+
+impl Admission for Partners {
+    fn introduce(&self, _: &Challenge) -> Vec<u8> {
+        Vec::new()
+    }
+
+    fn judge(&self, _: &Challenge, _: &[u8]) -> Result<PeerRole, String> {
+        Ok(PeerRole::Other)
+    }
+
+    fn partner_number(&self, peer: PeerId) -> Option<usize> {
+        self.0.iter().position(|partner| *partner == peer)
+    }
+}
+
+#[tokio::test]
+async fn a_partners_large_messages_arrive_while_another_holds_all_the_memory_it_can() {
+    let (honest, faulty) = (PeerId::random(), PeerId::random());
+    let limits = config(1, &[]).limits;
+    let (delivery, mut events) = Delivery::new(&limits);
+    let parts = Parts {
+        protocol: StreamProtocol::new("/test"),
+        shared: Arc::new(Shared::new(PeerId::random(), Vec::new(), false, limits)),
+        delivery,
+        reading: ReadingBudget::new(2 * MESSAGE_BYTES_MAX),
+        admission: Arc::new(Partners([honest, faulty])),
+        partner_budgets: Arc::default(),
+    };
+    let held: Vec<_> =
+        (0..9).filter_map(|_| parts.budget(faulty, MESSAGE_BYTES_MAX).ok()).collect();
+    assert_eq!(held.len(), 3, "it gets only the shared budget and its own");
+    let bytes = encoded(0, &vec![7; MESSAGE_BYTES_MAX]).repeat(2);
+    for (from, delivered) in [(honest, 2), (faulty, 0), (PeerId::random(), 0)] {
+        let Err(error) = inbound::receive(bytes.as_slice(), from, &parts).await;
+        assert_eq!(error.kind(), io::ErrorKind::UnexpectedEof);
+        assert_eq!(std::iter::from_fn(|| events.try_recv()).count(), delivered);
+    }
 }
 
 #[tokio::test]

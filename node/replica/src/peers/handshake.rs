@@ -70,6 +70,9 @@ pub struct Authenticator {
     node: NodeId,
     genesis_hash: Digest,
     roster: Roster,
+    /// The replicas to which this one stays connected: its committee, and at least one replica of
+    /// each adjacent shard.
+    partners: Vec<NodeId>,
     /// The peers that the operator has configured as entry points (bootnodes). See `trusting`.
     trusted: Vec<PeerId>,
     guests: Guests,
@@ -100,6 +103,7 @@ impl Authenticator {
             node,
             genesis_hash,
             roster: Roster::new(&network),
+            partners: network.partners(node),
             trusted: Vec::new(),
             guests: Guests::Anyone,
             peer_book,
@@ -275,6 +279,12 @@ impl Admission for Authenticator {
             warn!(%node, %peer, %before, "a replica has changed its peer id");
         }
     }
+
+    /// Returns the position of the peer's seat among our partners.
+    fn partner_number(&self, peer: PeerId) -> Option<usize> {
+        let node = self.peer_book.node(&peer)?;
+        self.partners.iter().position(|partner| *partner == node)
+    }
 }
 
 #[cfg(test)]
@@ -409,6 +419,7 @@ mod tests {
         assert!(two.judge(&old, &follower).unwrap_err().contains("does not prove"));
         enter(&two, &new, &one.introduce(&new));
         assert_eq!(peer_book.all(), vec![(node(1), new.speaker)]);
+        assert_eq!([old, new].map(|side| two.partner_number(side.speaker)), [None, Some(1)]);
         assert_eq!(two.judge(&old, &follower), Ok(PeerRole::Other));
     }
 }
