@@ -432,15 +432,16 @@ impl Cx<'_> {
         ));
     }
 
-    /// Stops voting with this key for good. Does nothing if voting has been stopped already.
+    /// Stops voting with this key for good. A follower has no vote to give up.
     pub(crate) fn stop_voting(&mut self, reason: String) {
-        if !self.right.step_back(&reason) {
-            return;
+        // Persist the decision even if voting has stopped already, because that earlier stop may
+        // last only until the next restart.
+        let row = self.id.retired_row();
+        if !self.me().is_follower() && stored::retired_at(self.reader, &row).is_none() {
+            self.write(stored::put(Column::Retired, row, &reason));
+            self.sync();
         }
-        // Persist the decision, so that the replica does not sign again after a restart.
-        self.write(stored::put(Column::Retired, self.id.retired_row(), &reason));
-        self.sync();
-        self.event(Event::NotVoting(reason));
+        self.step_back(reason);
     }
 
     /// Loads from the store which members of the current committee there is evidence against.

@@ -143,7 +143,8 @@ pub(crate) struct EpochState {
     /// into the index for queries afterwards. This is `None` while a decided cut still waits for
     /// missing data.
     executing: Option<UnindexedCut>,
-    /// The newest epoch that a peer claims to be decided, with or without proof.
+    /// The newest epoch that a peer claims to be decided. It is beyond the cut in progress only if
+    /// a certified header proves that.
     pub(crate) claimed: Epoch,
     /// The newest epoch for which this replica has seen a certified header.
     pub(crate) newest_certified: Epoch,
@@ -303,9 +304,11 @@ impl EpochState {
         epoch == self.current() && !self.is_closed(cx.id)
     }
 
-    /// Records a peer's claim that the cuts up to `decided` are decided. The claim needs no proof,
-    /// because it only triggers a request.
+    /// Records a peer's claim that the cuts up to `decided` are decided. Unless a certified header
+    /// proves more, the claim only makes us request the cut in progress, so a lie has no lasting
+    /// effect. If we really are further behind, the answer includes such a header.
     pub(crate) fn note_claimed_epoch(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
+        let decided = decided.min(self.current().max(self.newest_certified));
         if decided > self.claimed {
             self.claimed = decided;
             cx.ask_soon();

@@ -312,13 +312,13 @@ impl CommitteeGate<'_> {
                 // `advice` has the voter's reasons for refusing payments. If a reason cites a
                 // conflicting payment, the payer must really have signed that payment.
                 for (_, refusal) in advice.iter() {
-                    if let VoteRefusal::Locked(other) = refusal
-                        && !self.checker.check(
-                            &other.payment.payer,
-                            &other.payment.id().0,
-                            &other.signature,
-                        )
-                    {
+                    let VoteRefusal::Locked(other) = refusal else { continue };
+                    self.check_network(other)?;
+                    if !self.checker.check(
+                        &other.payment.payer,
+                        &other.payment.id().0,
+                        &other.signature,
+                    ) {
                         return Err(Refused::Signature("locked payment"));
                     }
                 }
@@ -341,6 +341,8 @@ impl CommitteeGate<'_> {
             Message::HeaderSignature(signed) => self.signed_header(signed)?,
             Message::Contested(pair) => {
                 let [a, b] = pair.as_ref();
+                self.check_network(a)?;
+                self.check_network(b)?;
                 if a.payment.slot() != b.payment.slot() || a.payment.id() == b.payment.id() {
                     return Err(Refused::Malformed("contested pair"));
                 }
@@ -412,6 +414,13 @@ impl CommitteeGate<'_> {
         if *committee == self.committee.digest() { Ok(()) } else { Err(Refused::Foreign(what)) }
     }
 
+    /// Checks that a payment from a peer is for this network. A payer may have used the same seq on
+    /// another network. That payment would look like a conflict here, and a cut would void the seq.
+    fn check_network(&self, signed: &SignedPayment) -> Result<(), Refused> {
+        let is_ours = signed.payment.network == self.network.id;
+        if is_ours { Ok(()) } else { Err(Refused::Foreign("payment")) }
+    }
+
     /// Returns the gateway's signatures of a batch and of its vote, to be verified. Returns `None`
     /// if the gateway is not a member.
     fn gateway_signatures(&self, batch: &Batch, vote: Option<&Vote>) -> Option<Vec<Signed>> {
@@ -448,6 +457,7 @@ impl CommitteeGate<'_> {
         if !batch.is_consistent() {
             return Err(Refused::Malformed("batch"));
         }
+        batch.payments.iter().try_for_each(|signed| self.check_network(signed))?;
         let digest = header.digest();
         if vote.is_some_and(|vote| (vote.replica, vote.header) != (header.gateway, digest)) {
             return Err(Refused::Malformed("vote of a gateway"));

@@ -74,6 +74,7 @@ impl Sources<'_> {
             let header = &entry.signed.header;
             let key = committee.keys(head.sequencer).map(|keys| keys.ed25519);
             (header.committee, header.term) == (committee.digest(), head.term)
+                && (header.network, header.shard) == (committee.network(), self.shard)
                 && entry.is_consistent()
                 && entry.items.iter().filter_map(Item::signed).all(is_authorised)
                 && key.is_some_and(|key| {

@@ -240,13 +240,19 @@ impl Entry {
         self.items.iter().any(|item| matches!(item, Item::Deliver { epoch } if *epoch > executed))
     }
 
-    /// Returns whether the entry is not empty, and the header's count and root match its items.
+    /// Returns whether the entry is not empty, the header's count and root match its items, and
+    /// all its operations are for the header's network.
     #[must_use]
     pub fn is_consistent(&self) -> bool {
         let header = &self.signed.header;
         !self.items.is_empty()
             && usize::from(header.count) == self.items.len()
             && Entry::root(&self.items) == header.root
+            && self
+                .items
+                .iter()
+                .filter_map(Item::signed)
+                .all(|signed| signed.operation.network == header.network)
     }
 }
 

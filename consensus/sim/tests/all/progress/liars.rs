@@ -1,11 +1,16 @@
 //! One or two liars of nine, each time with the schedule that suits them best.
 
 use super::*;
+use smt_consensus::Effects;
+use smt_sim::keys::{sign_operation, sign_payment};
 use smt_sim::lab::Mail;
 use smt_types::cut::{PhaseCertificate, Proposal, ViewChange};
 use smt_types::log::{Entry, EntryHeader, Item, LogVote, SignedEntryHeader};
+use smt_types::message::VoteRefusal;
 use smt_types::report::{Report, SourceCount};
-use smt_types::{DenseTime, Lamport, LogPoint, Reconfiguration, Rules};
+use smt_types::{
+    DenseTime, Lamport, LogPoint, NetworkId, Operation, Payment, Reconfiguration, Rules,
+};
 
 const UNSIGNED: Signature = Signature([0; 64]);
 
@@ -323,4 +328,48 @@ fn entries_that_cannot_be_taken_yet_do_not_use_up_an_answer() {
     (1..8).filter(|to| *to != 5).for_each(|to| lab.hand(0, to, prepare_entry(&lab, 0, end)));
     lab.live(2 * SECOND, |_| true);
     assert_works(&mut lab, &[5, 7]);
+}
+
+#[test]
+fn no_message_brings_in_what_a_client_has_signed_for_another_network() {
+    let lab = Lab::with(0, 9);
+    let (payer, payee) = (lab.owner(0, 0), lab.owner(0, 1).address);
+    let honest = pay(&payer, 0, payee, 1);
+    let vote = forge::vote(0, &forge::batch(&lab, 1, 0, vec![honest.clone()]), |_| false);
+    for (network, is_refused) in [(lab.shape.network.id, false), (NetworkId(99), true)] {
+        let operation = sign_operation(Operation { network, ..call(&lab, 0, 0).operation });
+        let rival = sign_payment(Payment { network, ..pay(&payer, 0, payee, 2).payment });
+        let advice = vec![(0, VoteRefusal::Locked(Box::new(rival.clone())))];
+        for message in [
+            entry(&lab, LogPoint::default(), vec![Item::Operation(operation)]).0,
+            Message::Batch(Box::new(forge::batch(&lab, 0, 0, vec![rival.clone()])), None),
+            Message::Vote(Box::new(vote.clone()), Bounded::truncated(advice)),
+            Message::Contested(Box::new([honest.clone(), rival.clone()])),
+            Message::Contested(Box::new([rival, honest.clone()])),
+        ] {
+            let kind = message.kind();
+            assert_eq!(lab.is_refused(0, 1, message), is_refused, "{kind}");
+        }
+    }
+}
+
+#[test]
+fn a_lost_record_retires_a_key_that_has_only_stepped_back() {
+    let mut lab = Lab::with(0, 9);
+    let unknown = Proposal { epoch: Epoch(1_000), ..next_proposal(&mut lab) };
+    let replica = lab.places[1].replica.as_mut().unwrap();
+    replica.step_back("the key runs twice".to_owned(), &mut Effects::default());
+    lab.hand(0, 1, Message::CutVote(Box::new(prepare_cut(&unknown, 1))));
+    lab.stop(1);
+    assert!(stored::retired(&lab.places[1].store).is_some());
+}
+
+#[test]
+fn an_unproven_claim_of_a_far_epoch_is_forgotten_after_the_next_cut() {
+    let mut lab = Lab::with(0, 9);
+    let far = Proposal { epoch: Epoch(1_000), ..next_proposal(&mut lab) };
+    lab.hand(0, 1, Message::CutVote(Box::new(prepare_cut(&far, 0))));
+    lab.live(SECOND, |_| true);
+    lab.live(2 * SECOND, |mail| !matches!(mail.message, Message::Ask(Ask::Cut(_))));
+    assert!(lab.mail.is_empty(), "{:?}", lab.mail);
 }
