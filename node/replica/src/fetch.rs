@@ -71,6 +71,8 @@ pub(crate) struct Fetch {
     /// network, and the node lacks the file with its shard's initial state. The node then has to
     /// fetch a state even if its peers are not far ahead.
     pub(crate) lacks_state: bool,
+    /// Whether the node has a seat or is waiting for one.
+    pub(crate) is_for_seat: bool,
 }
 
 impl Fetch {
@@ -79,7 +81,8 @@ impl Fetch {
     pub(crate) async fn run(self) {
         let node = self.handle.node();
         let (swarm, peer_book) = (self.handle.swarm().clone(), self.peer_book.clone());
-        let search = Search { node, swarm, peer_book, roster: self.handle.gate.roster().clone() };
+        let roster = self.handle.gate.roster().clone();
+        let search = Search { node, swarm, peer_book, roster, is_for_seat: self.is_for_seat };
         let (mut pause, mut tracker) = (CHECK_INTERVAL, LagTracker::default());
         self.clear_spare_side().await;
         loop {
@@ -227,9 +230,10 @@ impl Fetch {
         });
     }
 
-    /// Queues a job for the core thread.
+    /// Queues a job for the core thread. It waits as long as the queue is full, because an error
+    /// ends this task for good.
     async fn push(&self, job: Job) -> Result<(), FetchError> {
-        self.handle.push(job).await.map_err(|_| FetchError::Stopped)
+        self.handle.push_waiting(job).await.map_err(|_| FetchError::Stopped)
     }
 }
 

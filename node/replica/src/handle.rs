@@ -311,7 +311,7 @@ impl ReplicaHandle {
     /// running node turns out to have the same key.
     pub fn step_back(self: &Arc<Self>, reason: &str) {
         let (handle, job) = (self.clone(), Job::StepBack(reason.to_owned()));
-        tokio::spawn(async move { handle.push(job).await });
+        tokio::spawn(async move { handle.push_waiting(job).await });
     }
 
     /// Tells the core thread to commit its writes and exit. Does not wait for it.

@@ -39,7 +39,7 @@ use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::restart;
 use smt_gossip::{Multiaddr, NetworkTag, PeerId, SpawnError, SwarmConfig, keypair_from_seed};
 use smt_hierarchy::{self as folding, Hierarchy};
-use smt_ledger::ShardLedger;
+use smt_ledger::{CutAccounts, ShardLedger};
 use smt_store::disk::Disk;
 use smt_store::{Durability, Store, StoreContext, StoreError};
 use smt_types::hierarchy::round_us;
@@ -305,7 +305,7 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         Replica::recover(config, Box::new(from.secrets.clone()), ledger, &disk, from.clock.now())
             .ok_or(StartError::NoSuchReplica(node))?;
     readable(&disk)?;
-    let past = open_past(&from, store.clone())?;
+    let past = open_past(&from, store.clone(), replica.ledger())?;
     Ok(Opened { from, store, replica, past })
 }
 
@@ -329,8 +329,35 @@ fn lacks_state(genesis: &Genesis, ledger: &ShardLedger) -> bool {
         && ledger.start_state().position == 0
 }
 
+/// Returns the accounts of the start state, if this is a restarted network and the node has them.
+/// The file is read only if `ledger` does not have them.
+fn start_accounts(from: &StartReplica, ledger: &ShardLedger) -> Option<CutAccounts> {
+    if from.genesis.predecessor.is_some()
+        && !lacks_state(&from.genesis, ledger)
+        && let Some(accounts) = ledger.accounts_at(Epoch(0))
+    {
+        return Some(accounts);
+    }
+    match start_state(from) {
+        Ok(start) => start?.accounts_at(Epoch(0)),
+        // Only the archive needs the file at this point, so the node starts without it.
+        Err(error) => {
+            tracing::warn!(
+                node = %from.node,
+                error = &error as &dyn std::error::Error,
+                "the archive cannot prove balances before its first checkpoint"
+            );
+            None
+        }
+    }
+}
+
 /// Creates the reader for past epochs, and opens the archive's folder if the node has an archive.
-fn open_past(from: &StartReplica, store: Arc<Store>) -> Result<Past, StartError> {
+fn open_past(
+    from: &StartReplica,
+    store: Arc<Store>,
+    ledger: &ShardLedger,
+) -> Result<Past, StartError> {
     let trust = Arc::new(
         Trust::new(&from.network, from.node.shard).ok_or(StartError::NoSuchReplica(from.node))?,
     );
@@ -343,11 +370,8 @@ fn open_past(from: &StartReplica, store: Arc<Store>) -> Result<Past, StartError>
         // The archive proves balances starting from a *checkpoint*, a copy of all balances at one
         // epoch. Save the start state as the checkpoint of epoch 0, or no balance could be proven
         // before the first regular checkpoint.
-        if let Ok(Some(start)) = start_state(from) {
-            Balances::save_start(
-                &folder,
-                &start.accounts_at(Epoch(0)).map(|kept| kept.accounts).unwrap_or_default(),
-            )?;
+        if let Some(start) = start_accounts(from, ledger) {
+            Balances::save_start(&folder, &start.accounts)?;
         }
     }
     drop(listing);
@@ -609,6 +633,7 @@ pub async fn start(
         dir: from.dir,
         network: from.network,
         lacks_state,
+        is_for_seat: !from.node.is_follower(),
     };
     tasks.push(tokio::spawn(fetch.run()));
     Ok(Started { handle, thread, tasks })

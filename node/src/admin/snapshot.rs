@@ -216,7 +216,13 @@ impl ExportCommand {
             );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        let search = Search { node, swarm: swarm.clone(), peer_book: peer_book.clone(), roster };
+        let search = Search {
+            node,
+            swarm: swarm.clone(),
+            peer_book: peer_book.clone(),
+            roster,
+            is_for_seat: false,
+        };
         let report = |step| match step {
             Step::Needed => {}
             Step::Progress(progress) => say(&progress.to_string()),

@@ -5,6 +5,7 @@
 //! stands for anything.
 
 use crate::objects_guide::is_as;
+use crate::pruning::{RETAINED, wait_pruned};
 use crate::support::join::{Home, Network, Running, SEED};
 use crate::support::load::Load;
 use crate::support::net::{
@@ -334,6 +335,18 @@ fn a_backlog_of_credits_outlives_all_replicas_that_have_issued_it() {
     }
     let paid_by = site.seats("0-0").epoch.0 + 2;
     gateway.wait_epoch(paid_by + 10);
+
+    // The two replicas that the first newcomer will meet delete the cuts with these payments.
+    // Otherwise a newcomer could execute those cuts while it waits for a state, or copy them into
+    // its archive afterwards. Now it can get the credits only as part of a state.
+    let pruning = format!(
+        "smt-node run --genesis genesis.bin --keys $state.key --state $state --bootnode $bootnode \
+         --retain-epochs {RETAINED}"
+    );
+    for machine in ["0-1", "0-2"] {
+        site.run(machine, &pruning);
+        wait_pruned(&site.endpoint(machine), paid_by);
+    }
 
     site.bootnode = site.machines["1-0"].peer.clone();
     let mut committee = ["0-0", "0-1", "0-2"];

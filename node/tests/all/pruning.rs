@@ -13,7 +13,7 @@ use std::process::{Command, Output};
 use std::time::Duration;
 
 /// The fewest that can be kept: some seconds here.
-const RETAINED: &str = "64";
+pub(crate) const RETAINED: &str = "64";
 
 /// Makes a replica keep so many epochs.
 pub(crate) fn retain(_: NodeId, command: &mut Command) {

@@ -138,12 +138,18 @@ impl Filler {
                 reason = format!("{} is very slow", source.name());
                 continue;
             }
-            let (began, mut copying) = (Instant::now(), self.fetch(gap, source.clone()));
-            let copied = tokio::time::timeout(SLOW, &mut copying).await;
-            *took = began.elapsed();
-            let Ok(copied) = copied else {
-                *slow = Some(copying);
-                continue;
+            // If a slow download has finished in the background, its result counts as this attempt.
+            let copied = if let Some(finished) = slow.take() {
+                finished.await
+            } else {
+                let (began, mut copying) = (Instant::now(), self.fetch(gap, source.clone()));
+                let copied = tokio::time::timeout(SLOW, &mut copying).await;
+                *took = began.elapsed();
+                let Ok(copied) = copied else {
+                    *slow = Some(copying);
+                    continue;
+                };
+                copied
             };
             match copied.unwrap_or(Err(ArchiveError::Interrupted)) {
                 Ok(span) => {

@@ -9,7 +9,6 @@ use super::request::Fingerprint;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_base::durable;
 use smt_types::{Budgets, Canonical as _, Epoch, Reconfiguration, Rules};
-use std::os::unix::fs::{MetadataExt as _, lchown};
 use std::path::{Path, PathBuf};
 use std::{fmt, fs, io};
 
@@ -62,8 +61,6 @@ impl fmt::Display for Name {
 /// The folder of approvals.
 #[derive(Clone, Debug)]
 pub struct Approvals {
-    /// The node's state directory.
-    state: PathBuf,
     /// The folder `approvals` in the state directory.
     dir: PathBuf,
 }
@@ -72,7 +69,7 @@ impl Approvals {
     /// Returns the approvals folder of a state directory. The folder need not exist.
     #[must_use]
     pub fn of(state: &Path) -> Approvals {
-        Approvals { state: state.to_owned(), dir: state.join("approvals") }
+        Approvals { dir: state.join("approvals") }
     }
 
     /// Returns the path of the file that holds the approval of the named change.
@@ -94,9 +91,10 @@ impl Approvals {
         durable::make_dir(&self.dir)?;
         durable::replace(&file, &approval.to_bytes())?;
         // Give the files to the owner of the state directory, because operators often work as root
-        // while the node runs as its own user.
-        let owner = fs::metadata(&self.state)?.uid();
-        [&file, &self.dir].into_iter().try_for_each(|path| lchown(path, Some(owner), None))
+        // while the node runs as its own user. The folder goes first, because the file gets the
+        // folder's owner.
+        durable::give_to_owner(&self.dir)?;
+        durable::give_to_owner(&file)
     }
 
     /// Deletes an approval durably. Returns whether there was one.

@@ -462,7 +462,11 @@ impl<'a> Plan<'a> {
             }
             (Ask::Head(epoch), Answer::Head(head)) => {
                 let is_asked = head.opening.certified.header.epoch == *epoch;
+                let is_awaited = matches!(self.stage, Stage::Head(awaited) if awaited == *epoch);
                 match head.verify(&self.succession, self.checker) {
+                    // Several replicas may have been asked for the head. A late answer must not
+                    // discard the chunks that have arrived since the first one.
+                    Ok(()) if is_asked && !is_awaited => Vec::new(),
                     Ok(()) if is_asked => {
                         peer.failures = 0;
                         self.coverage = Some(Coverage::new(*head));
@@ -578,10 +582,17 @@ impl<'a> Plan<'a> {
                 if count < all && now < since.saturating_add(GRACE) {
                     return Vec::new();
                 }
-                let near = if self.own == Epoch(0) { NEAR_GENESIS } else { NEAR_EPOCHS };
-                let ahead = newest.0.saturating_sub(self.own.0);
-                let peers_have_next_cut = oldest.0 <= self.own.0.saturating_add(1);
-                let is_near = ahead == 0 || (ahead <= near && peers_have_next_cut);
+                let is_near = self.is_near(newest, oldest);
+                // Byzantine replicas may be the quickest. So if all replicas that support this
+                // verdict could be Byzantine, wait until the others have answered or failed.
+                let agrees = |standing: &&Standing| {
+                    self.is_near(standing.decided, standing.oldest) == is_near
+                };
+                if known.iter().filter(agrees).count() <= self.succession.newest().liars()
+                    && self.usable().any(|(_, peer)| peer.standing.is_none() && peer.failures == 0)
+                {
+                    return Vec::new();
+                }
                 if is_near && !self.is_forced {
                     self.stage = Stage::Done;
                     return vec![Event::Near];
@@ -623,6 +634,15 @@ impl<'a> Plan<'a> {
         // Reaching `Fetch` directly means that we resume a cut whose head an earlier run has
         // verified.
         if matches!(self.stage, Stage::Fetch) { vec![Event::Far] } else { Vec::new() }
+    }
+
+    /// Returns whether this replica can catch up cut by cut if its peers store the cuts from
+    /// `oldest` to `newest`.
+    fn is_near(&self, newest: Epoch, oldest: Epoch) -> bool {
+        let near = if self.own == Epoch(0) { NEAR_GENESIS } else { NEAR_EPOCHS };
+        let ahead = newest.0.saturating_sub(self.own.0);
+        let peers_have_next_cut = oldest.0 <= self.own.0.saturating_add(1);
+        ahead == 0 || (ahead <= near && peers_have_next_cut)
     }
 
     /// Selects a held cut to fetch, enters the head or fetch stage for it, and returns whether

@@ -55,7 +55,7 @@ pub enum SearchError {
     Snapshot(#[from] SnapshotError),
     /// The replicas did not answer the requests for the credits to the given shard. The state is
     /// incomplete without those credits, but a later search can try again.
-    #[error("no replica has answered when asked for the credits to shard {0}")]
+    #[error("too few replicas have answered when asked for the credits to shard {0}")]
     Credits(ShardAddress),
 }
 
@@ -114,6 +114,9 @@ pub struct Search {
     /// The committees that the node knows. The search does not add to them, and writes the
     /// hand-overs that it learns to the file instead.
     pub roster: Roster,
+    /// Whether the node has a seat or is waiting for one. Other shards will then depend on it for
+    /// their credits, so it never relies on so few replicas that all of them could be Byzantine.
+    pub is_for_seat: bool,
 }
 
 /// A finished request: the replica that was asked, the request, and its answer or error.
@@ -231,6 +234,7 @@ impl Search {
         report: &(dyn Fn(Step) + Sync),
     ) -> Result<(), SearchError> {
         let (mut spent, mut reported) = (BTreeMap::new(), Instant::now());
+        let liars = succession.newest().liars();
         for outbox in self.outboxes(head, succession, checker).await? {
             let mut backlog = block_in_place(|| outbox.verify(head, succession, checker))?;
             block_in_place(|| writer.append(&Part::Outbox(Box::new(outbox))))?;
@@ -243,7 +247,8 @@ impl Search {
                     reported = Instant::now();
                     report(Step::Credits(shard, credits));
                 }
-                let Some(stretch) = self.next_stretch(&mut backlog, &mut spent).await? else {
+                let Some(stretch) = self.next_stretch(&mut backlog, liars, &mut spent).await?
+                else {
                     // Usually the destination shard has consumed these credits in the meantime.
                     warn!(node = %self.node, %shard, credits, "no replica has the oldest credits to a shard any more");
                     break;
@@ -260,7 +265,7 @@ impl Search {
     ///
     /// The consumed number cannot be proven. A Byzantine replica could overstate it to hide
     /// credits, or understate it to make this node fetch the whole history. So all connected
-    /// replicas are asked, and the lower median of their answers is used.
+    /// replicas are asked, and `believed_consumed` chooses among their answers.
     async fn outboxes(
         &self,
         head: &Head,
@@ -271,8 +276,9 @@ impl Search {
         if used.is_empty() {
             return Ok(Vec::new());
         }
-        let answers =
-            join_all(self.peers().into_iter().map(|peer| self.ask(peer, Ask::Outboxes))).await;
+        let peers = self.peers();
+        let needed = witnesses_needed(succession.newest().liars(), peers.len(), self.is_for_seat);
+        let answers = join_all(peers.into_iter().map(|peer| self.ask(peer, Ask::Outboxes))).await;
         let list = |(_, _, answer)| {
             if let Ok(Answer::Outboxes(list)) = answer { Some(list) } else { None }
         };
@@ -281,38 +287,38 @@ impl Search {
             let claimed = lists
                 .iter()
                 .filter_map(|list| list.iter().find(|outbox| outbox.destination == destination));
-            let mut claimed: Vec<&Outbox> = claimed.collect();
-            claimed.sort_by_key(|outbox| outbox.consumed);
-            let median = claimed
-                .get(claimed.len().saturating_sub(1) / 2)
+            let claimed: Vec<&Outbox> = claimed.collect();
+            let claims = claimed.iter().map(|outbox| outbox.consumed).collect();
+            let consumed = believed_consumed(claims, lists.len(), needed)
                 .ok_or(SearchError::Credits(destination))?;
             let valid =
                 claimed.iter().filter(|outbox| outbox.verify(head, succession, checker).is_ok());
             let newest = valid
                 .filter_map(|outbox| outbox.shown_by.as_ref())
                 .max_by_key(|shown| shown.header.epoch);
-            Ok(Outbox { destination, consumed: median.consumed, shown_by: newest.cloned() })
+            Ok(Outbox { destination, consumed, shown_by: newest.cloned() })
         };
         block_in_place(|| used.iter().map(|link| agreed(link.peer)).collect())
     }
 
-    /// Fetches and verifies the next stretch of a backlog. Returns `None` if the replicas answer
-    /// that they do not have it.
+    /// Fetches and verifies the next stretch of a backlog. Returns `None` if enough replicas answer
+    /// that they do not have it. Up to `liars` replicas can be Byzantine.
     ///
     /// `spent` tracks the total time that each replica has taken to answer. The replica with the
     /// lowest total is asked first, so that a slow replica gets few requests.
     async fn next_stretch(
         &self,
         backlog: &mut Backlog,
+        liars: usize,
         spent: &mut BTreeMap<NodeId, Duration>,
     ) -> Result<Option<Stretch>, SearchError> {
         let ask =
             Ask::Parcels(backlog.destination(), backlog.missing().start, backlog.missing().end);
-        let mut denials = 0usize;
+        let mut is_denied = false;
         for _ in 0..CREDITS_ROUNDS {
             let mut peers = self.peers();
             peers.sort_by_key(|peer| spent.get(peer).copied());
-            denials = 0;
+            let mut denials = 0usize;
             for peer in &peers {
                 let started = Instant::now();
                 let (_, _, answer) = self.ask(*peer, ask.clone()).await;
@@ -326,16 +332,15 @@ impl Search {
                     Err(_) => {}
                 }
             }
-            if denials == peers.len() && denials > 0 {
+            is_denied = denials >= witnesses_needed(liars, peers.len(), self.is_for_seat);
+            if is_denied && denials == peers.len() {
                 return Ok(None);
             }
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
-        // Some replicas never answered, but a silent replica must not block this node for ever. At
-        // most `liars` replicas are Byzantine. If more than that have denied having the credits, an
-        // honest replica is among them, so believe the denial.
-        let liars = self.roster.of(self.node.shard).map_or(0, |known| known.newest().liars());
-        if denials > liars { Ok(None) } else { Err(SearchError::Credits(backlog.destination())) }
+        // Some replicas never answered, but a silent replica must not block this node for ever. So
+        // believe the denial if enough others agree on it.
+        if is_denied { Ok(None) } else { Err(SearchError::Credits(backlog.destination())) }
     }
 
     /// Sends a request to the replica `to`. The future returns the replica, the request and the
@@ -362,6 +367,25 @@ impl Search {
         let nodes = connected.iter().filter_map(|peer| self.peer_book.node(peer));
         nodes.filter(|node| node.shard == self.node.shard && *node != self.node).collect()
     }
+}
+
+/// Returns how many replicas must agree before the search leaves credits out. That is one more than
+/// the `liars` that can be Byzantine. But a follower or an export may know only a single replica,
+/// so all `connected` replicas are enough unless the state is for a seat.
+fn witnesses_needed(liars: usize, connected: usize, is_for_seat: bool) -> usize {
+    let needed = liars.saturating_add(1);
+    if is_for_seat { needed } else { needed.min(connected.max(1)) }
+}
+
+/// Chooses how many credits of an outbox count as consumed: the lower median of the `claims`, but
+/// no more than `needed` replicas confirm. Returns `None` if there is no claim, or if fewer than
+/// `needed` replicas have answered. There can be more `answers` than claims, because a replica that
+/// is behind may not know the outbox yet.
+fn believed_consumed(mut claims: Vec<u64>, answers: usize, needed: usize) -> Option<u64> {
+    claims.sort_unstable();
+    let median = *claims.get(claims.len().saturating_sub(1) / 2)?;
+    let confirmed = claims.iter().nth_back(needed.saturating_sub(1)).copied().unwrap_or(0);
+    (answers >= needed).then_some(median.min(confirmed))
 }
 
 /// Resumes the fetch of an earlier run if its state is later than `own`. Returns what has been
@@ -391,4 +415,35 @@ fn resume_from_file(
     }
     let writer = Writer::resume(file, at, count).ok()?;
     Some((coverage, writer))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_node_without_a_seat_relies_on_a_single_replica() {
+        assert_eq!([0, 1, 2, 3].map(|connected| witnesses_needed(1, connected, true)), [2; 4]);
+        assert_eq!(
+            [0, 1, 2, 3].map(|connected| witnesses_needed(1, connected, false)),
+            [1, 1, 2, 2]
+        );
+        assert_eq!(witnesses_needed(0, 1, true), 1, "a triad has no liars");
+    }
+
+    #[test]
+    fn liars_cannot_pass_credits_off_as_consumed() {
+        // The destination has consumed 5 credits, and `needed - 1` replicas may lie.
+        for (claims, answers, needed, believed) in [
+            (vec![99], 1, 2, None),
+            (vec![99], 2, 2, Some(0)),
+            (vec![99, 5], 2, 2, Some(5)),
+            (vec![99, 5, 99], 3, 3, Some(5)),
+            (vec![5, 0, 5], 3, 2, Some(5)),
+            (vec![5], 1, 1, Some(5)),
+            (vec![], 2, 2, None),
+        ] {
+            assert_eq!(believed_consumed(claims.clone(), answers, needed), believed, "{claims:?}");
+        }
+    }
 }

@@ -240,6 +240,63 @@ fn two_liars_of_nine_lead_nobody_astray() {
 }
 
 #[test]
+fn a_quick_liar_does_not_decide_the_survey() {
+    let committee =
+        network_of(&Shape::new(1, 4, 1, 500).genesis()).unwrap().0.committees[0].clone();
+    // Each peer has a delay, and the newest epoch that it reports, or `None` if its requests fail.
+    let is_found_near = |peers: &[(Time, Option<u64>)]| {
+        let succession = Succession::new(committee.clone());
+        let mut plan = Plan::new(Epoch(5), false, succession, &RealChecker, None);
+        plan.connected(&[node(0), node(1), node(2)][..peers.len()]);
+        let mut pending: Vec<(Time, NodeId, Option<u64>)> = Vec::new();
+        for now in (0..5_000u64).step_by(20) {
+            for (to, ask) in plan.next(now) {
+                if ask != Ask::Standing {
+                    return false;
+                }
+                let (delay, decided) = peers[usize::from(to.replica.0)];
+                pending.push((now + delay, to, decided));
+            }
+            for (_, from, decided) in pending.extract_if(.., |(at, ..)| *at <= now) {
+                let standing = |decided| Standing { decided, oldest: Epoch(1), held: None };
+                let answer = decided.map(Epoch).map(standing).map(Answer::Standing);
+                let news = plan.answered(now, from, &Ask::Standing, answer.ok_or_else(String::new));
+                if matches!(news[..], [Event::Near]) {
+                    return true;
+                }
+            }
+        }
+        panic!("neither near nor far");
+    };
+    assert!(!is_found_near(&[(0, Some(5)), (2_000, Some(500)), (3_000, Some(500))]));
+    assert!(is_found_near(&[(0, Some(1 << 40)), (2_000, Some(6)), (3_000, Some(6))]));
+    // Two peers that agree are enough, and so is the only peer that answers.
+    assert!(is_found_near(&[(0, Some(6)), (0, Some(6)), (10_000, None)]));
+    assert!(is_found_near(&[(0, Some(6)), (2_000, None)]));
+    assert!(is_found_near(&[(0, Some(6))]));
+}
+
+#[test]
+fn a_late_head_does_not_restart_the_fetch() {
+    let mut shard = Shard::new(100);
+    shard.run_to(20);
+    let held = shard.hold();
+    let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
+    plan.connected(&[node(1), node(2)]);
+    let answer = |ask: &Ask| Ok(shard.answer(ask, Some(held)));
+    for (to, ask) in plan.next(0) {
+        plan.answered(0, to, &ask, answer(&ask));
+    }
+    let head = Ask::Head(held);
+    for to in [node(1), node(2)] {
+        assert_eq!(plan.next(1), [(to, head.clone())]);
+    }
+    let news = plan.answered(2, node(1), &head, answer(&head));
+    assert!(matches!(news[..], [Event::Far, Event::Began]));
+    assert!(plan.answered(3, node(2), &head, answer(&head)).is_empty());
+}
+
+#[test]
 fn a_replica_that_withholds_a_part_of_its_cut_is_left_alone() {
     type Lie = fn(&Ask) -> Option<Answer>;
     let lies: [Lie; 2] = [
