@@ -9,7 +9,8 @@
 //!
 //! The local replica publishes both feeds for its own shard. For another shard, this node
 //! long-polls. While any client is subscribed, it keeps one call per feed open, and a replica
-//! answers that call as soon as something changes.
+//! answers that call as soon as something changes. If the shard may have Byzantine replicas, the
+//! call for changed keys goes to all its replicas, so that none of them can hide a change.
 
 use crate::forwarder::{Forwarder, Request};
 use crate::live::wakeups::{Waiter, Wakeups};
@@ -110,12 +111,9 @@ impl Feeds {
     /// long as `wakeups` has waiters.
     async fn fetch_changes(self: Arc<Self>, shard: ShardAddress, wakeups: Wakeups) {
         while let Some(mut journal) = wakeups.wanted() {
-            match self
-                .forwarder
-                .ask_shard(shard, &Request::query(CHANGES, &journal.end()).expecting(HEARTBEAT))
-                .await
-            {
-                Ok(Changes { end, keys: Some(keys) }) if keys.len() <= KEYS_MAX => {
+            let request = Request::query(CHANGES, &journal.end()).expecting(HEARTBEAT);
+            match self.forwarder.ask_honest_majority(shard, &request).await.map(combine) {
+                Ok(Changes { end, keys: Some(keys) }) => {
                     journal.push(end, keys.into_iter().map(|key| key.0).collect());
                     wakeups.advance(&journal);
                 }
@@ -196,6 +194,22 @@ impl Feeds {
     }
 }
 
+/// Combines answers to a long poll for changed keys, of which more than half are honest.
+///
+/// The result ends at the median of their ends, which lies between two honest ones. Its keys come
+/// from the majority that reaches furthest. That includes an honest answer, so no key is missing.
+fn combine(mut answers: Vec<Changes>) -> Changes {
+    answers.sort_by_key(|answer| answer.end);
+    let furthest = answers.split_off(answers.len() / 2);
+    let end = furthest.first().map_or(0, |median| median.end);
+    let keys = furthest.into_iter().try_fold(BTreeSet::<Vec<u8>>::new(), |mut all, answer| {
+        let keys = answer.keys.filter(|keys| keys.len() <= KEYS_MAX)?;
+        all.extend(keys.into_iter().map(|key| key.0));
+        Some(all)
+    });
+    Changes { end, keys: keys.map(|keys| keys.into_iter().map(HexBytes).collect()) }
+}
+
 /// A subscription's view of a shard's activity.
 pub(crate) struct Feed {
     receiver: watch::Receiver<Activity>,
@@ -218,5 +232,20 @@ impl Feed {
             .await
             .map_err(|_| Unavailable::Stopped)?;
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_liar_neither_hides_a_change_nor_chooses_the_position() {
+        let changed = || Some(vec![HexBytes(vec![1])]);
+        for (claimed, expected) in [(0, 5), (6, 6), (u64::MAX, 7)] {
+            let answers = [(claimed, Some(Vec::new())), (5, changed()), (7, changed())];
+            let combined = combine(answers.map(|(end, keys)| Changes { end, keys }).into());
+            assert_eq!((combined.end, combined.keys), (expected, changed()));
+        }
     }
 }

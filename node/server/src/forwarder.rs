@@ -3,7 +3,7 @@
 //! Usually a call goes only to the replica that was quickest last time. If that replica fails, or
 //! takes more than a few round trips, the call also goes to the next replica. All attempts share
 //! the deadline of the client's request. No replica gets a call twice, because retrying is left to
-//! the client.
+//! the client. A client's retry goes to another replica first if the last one may have lied.
 //!
 //! There are two kinds of call. A *query* is a read with a short time limit. A *waiting call*, such
 //! as a submitted payment, can wait at the replica until the client's deadline. Calls share their
@@ -16,6 +16,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`link`] | carries calls to one replica, and their answers back |
+//! | [`preference`] | chooses the replica that is asked first |
 //! | [`hedged`] | starts attempts one after another, without waiting long for any |
 //! | [`quorum_read`] | combines the answers of several replicas |
 //! | [`homes`] | knows which shards to ask for the id of a payment or operation |
@@ -23,6 +24,7 @@
 mod hedged;
 mod homes;
 mod link;
+mod preference;
 mod quorum_read;
 
 pub(crate) use quorum_read::Enough;
@@ -30,26 +32,29 @@ pub(crate) use quorum_read::Enough;
 use crate::context::{self, after};
 use crate::lock;
 use crate::node::Node;
-use futures::FutureExt as _;
 use futures::future::{BoxFuture, join_all};
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
 use hedged::Hedged;
 use homes::Homes;
 use link::Link;
+use preference::{Preference, Verdict};
 use quorum_read::QuorumRead;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::methods::MethodDef;
+use smt_api::methods::{self, MethodDef};
 use smt_consensus::timeouts::Wait;
 use smt_gossip::PeerId;
 use smt_replica::peers::forwarded::Answer;
 use smt_types::message::NodeId;
 use smt_types::{ReplicaIndex, ShardAddress};
 use std::collections::HashMap;
+use std::hash::{BuildHasher as _, RandomState};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, sleep, timeout_at};
 
 /// Time limit for a query. It is shorter than a request's, so that a silent shard leaves time to
 /// ask another one.
@@ -63,6 +68,24 @@ const GRACE: Duration = Duration::from_secs(2);
 /// another replica may accept it.
 const DECLINED: [ErrorKind; 3] =
     [ErrorKind::Behind, ErrorKind::Overloaded, ErrorKind::ShardUnavailable];
+
+/// How long a query that needs several replicas waits for one that is not connected yet.
+const CONNECT_WAIT: Duration = Duration::from_secs(1);
+
+/// The size of a triad, the only committee that is assumed to have no Byzantine replica.
+const TRIAD: usize = 3;
+
+/// The queries whose replies the client verifies, although this node does not.
+const VERIFIED_BY_CLIENT: [&str; 8] = [
+    methods::GetHistoryReceipt::NAME,
+    methods::GetObjectProof::NAME,
+    methods::GetPayerReceipts::NAME,
+    methods::GetPaymentProof::NAME,
+    methods::GetProgram::NAME,
+    methods::GetProof::NAME,
+    methods::GetReceipt::NAME,
+    methods::GetSeqProof::NAME,
+];
 
 /// A call to be forwarded.
 pub(crate) struct Request {
@@ -118,14 +141,26 @@ impl Request {
     pub(crate) fn holders(&self) -> usize {
         self.holders.load(Ordering::Relaxed)
     }
+
+    /// Classifies an answer to this call that the client will get.
+    fn verdict(&self, answer: &Answer) -> Verdict {
+        // Test for success, because a Byzantine replica could disguise an error with white space.
+        match (answer.outcome.starts_with(br#"{"Ok""#), self.is_query) {
+            (true, true) if !VERIFIED_BY_CLIENT.contains(&self.method) => Verdict::Believed,
+            (true, _) => Verdict::Doubtful,
+            (false, true) => Verdict::Failed,
+            (false, false) => Verdict::Refused,
+        }
+    }
 }
 
 /// Asks other nodes on behalf of this node's clients.
 pub(crate) struct Forwarder {
     node: Node,
     links: Mutex<HashMap<PeerId, Arc<Link>>>,
-    /// The replica of each shard that was the quickest to answer the last call.
-    preferred: Mutex<HashMap<ShardAddress, ReplicaIndex>>,
+    preference: Mutex<Preference>,
+    /// Hashes calls with a secret key, so that nobody can displace a chosen call from `preference`.
+    hasher: RandomState,
     /// Hints about which shard has the payment with a given id.
     pub(crate) homes: Homes,
 }
@@ -133,7 +168,13 @@ pub(crate) struct Forwarder {
 impl Forwarder {
     pub(crate) fn new(node: Node) -> Forwarder {
         let homes = Homes::new(node.id().shard);
-        Forwarder { node, links: Mutex::default(), preferred: Mutex::default(), homes }
+        Forwarder {
+            node,
+            links: Mutex::default(),
+            preference: Mutex::default(),
+            hasher: RandomState::new(),
+            homes,
+        }
     }
 
     /// Forwards a query to `shard`, and returns the first answer of one of its replicas.
@@ -233,10 +274,50 @@ impl Forwarder {
     ) -> Result<QuorumRead<T>, RpcError> {
         let mut read = QuorumRead::new(enough, self.committee(shard)?.1);
         let accept = |answer: &Answer| read.add(answer.decode().map(&check)).then_some(());
-        if let Err(unanswered) = self.ask_replicas(shard, request, accept).await {
+        // No single replica decides this read, so a repeated one need not begin elsewhere.
+        if let Err(unanswered) = self.ask_in_turn(shard, request, None, accept).await {
             read.add(Err(unanswered));
         }
         Ok(read)
+    }
+
+    /// Sends a query to all replicas of `shard` at once. Returns the first 2f + 1 replies, where f
+    /// replicas may be Byzantine, so most of them are honest. A triad is asked as usual, because
+    /// its f is 0.
+    pub(crate) async fn ask_honest_majority<R: DeserializeOwned>(
+        &self,
+        shard: ShardAddress,
+        request: &Request,
+    ) -> Result<Vec<R>, RpcError> {
+        let (size, one_honest) = self.committee(shard)?;
+        if size <= TRIAD {
+            return self.ask_shard(shard, request).await.map(|reply| vec![reply]);
+        }
+        let visits = &self.node.handle.visits;
+        visits.reach(shard).await;
+        let mut attempts = FuturesUnordered::new();
+        for node in self.node.view.network.seats(shard) {
+            attempts.push(async move {
+                visits.reach_replica(node).await;
+                if visits.connected_peer(node).is_none() {
+                    sleep(CONNECT_WAIT).await;
+                }
+                self.ask_patiently::<R>(node, request).await
+            });
+        }
+        let (mut replies, mut errors) = (Vec::new(), Vec::new());
+        while let Some(outcome) = attempts.next().await {
+            match outcome {
+                Ok(reply) => replies.push(reply),
+                Err(error) => errors.push(error),
+            }
+            if replies.len() >= one_honest.saturating_mul(2).saturating_sub(1) {
+                return Ok(replies);
+            }
+        }
+        let busy = errors.into_iter().find(|error| error.kind == ErrorKind::Overloaded);
+        let text = format!("too few replicas of shard {shard} answer");
+        Err(busy.unwrap_or_else(|| RpcError::new(ErrorKind::ShardUnavailable, text)))
     }
 
     /// Asks one replica, and stops waiting at the request's deadline.
@@ -293,31 +374,51 @@ impl Forwarder {
         join_all(shards.iter().map(|shard| self.node.handle.visits.reach(*shard))).await;
     }
 
-    /// Asks the replicas of `shard`, and passes each answer to `accept` until `accept` returns
-    /// `Some`. Answers from replicas that lag behind their shard are passed last, because those
-    /// answers may be outdated.
+    /// Calls `ask_in_turn` for an answer that one replica decides. If that replica may be
+    /// Byzantine, the call is remembered, so that the client's retry reaches another one.
     async fn ask_replicas<T>(
         &self,
         shard: ShardAddress,
         request: &Request,
+        accept: impl FnMut(&Answer) -> Option<T>,
+    ) -> Result<T, RpcError> {
+        let may_lie = self.committee(shard)?.0 > TRIAD;
+        let call = may_lie.then(|| self.hasher.hash_one((shard, request.method, &request.params)));
+        self.ask_in_turn(shard, request, call, accept).await
+    }
+
+    /// Asks the replicas of `shard`, and passes each answer to `accept` until `accept` returns
+    /// `Some`. Answers from replicas that lag behind their shard are passed last, because those
+    /// answers may be outdated. `call` is the hash under which the call is remembered, if it is.
+    async fn ask_in_turn<T>(
+        &self,
+        shard: ShardAddress,
+        request: &Request,
+        call: Option<u64>,
         mut accept: impl FnMut(&Answer) -> Option<T>,
     ) -> Result<T, RpcError> {
         let (size, one_honest) = self.committee(shard)?;
         self.node.handle.visits.reach(shard).await;
-        let first = lock(&self.preferred).get(&shard).copied().unwrap_or(self.node.id().replica);
+        let first = lock(&self.preference).first(shard, call).unwrap_or(self.node.id().replica);
         let attempt = |replica| {
             self.send(NodeId { shard, replica }, request, GRACE).map(move |sent| (replica, sent))
         };
         let attempts = asking_order(first, size).map(|replica| attempt(replica).boxed()).collect();
         let mut attempts =
             Hedged::new(attempts, self.hedge_delay().saturating_add(request.expected), one_honest);
-        let (mut outdated, mut errors, mut quickest) = (Vec::new(), Vec::new(), None);
+        let (mut outdated, mut errors, mut is_quickest) = (Vec::new(), Vec::new(), true);
         while let Some((replica, sent)) = attempts.next().await {
             match sent {
                 Ok(answer) if answer.is_behind => outdated.push(answer),
                 Ok(answer) => {
-                    lock(&self.preferred).insert(shard, *quickest.get_or_insert(replica));
+                    if std::mem::take(&mut is_quickest) && replica != first {
+                        lock(&self.preference).prefer(shard, replica);
+                    }
                     if let Some(taken) = accept(&answer) {
+                        if let Some((call, next)) = call.zip(asking_order(replica, size).nth(1)) {
+                            let verdict = request.verdict(&answer);
+                            lock(&self.preference).record(shard, call, [replica, next], verdict);
+                        }
                         return Ok(taken);
                     }
                 }

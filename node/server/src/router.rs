@@ -60,7 +60,7 @@ pub(crate) struct Router {
     pub(crate) proofs: Arc<ProofStore>,
     pub(crate) proof_exchange: Arc<ProofExchange>,
     paths: Arc<Paths>,
-    snapshots: Snapshots,
+    pub(crate) snapshots: Snapshots,
     accounts: Arc<Accounts>,
     receipts: Arc<Receipts>,
     records: Records,

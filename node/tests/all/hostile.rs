@@ -3,11 +3,13 @@
 //!
 //! `gossip/src` has the tests for unknown peers and invalid framing.
 
+use crate::network_watches::notification;
 use crate::support::join::{BALANCE, Home, Network, Running, SEED};
 use crate::support::net::{
     Endpoint, LONG, Net, Person, Process, Rng, eventually, node, seed, smt, turn,
 };
 use crate::support::prover::{Prover, Reader, wait_proven};
+use crate::support::socket::Socket;
 use crate::support::times::Times;
 use serde_json::{Value, json};
 use smt_api::error::{ErrorKind, RpcError};
@@ -229,6 +231,23 @@ fn a_replica_that_serves_an_old_header_or_none_does_not_hold_its_shard_back() {
             );
             Ok(())
         });
+
+        // The lie passes neither for the newest header, nor for that of another epoch.
+        let prepare_lie = || *attacker.header_lie.lock().unwrap() = Some(lie.clone());
+        prepare_lie();
+        let newest = net.at(asker).snapshot(liar.shard, None).unwrap().epoch.0;
+        assert!((2..u64::MAX).contains(&newest), "{lie}");
+        prepare_lie();
+        let error = net.at(asker).snapshot(liar.shard, Some(1 << 40)).unwrap_err();
+        assert_eq!(error.kind(), Some(ErrorKind::NotYet), "{lie}");
+
+        // A subscriber gets each header in turn.
+        let topic = json!({ "topic": "epochs", "shard": old.shard, "from": newest.to_string() });
+        let mut socket = Socket::subscribe(net.at(asker).client.url(), topic);
+        for epoch in (newest..).take(8) {
+            assert_eq!(notification(&mut socket)["event"]["epoch"], epoch.to_string(), "{lie}");
+            prepare_lie();
+        }
     }
 }
 

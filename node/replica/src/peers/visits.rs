@@ -92,7 +92,15 @@ impl Visits {
     pub async fn reach_another(&self, node: NodeId) {
         let is_partner =
             || self.node.is_follower() || self.view.network.partners(self.node).contains(&node);
-        if node.shard == self.node.shard || (self.is_in_district(node.shard) && is_partner()) {
+        if !(self.is_in_district(node.shard) && is_partner()) {
+            self.reach_replica(node).await;
+        }
+    }
+
+    /// Dials `node` like [`Self::reach_another`], but also if this node is a follower in the same
+    /// district. Otherwise a follower connects to only half of another shard's replicas there.
+    pub async fn reach_replica(&self, node: NodeId) {
+        if node.shard == self.node.shard {
             return;
         }
         let is_new = self.with_visit(node.shard, |visit| !visit.dialled.contains_key(&node));

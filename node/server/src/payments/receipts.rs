@@ -18,7 +18,7 @@ use smt_consensus::timeouts::Wait;
 use smt_replica::peers::forwarded::RECEIPTS;
 use smt_types::proof::Record;
 use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
-use smt_types::{Bounded, Canonical, Digest, Epoch, PaymentId, Slot};
+use smt_types::{Bounded, Canonical, Digest, Epoch, PaymentId, RealChecker, Slot, Succession};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -48,6 +48,15 @@ fn not_yet(id: &PaymentId) -> RpcError {
         "payment {id} is not final yet, or no replica that is connected here has its receipt"
     );
     RpcError::new(ErrorKind::NotYet, text)
+}
+
+/// Decodes a receipt from another replica, which may be Byzantine. Returns `None` unless it proves
+/// that a committee of `succession` has made the payment `id` final.
+fn verified(bytes: &[u8], id: PaymentId, succession: &Succession) -> Option<Receipt> {
+    let receipt = Receipt::from_bytes(bytes, MAX_RECEIPT_BYTES).ok()?;
+    let receipt = Receipt { hand_overs: Bounded::default(), ..receipt };
+    let signers = succession.committees().find(|one| one.digest() == receipt.header.committee)?;
+    (receipt.verify(signers, &RealChecker).ok()?.id() == id).then_some(receipt)
 }
 
 /// Builds the receipts of this shard's payments.
@@ -150,6 +159,7 @@ impl Receipts {
             if lacking.is_empty() {
                 break;
             }
+            let Some(succession) = self.node.view.roster.of(node.shard) else { break };
             for part in lacking.chunks(IDS_PER_REQUEST_MAX) {
                 let ids = part
                     .iter()
@@ -160,18 +170,15 @@ impl Receipts {
                     .within(self.node.handle.timeout(Wait::Receipts));
                 let asked = self.forwarder.ask_replica(node, &request).await;
                 let Ok(found) = asked as Result<Vec<Option<HexBytes>>, RpcError> else { break };
-                for (at, bytes) in part.iter().zip(found) {
-                    let receipt = bytes
-                        .and_then(|bytes| Receipt::from_bytes(&bytes.0, MAX_RECEIPT_BYTES).ok());
-                    // Even a replica of our committee may be faulty, so check that the receipt is
-                    // for the requested payment.
-                    let asked = wanted.get(*at).map(|payment| payment.id);
-                    let receipt =
-                        receipt.filter(|receipt| Some(receipt.payment.payment.id()) == asked);
-                    if let (Some(receipt), Some(slot)) = (receipt, receipts.get_mut(*at)) {
-                        *slot = Ok(receipt);
+                node::reading(part.len(), || {
+                    for (at, bytes) in part.iter().zip(found) {
+                        let receipt = bytes
+                            .and_then(|bytes| verified(&bytes.0, wanted.get(*at)?.id, &succession));
+                        if let (Some(receipt), Some(slot)) = (receipt, receipts.get_mut(*at)) {
+                            *slot = Ok(receipt);
+                        }
                     }
-                }
+                });
             }
         }
         receipts
@@ -266,5 +273,24 @@ impl Receipts {
             }
         }
         receipts
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_api::example;
+
+    #[test]
+    fn a_peers_receipt_counts_only_with_the_signatures_of_a_quorum() {
+        let succession = Succession::new(Arc::new(example::committee()));
+        let receipt = example::receipt();
+        let id = receipt.payment.payment.id();
+        assert_eq!(verified(&receipt.to_bytes(), id, &succession), Some(receipt.clone()));
+        assert_eq!(verified(&receipt.to_bytes(), PaymentId(Digest([0; 32])), &succession), None);
+        let mut parts = receipt.applied.clone().into_inner();
+        parts[1].signature = parts[0].signature;
+        let forged = Receipt { applied: Bounded::truncated(parts), ..receipt };
+        assert_eq!(verified(&forged.to_bytes(), id, &succession), None);
     }
 }

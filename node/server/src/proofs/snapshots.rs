@@ -29,11 +29,14 @@ use smt_hierarchy::{Summary, is_in};
 use smt_ledger::history::StoredHistory;
 use smt_ledger::light;
 use smt_replica::folded::Fold;
-use smt_types::header::CertifiedHeader;
+use smt_types::header::{CertifiedHeader, LinkChanges};
 use smt_types::hierarchy::is_ahead;
 use smt_types::message::MAX_MESSAGE_BYTES;
-use smt_types::{Canonical as _, Epoch, RealChecker, ShardAddress, SnapshotHeader, Succession};
+use smt_types::{
+    Bounded, Canonical as _, Epoch, RealChecker, ShardAddress, SnapshotHeader, Succession,
+};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// The maximum length of an encoded summary, in bytes. It suffices for nine levels.
@@ -96,6 +99,20 @@ fn fold_of(reply: &schema::GlobalCut) -> Option<Fold> {
     let parts: Vec<Summary> = parts.collect::<Option<_>>()?;
     let summary = Summary::fold(reply.round.0, &parts.clone().try_into().ok()?)?;
     Some((summary, parts))
+}
+
+/// Decodes the header in a reply. Returns `None` unless a quorum of its epoch's committee has
+/// signed it, and all other fields of the reply match it.
+fn certified_header(
+    succession: &Succession,
+    snapshot: &schema::Snapshot,
+) -> Option<SnapshotHeader> {
+    let header = SnapshotHeader::from_bytes(&snapshot.header.0, MAX_MESSAGE_BYTES).ok()?;
+    let signatures = header_signatures(&snapshot.signatures).ok()?;
+    header.check_quorum(&signatures, succession.at(header.epoch), &RealChecker).ok()?;
+    let signatures = Bounded::truncated(signatures);
+    let certified = CertifiedHeader { header, changes: LinkChanges::default(), signatures };
+    (convert::snapshot(&certified) == *snapshot).then_some(certified.header)
 }
 
 /// Answers questions about the headers of all shards.
@@ -312,10 +329,11 @@ impl Snapshots {
             .shards(self.node.level())
             .filter(|other| *other != shard)
             .partition(|other| other.parent() == shard.parent());
+        let known = self.known_succession(shard)?;
         for others in [near, far] {
             let asked = others.into_iter().map(|other| self.snapshot_from(other, &params));
             let served = join_all(asked).await.into_iter().flatten();
-            let valid = served.filter(|snapshot| self.is_valid(shard, &params, snapshot));
+            let valid = served.filter(|snapshot| self.is_valid(&known, &params, snapshot));
             if let Some(newest) = valid.max_by_key(|snapshot| snapshot.epoch.0) {
                 return Ok(newest);
             }
@@ -323,22 +341,36 @@ impl Snapshots {
         Err(error)
     }
 
-    /// Requests a header from the shard's own replicas. Nothing proves that a header is the last of
-    /// its round, so for a round several replicas are asked, and the newest header wins.
-    async fn ask_for_snapshot(
+    /// Requests a header from the shard's own replicas, and verifies it. Nothing proves that a
+    /// header is the newest, or the last of its round. So unless the request names an epoch,
+    /// several replicas are asked, and the newest header wins.
+    pub(crate) async fn ask_for_snapshot(
         &self,
         shard: ShardAddress,
         params: &schema::SnapshotQuery,
     ) -> Result<schema::Snapshot, RpcError> {
-        if params.round.is_none() || params.epoch.is_some() {
-            return self.forwarder.forward_checked::<GetSnapshot, _>(shard, params, Some).await;
-        }
-        let check = |snapshot: schema::Snapshot| {
-            self.is_valid(shard, params, &snapshot).then_some(snapshot)
+        let enough = if params.epoch.is_some() { Enough::Any } else { Enough::OneHonest };
+        let mut succession = self.known_succession(shard)?;
+        let served = loop {
+            let has_invalid = AtomicBool::new(false);
+            let check = |snapshot: schema::Snapshot| {
+                let is_valid = self.is_valid(&succession, params, &snapshot);
+                has_invalid.fetch_or(!is_valid, Ordering::Relaxed);
+                is_valid.then_some(snapshot)
+            };
+            let request = Request::of::<GetSnapshot>(params);
+            let served = self.forwarder.quorum_read(shard, &request, enough, check).await?;
+            if served.has_enough() || !has_invalid.load(Ordering::Relaxed) {
+                break served;
+            }
+            // The header may be signed by a committee that this node does not know yet.
+            match self.later_succession(shard, &succession).await {
+                Some(later) => succession = Arc::new(later),
+                None => break served,
+            }
         };
-        let request = Request::of::<GetSnapshot>(params);
-        let served = self.forwarder.quorum_read(shard, &request, Enough::OneHonest, check);
-        served.await?.best(|snapshot| snapshot.epoch.0).map_err(|error| match error.kind {
+        served.best(|snapshot| snapshot.epoch.0).map_err(|error| match error.kind {
+            _ if params.round.is_none() || params.epoch.is_some() => error,
             ErrorKind::NotYet | ErrorKind::ShardUnavailable => error,
             _ => {
                 let text =
@@ -348,18 +380,26 @@ impl Snapshots {
         })
     }
 
-    /// Returns whether a reply's header is certified, and was not stamped after the requested
-    /// round. A stamp that is far ahead of our clock is accepted too, because the stamps of a shard
-    /// whose time runs ahead cannot be matched to rounds.
+    /// Returns whether a reply's header is certified, and is of the requested epoch or was not
+    /// stamped after the requested round. A stamp that is far ahead of our clock is accepted too,
+    /// because the stamps of a shard whose time runs ahead cannot be matched to rounds.
     fn is_valid(
         &self,
-        shard: ShardAddress,
+        succession: &Succession,
         params: &schema::SnapshotQuery,
         snapshot: &schema::Snapshot,
     ) -> bool {
+        if params.epoch.is_some_and(|epoch| epoch != snapshot.epoch) {
+            return false;
+        }
         let round = params.round.filter(|_| params.epoch.is_none());
+        if round.is_none() && snapshot.epoch.0 == 0 {
+            // Nobody has signed the genesis header, but every node knows it.
+            let genesis = self.node.certified(succession.newest().shard(), Epoch(0));
+            return genesis.is_some_and(|genesis| convert::snapshot(&genesis) == *snapshot);
+        }
         let end_us = round.map_or(u64::MAX, |round| self.node.handle.folded().end_us(round.0));
-        let stamp_us = self.certified_header(shard, snapshot).map(|header| header.dense.time_us);
+        let stamp_us = certified_header(succession, snapshot).map(|header| header.dense.time_us);
         stamp_us.is_some_and(|stamp_us| {
             stamp_us <= end_us || is_ahead(stamp_us, self.node.view.clock.now())
         })
@@ -387,9 +427,10 @@ impl Snapshots {
         served.extend(
             self.get_snapshot(params.clone()).await.ok().filter(|_| self.node.is_in(shard)),
         );
+        let known = self.node.view.roster.of(shard)?;
         served
             .into_iter()
-            .filter(|snapshot| self.is_valid(shard, params, snapshot))
+            .filter(|snapshot| self.is_valid(&known, params, snapshot))
             .max_by_key(|snapshot| snapshot.epoch.0)
     }
 
@@ -400,33 +441,42 @@ impl Snapshots {
         params: schema::HandOversQuery,
     ) -> Result<schema::HandOvers, RpcError> {
         let shard = self.node.shard(&params.shard)?;
-        let known = self.get_hand_overs(params.clone()).await?;
-        if self.node.is_in(shard) {
-            return Ok(known);
+        let known = self.known_succession(shard)?;
+        if !self.node.is_in(shard)
+            && let Some(later) = self.later_succession(shard, &known).await
+        {
+            let encoded = later.hand_overs().map(|hand_over| HexBytes(hand_over.to_bytes()));
+            return Ok(schema::HandOvers { hand_overs: encoded.collect() });
         }
-        let check = |served: schema::HandOvers| self.extend_hand_overs(shard, &served);
-        Ok(self
-            .forwarder
-            .forward_checked::<GetHandOvers, _>(shard, &params, check)
-            .await
-            .unwrap_or(known))
+        self.get_hand_overs(params).await
     }
 
-    /// Extends the known hand-overs of `shard` with the later ones in `served`. Returns `None` if
-    /// one of those is invalid.
-    fn extend_hand_overs(
+    /// Returns the committees of `shard` that this node knows.
+    fn known_succession(&self, shard: ShardAddress) -> Result<Arc<Succession>, RpcError> {
+        let unknown =
+            || RpcError::new(ErrorKind::UnknownShard, format!("there is no shard {shard}"));
+        self.node.view.roster.of(shard).ok_or_else(unknown)
+    }
+
+    /// Extends `known` with the later hand-overs that the replicas of `shard` serve. Returns `None`
+    /// if they serve no valid one. Several replicas are asked, because one could withhold them.
+    async fn later_succession(
         &self,
         shard: ShardAddress,
-        served: &schema::HandOvers,
-    ) -> Option<schema::HandOvers> {
-        let mut succession = Succession::clone(&*self.node.view.roster.of(shard)?);
-        let known = succession.hand_overs().count();
-        for later in smt_api::convert::hand_overs(served).ok()?.iter().skip(known) {
-            succession.push(later, &RealChecker).ok()?;
-        }
-        let hand_overs =
-            succession.hand_overs().map(|hand_over| HexBytes(hand_over.to_bytes())).collect();
-        Some(schema::HandOvers { hand_overs })
+        known: &Succession,
+    ) -> Option<Succession> {
+        let count = known.hand_overs().count();
+        let check = |served: schema::HandOvers| {
+            let mut succession = known.clone();
+            for later in smt_api::convert::hand_overs(&served).ok()?.iter().skip(count) {
+                succession.push(later, &RealChecker).ok()?;
+            }
+            Some(succession)
+        };
+        let request = Request::of::<GetHandOvers>(&schema::HandOversQuery { shard: shard.into() });
+        let served = self.forwarder.quorum_read(shard, &request, Enough::OneHonest, check).await;
+        let longest = served.ok()?.best(|succession| succession.hand_overs().count()).ok()?;
+        (longest.hand_overs().count() > count).then_some(longest)
     }
 
     /// Asks the shard `other` for its copy of the requested header, because the header's own shard
@@ -445,22 +495,6 @@ impl Snapshots {
             }
         };
         found.ok()
-    }
-
-    /// Decodes the header in a reply. Returns `None` unless it matches the reply's epoch and
-    /// digest, and a quorum of that epoch's committee has signed it.
-    fn certified_header(
-        &self,
-        shard: ShardAddress,
-        snapshot: &schema::Snapshot,
-    ) -> Option<SnapshotHeader> {
-        let succession = self.node.view.roster.of(shard)?;
-        let header = SnapshotHeader::from_bytes(&snapshot.header.0, MAX_MESSAGE_BYTES).ok()?;
-        let signatures = header_signatures(&snapshot.signatures).unwrap_or_default();
-        let is_named = (header.epoch.0, header.digest().0) == (snapshot.epoch.0, snapshot.digest.0);
-        let is_signed = is_named
-            && header.check_quorum(&signatures, succession.at(header.epoch), &RealChecker).is_ok();
-        is_signed.then_some(header)
     }
 
     /// Returns the hand-overs of a shard that this node knows.

@@ -8,22 +8,27 @@
 //! been sent. If the predecessor is still missing when a header two epochs after it is known, the
 //! client gets a *gap* event that names the missing epochs.
 //!
-//! Headers of another shard are requested from its replicas one by one.
+//! Headers of another shard are requested from its replicas one by one, and verified.
 
 use crate::node::Node;
 use crate::router::Router;
 use smt_api::EventSink;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::methods::GetSnapshot;
 use smt_api::schema::{EpochEvent, Event, GapEvent, Snapshot, SnapshotQuery};
 use smt_api::wire::Decimal;
 use smt_consensus::stored;
 use smt_types::header::CertifiedHeader;
 use smt_types::{Epoch, ShardAddress};
+use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
+use tokio::time::timeout;
 
 /// Number of headers read at once.
 const PAGE: usize = 64;
+
+/// The time after which another shard is asked for a header although it has reported no new one.
+/// The reports come from a single replica, which may withhold them.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Converts a header to the event that subscribers receive.
 fn event_of(certified: &CertifiedHeader) -> EpochEvent {
@@ -74,7 +79,7 @@ pub(super) async fn follow_elsewhere(
     // Ask only the shard's own replicas, because other shards do not keep its past headers.
     let get = async |epoch: Option<u64>| {
         let query = SnapshotQuery { shard: shard.into(), epoch: epoch.map(Decimal), round: None };
-        router.forwarder.forward::<GetSnapshot>(shard, &query).await
+        router.snapshots.ask_for_snapshot(shard, &query).await
     };
     let event = |snapshot: Snapshot| EpochEvent {
         shard: snapshot.shard,
@@ -90,7 +95,7 @@ pub(super) async fn follow_elsewhere(
             found => found,
         };
         match found {
-            Ok(snapshot) => {
+            Ok(snapshot) if Some(snapshot.epoch.0) >= next => {
                 for event in events_to_send(
                     next.get_or_insert(snapshot.epoch.0),
                     vec![event(snapshot)],
@@ -104,7 +109,10 @@ pub(super) async fn follow_elsewhere(
             Err(error) if matches!(error.kind, ErrorKind::Behind | ErrorKind::ShardUnavailable) => {
                 return Err(error);
             }
-            Err(_) => feed.changed(|activity| activity.headers).await?,
+            _ => {
+                let reported = feed.changed(|activity| activity.headers);
+                timeout(REPORT_TIMEOUT, reported).await.unwrap_or(Ok(()))?;
+            }
         }
     }
 }

@@ -1,0 +1,102 @@
+//! Chooses the replica of a shard that is asked first.
+//!
+//! Usually that is the *preferred* replica, which was the quickest to answer. But a Byzantine
+//! replica can be quick too, and this node passes most answers on without verifying them. So if a
+//! client repeats a call whose answer it may have rejected, the next replica is asked first.
+
+use smt_types::{ReplicaIndex, ShardAddress};
+use std::collections::HashMap;
+
+/// The maximum number of calls that are remembered.
+const CALLS_MAX: u64 = 1 << 14;
+
+/// What an answer implies for later calls.
+#[derive(Clone, Copy)]
+pub(super) enum Verdict {
+    /// The client has to believe the reply, as with a balance. It repeats such a call to get a
+    /// newer state, and another replica might have an older one.
+    Believed,
+    /// The client may reject the reply, for example because its receipt is forged.
+    Doubtful,
+    /// A query has failed. That is too common to change the preferred replica.
+    Failed,
+    /// A call such as a submitted operation has failed. The client may sign a new one instead of
+    /// repeating it, so the next replica becomes the preferred one.
+    Refused,
+}
+
+/// The preferred replicas, and the exceptions for repeated calls. A call is identified by a hash of
+/// its shard, method and parameters.
+#[derive(Default)]
+pub(super) struct Preference {
+    preferred: HashMap<ShardAddress, ReplicaIndex>,
+    /// Recent calls, each with the replica to ask if it is repeated. The key is the call modulo
+    /// `CALLS_MAX`, so new calls displace old ones.
+    repeats: HashMap<u64, (u64, ReplicaIndex)>,
+}
+
+impl Preference {
+    /// Returns the replica to ask first, or `None` if there is no reason to prefer any.
+    pub(super) fn first(&self, shard: ShardAddress, call: Option<u64>) -> Option<ReplicaIndex> {
+        call.and_then(|call| self.for_repeat(call)).or_else(|| self.preferred.get(&shard).copied())
+    }
+
+    /// Makes `replica` the preferred replica of `shard`.
+    pub(super) fn prefer(&mut self, shard: ShardAddress, replica: ReplicaIndex) {
+        self.preferred.insert(shard, replica);
+    }
+
+    /// Records that the client gets the answer of `replica`, which `next` follows in the committee.
+    /// A replica at which a repeated call succeeds becomes the preferred one.
+    pub(super) fn record(
+        &mut self,
+        shard: ShardAddress,
+        call: u64,
+        [replica, next]: [ReplicaIndex; 2],
+        verdict: Verdict,
+    ) {
+        match verdict {
+            Verdict::Refused => self.prefer(shard, next),
+            Verdict::Believed | Verdict::Doubtful if self.for_repeat(call).is_some() => {
+                self.repeats.remove(&(call % CALLS_MAX));
+                self.prefer(shard, replica);
+            }
+            _ => {}
+        }
+        if !matches!(verdict, Verdict::Believed) {
+            self.repeats.insert(call % CALLS_MAX, (call, next));
+        }
+    }
+
+    /// Returns the replica to ask first if `call` repeats a remembered call.
+    fn for_repeat(&self, call: u64) -> Option<ReplicaIndex> {
+        let (known, replica) = *self.repeats.get(&(call % CALLS_MAX))?;
+        (known == call).then_some(replica)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repeated_call_passes_over_the_replica_that_has_answered_it() {
+        let (shard, [liar, honest, third]) = (ShardAddress::ROOT, [0, 1, 2].map(ReplicaIndex));
+        for (verdict, for_repeat, for_others) in [
+            (Verdict::Believed, liar, liar),
+            (Verdict::Doubtful, honest, liar),
+            (Verdict::Failed, honest, liar),
+            (Verdict::Refused, honest, honest),
+        ] {
+            let mut preference = Preference::default();
+            preference.prefer(shard, liar);
+            preference.record(shard, 7, [liar, honest], verdict);
+            assert_eq!(preference.first(shard, Some(8)), Some(for_others));
+            // Answering other calls quickly does not win the repeated call back.
+            preference.prefer(shard, liar);
+            assert_eq!(preference.first(shard, Some(7)), Some(for_repeat));
+            preference.record(shard, 7, [honest, third], Verdict::Doubtful);
+            assert_eq!(preference.first(shard, Some(8)), Some(for_repeat));
+        }
+    }
+}
