@@ -59,7 +59,7 @@ impl Call {
     }
 
     /// Removes the called object at the end of a call that has used `destroy`, and sends its
-    /// balance to its owner.
+    /// balance to its owner or, if it has none, to the founded object from which it descends.
     pub(super) fn remove_own_object(&mut self) -> Result<(), Failure> {
         let (object, counters) = (self.context.object, self.counters());
         let instance = self.instance(&self.context.registry, &object).ok_or_else(unknown_object)?;
@@ -77,7 +77,10 @@ impl Call {
                 "destroyed",
                 "the object has been destroyed, and this is its balance",
             );
-            self.send(instance.owner, counters.balance, content)?;
+            // The descendants of a founded object have no owner either. Their `ancestor` is that
+            // founded object, which exists for ever.
+            let heir = instance.ancestor.filter(|_| instance.owner == no_owner());
+            self.send(heir.unwrap_or(instance.owner), counters.balance, content)?;
         }
         self.remove_object(&object, instance);
         Ok(())

@@ -169,6 +169,24 @@ fn an_operation_sees_at_once_what_it_has_created_and_destroyed() {
 }
 
 #[test]
+fn a_founded_object_gets_the_balances_of_its_destroyed_descendants() {
+    let mut market = published(None, &lobby(""));
+    let terms = (bytes(&program_hash(&lobby("")).0), bytes(NO_ARGUMENTS), 0u64);
+    let answer = market.registry(ANN, RegistryMethod::Found, &terms).unwrap();
+    let founded = Address(*answer.last_chunk().unwrap());
+    let [child, _] = market.open_two(founded);
+    let [grandchild, _] = market.open_two(child);
+    for object in [child, grandchild] {
+        market.bring(object, 3, "", 1);
+        market.work();
+        market.paid.clear();
+        market.call(BOB, object, CLOSE, &NONE).unwrap();
+        assert_eq!(market.paid, [(founded, 3)]);
+        market.work();
+    }
+}
+
+#[test]
 fn a_destroyed_object_leaves_no_money_and_no_row() {
     for prices in [Some(PRICES), None] {
         let (mut market, object) = opened(prices, &[REMEMBER, &EACH_SECOND.repeat(70)].concat());
