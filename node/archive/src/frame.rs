@@ -16,6 +16,11 @@ use std::io::{self, Read};
 /// The size of a frame's length prefix, in bytes.
 pub(crate) const LENGTH_BYTES: usize = 4;
 
+/// The largest factor by which a single-frame file may inflate. No certified header limits the size
+/// of such a file, and DEFLATE alone would allow a factor of 1,000. Honest files stay below this
+/// limit, because each of their records has an address, a hash or a signature of its own.
+const INFLATION_MAX: usize = 64;
+
 /// The flaw of a file that ends too early.
 pub(crate) const CUT_OFF: Flaw = Flaw::Malformed("it is cut off");
 
@@ -78,7 +83,8 @@ impl Frame {
     }
 
     /// Reads a single-frame file as written by `to_file`, verifies its checksum, and decodes its
-    /// value of at most `bytes_max` bytes.
+    /// value. The value may have at most `bytes_max` bytes, and `INFLATION_MAX` times the size of
+    /// the frame.
     ///
     /// # Errors
     /// As for [`Frame::read`].
@@ -92,7 +98,7 @@ impl Frame {
         if blake3::Hasher::new().update(mark).update(&frame.0).finalize() != *checksum.as_slice() {
             return Err(Flaw::Malformed("its checksum is wrong").into());
         }
-        Ok(frame.unpack(bytes_max)?)
+        Ok(frame.unpack(bytes_max.min(frame.0.len().saturating_mul(INFLATION_MAX)))?)
     }
 
     /// Checks that the file begins with `mark`, which names its format and version, and reads the

@@ -13,7 +13,7 @@ use super::program::description_of;
 use super::registry::confirm;
 use super::session::{FoundObject, Session, usage};
 use smt_api::methods;
-use smt_api::schema::ObjectStateQuery;
+use smt_api::schema::{ObjectStateQuery, StateEntry};
 use smt_api::values;
 use smt_api::wire::{AddressText, HexBytes};
 use smt_base::output::{Exit, Failure, lines, one_line, say};
@@ -21,7 +21,8 @@ use smt_ledger::objects::{
     Description, Field, MAX_FUEL, UpgradePreview, preview_upgrade, row_cost,
 };
 use smt_types::gas::{BYTE_GAS, CALL_GAS};
-use smt_types::{Address, Rules};
+use smt_types::limits::UNIT_BYTES;
+use smt_types::{Address, NetworkKind, Rules};
 use std::collections::BTreeMap;
 use std::time::SystemTime;
 
@@ -32,6 +33,10 @@ pub(super) const NOT_CONFIRMED: &str = "not_confirmed";
 /// state in steps, and one log entry runs four of them.
 const ENTRY_GAS: u64 = 4 * MAX_FUEL;
 
+/// The largest state that is downloaded, in units of storage (2 GiB), unless the network's shards
+/// have more units than this.
+const DOWNLOAD_UNITS: u32 = 1 << 15;
+
 /// All entries of an object's state.
 type State = BTreeMap<Vec<u8>, Vec<u8>>;
 
@@ -41,7 +46,7 @@ pub(super) struct Preview {
     pub(super) text: String,
     /// The lines of `text` about changes that affect clients written for the old program.
     remarks: Vec<String>,
-    /// Whether the upgrade deletes entries.
+    /// Whether the upgrade may delete entries.
     deletes: bool,
     /// The extra storage that the upgrade needs while it runs, in bytes. It covers all entries that
     /// are written, and the backup of the old state that is kept until a conversion has succeeded.
@@ -51,7 +56,7 @@ pub(super) struct Preview {
     pub(super) gas: u64,
 }
 
-/// Previews an upgrade, and prints what changes for existing clients. If the upgrade would delete
+/// Previews an upgrade, and prints what changes for existing clients. If the upgrade may delete
 /// entries, this lists them and asks for confirmation, unless `yes` is set.
 pub(super) fn confirm_upgrade(
     session: &Session,
@@ -161,24 +166,49 @@ pub(super) fn upgrade(
     // gas is left.
     let gas =
         entries.saturating_mul(ENTRY_GAS).saturating_add(growth_bytes.saturating_mul(2 * BYTE_GAS));
+    let network = NetworkKind::of_number(session.pinned()?.id());
     Ok(Preview {
         text: lines(text),
         remarks: new.remarks(&old),
-        deletes: losses.iter().any(|(_, count)| *count > 0),
+        deletes: losses.iter().any(|(_, count)| needs_consent(network, *count)),
         growth_bytes,
         gas: if new.converts(&old) { gas.saturating_add(CALL_GAS) } else { 0 },
     })
 }
 
+/// Returns whether the user must agree before a field is dropped or loses entries. The `count` of
+/// those entries is only the node's word, so a count of 0 is believed only in development.
+fn needs_consent(network: NetworkKind, count: usize) -> bool {
+    count > 0 || network != NetworkKind::Development
+}
+
 /// Fetches an object's whole current state from the node, without verifying it.
 fn state(session: &Session, object: &Address) -> Result<State, Failure> {
-    let mut state = State::new();
+    let units = session.prices().map_or(0, |prices| prices.units_max).max(DOWNLOAD_UNITS);
+    collect_pages(u64::from(units).saturating_mul(UNIT_BYTES), |after| {
+        let query = ObjectStateQuery::page(AddressText(session.format_address(object)), after);
+        Ok(session.remote.call::<methods::GetObjectState>(&query)?.entries)
+    })
+}
+
+/// Requests the page after the last known key until a page adds nothing. Fails once the entries
+/// would take more than `bytes_max` of storage, because a node could invent pages without end.
+fn collect_pages(
+    bytes_max: u64,
+    page_after: impl Fn(Option<HexBytes>) -> Result<Vec<StateEntry>, Failure>,
+) -> Result<State, Failure> {
+    let (mut state, mut bytes) = (State::new(), 0u64);
     loop {
         let after = state.last_key_value().map(|(key, _)| HexBytes(key.clone()));
-        let query = ObjectStateQuery::page(AddressText(session.format_address(object)), after);
-        let (page, known) =
-            (session.remote.call::<methods::GetObjectState>(&query)?.entries, state.len());
-        state.extend(page.into_iter().map(|entry| (entry.key.0, entry.value.0)));
+        let known = state.len();
+        for StateEntry { key, value } in page_after(after)? {
+            bytes = bytes.saturating_add(row_cost(key.0.len(), value.0.len()));
+            state.insert(key.0, value.0);
+        }
+        if bytes > bytes_max {
+            let text = "the node has sent more state than an object can have; use another endpoint";
+            return Err(Failure::text(Exit::Failed, "protocol", text));
+        }
         if state.len() == known {
             return Ok(state);
         }
@@ -226,4 +256,27 @@ fn changes(
         format!("; for example {}", values::read(&field.of, value, session.hrp))
     });
     format!("{mark} {}: {} values, {changed} new or changed{example}", field.name, values().count())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pages_beyond_the_largest_state_are_refused() {
+        let page_after = |after: Option<HexBytes>| {
+            let mut key = after.unwrap_or_default();
+            key.0.push(0);
+            let entry = StateEntry { key, value: HexBytes::default() };
+            Ok(if entry.key.0.len() <= 100 { vec![entry] } else { Vec::new() })
+        };
+        assert_eq!(collect_pages(100_000, page_after).unwrap().len(), 100);
+        assert_eq!(collect_pages(10_000, page_after).unwrap_err().kind, "protocol");
+    }
+
+    #[test]
+    fn dropping_a_field_that_looks_empty_needs_consent_except_in_development() {
+        assert!(needs_consent(NetworkKind::Test, 0) && needs_consent(NetworkKind::Development, 1));
+        assert!(!needs_consent(NetworkKind::Development, 0));
+    }
 }

@@ -209,3 +209,15 @@ fn a_segment_of_another_shard_is_refused() {
         assert!(other.head(Span { first, last: 4 }).verify(&own.trust()).is_err());
     }
 }
+
+#[test]
+fn a_small_file_cannot_inflate_to_a_huge_value() {
+    // Each record is as long as an account in a checkpoint.
+    let is_read = |records: Vec<[u32; 12]>| {
+        let file = Frame::pack(&records).to_file(b"mark");
+        Frame::read_file::<Vec<[u32; 12]>>(&mut file.as_slice(), b"mark", usize::MAX).is_ok()
+    };
+    assert!(!is_read(vec![[0; 12]; 20_000]));
+    // Anybody can open accounts at consecutive addresses, which must not spoil a checkpoint.
+    assert!(is_read((0..20_000).map(|at| [0, 0, 0, 0, 0, 0, 0, at, 1, 0, 0, 0]).collect()));
+}
