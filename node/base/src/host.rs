@@ -4,7 +4,7 @@
 
 use ipnet::IpNet;
 use smt_gossip::Multiaddr;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
 /// Returns whether `text` is a valid host name, without a port, for the HTTP header `Host`.
 #[must_use]
@@ -24,12 +24,11 @@ pub fn is_origin(text: &str) -> bool {
         "https" => ":443",
         _ => "/",
     };
-    // The port is optional. If there is none, use a placeholder that passes the checks below.
-    let port = host.rsplit_once(':').map_or("1", |(_, port)| port);
+    let name = without_port(host);
+    let in_brackets = name.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
     !host.ends_with(forbidden_suffix)
-        && !port.is_empty()
-        && port.bytes().all(|byte| byte.is_ascii_digit())
-        && is_host(without_port(host))
+        && !host.ends_with(':')
+        && (is_host(name) || in_brackets.is_some_and(|ip| ip.parse::<Ipv6Addr>().is_ok()))
 }
 
 /// Removes the port from `name:80` or `[::1]:80`.
@@ -146,6 +145,16 @@ pub fn is_place(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_origin_may_have_an_ipv6_address() {
+        for good in ["http://[::1]:3000", "http://[::80]", "https://[2001:db8::1]"] {
+            assert!(is_origin(good), "{good}");
+        }
+        for bad in ["[::1]:80", "[::1]:", "[::1]:x", "[::1]/", "::1", "[a]", "a:x", "a:1:2"] {
+            assert!(!is_origin(&format!("http://{bad}")), "{bad}");
+        }
+    }
 
     #[test]
     fn places_are_addresses_or_names_with_a_port() {

@@ -5,7 +5,7 @@
 use smt_base::durable::{self, MOUNTED_SECRETS};
 use smt_base::text::{self, NotText};
 use std::fs::File;
-use std::io::{self, IsTerminal};
+use std::io::{self, BufRead as _, BufReader, IsTerminal, Read as _};
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
@@ -215,7 +215,13 @@ impl PassphraseSource {
             (None, Some(path)) => path.clone(),
             (None, None) => return Ok(None),
         };
-        let mut text = read_text(&path, PASSPHRASE_BYTES_MAX)?;
+        let ((file, name), mut line) = (open_secret(&path)?, Zeroizing::new(Vec::new()));
+        // Stop at the end of the line, because the writer may keep a pipe open. A buffer of one
+        // byte leaves the rest in the pipe.
+        BufReader::with_capacity(1, file.take(const { PASSPHRASE_BYTES_MAX as u64 + 1 }))
+            .read_until(b'\n', &mut line)
+            .map_err(|source| SecretError::Read { from: name.clone(), source })?;
+        let mut text = bounded_text(line.as_slice(), &name, PASSPHRASE_BYTES_MAX)?;
         if let Some(end) = text.find(['\n', '\r']) {
             text.truncate(end);
         }
@@ -256,12 +262,14 @@ fn read_input(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError>
     if path == Path::new("-") {
         bounded_text(io::stdin().lock(), "standard input", max)
     } else {
-        read_text(path, max)
+        let (file, name) = open_secret(path)?;
+        bounded_text(file, &name, max)
     }
 }
 
-/// Reads a secret of at most `max` bytes from a file. Fails if other users can access the file.
-fn read_text(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> {
+/// Opens a file that holds a secret, and returns it with the name to use in errors. Fails if other
+/// users can access the file.
+fn open_secret(path: &Path) -> Result<(File, String), SecretError> {
     let name = path.display().to_string();
     // The user may have passed the secret itself instead of a path, so keep it out of error
     // messages.
@@ -270,7 +278,7 @@ fn read_text(path: &Path, max: usize) -> Result<Zeroizing<String>, SecretError> 
     if durable::foreign_mode(path).map_err(fault)? != 0 {
         return Err(SecretError::TooOpen(path.to_owned()));
     }
-    bounded_text(File::open(path).map_err(fault)?, name, max)
+    Ok((File::open(path).map_err(fault)?, name.to_owned()))
 }
 
 /// Reads at most `max` bytes of text into a string that is wiped when dropped. `from` names the
@@ -348,6 +356,19 @@ mod tests {
         assert_eq!(source.ask_new("a").unwrap().as_str(), "correct horse");
         let closed = PassphraseSource { passphrase_fd: Some(u16::MAX), passphrase_file: None };
         assert!(matches!(closed.ask("a"), Err(SecretError::Read { .. })));
+    }
+
+    #[test]
+    fn a_descriptor_is_read_only_to_the_end_of_the_line() {
+        use std::io::Write;
+        use std::os::fd::AsRawFd;
+        let (reader, mut writer) = io::pipe().unwrap();
+        writer.write_all(b"correct horse\nrest").unwrap();
+        drop(writer);
+        let number = u16::try_from(reader.as_raw_fd()).unwrap();
+        let source = PassphraseSource { passphrase_fd: Some(number), passphrase_file: None };
+        assert_eq!(source.ask("a").unwrap().as_str(), "correct horse");
+        assert_eq!(io::read_to_string(reader).unwrap(), "rest");
     }
 
     #[test]
