@@ -76,13 +76,13 @@ export const call = <T>(method: string, params: object = {}) =>
 export const useConnected = () => useSignal(connected);
 
 /**
- * Returns whether the socket failed to connect within the first two seconds. This lets the page
+ * Returns whether two seconds have passed and the socket has never connected. This lets the page
  * report an unreachable node early, because a call takes much longer to time out.
  */
 export function useIsUnreachable(): boolean {
   const [isLate, setLate] = useState(false);
   useEffect(() => void setTimeout(() => setLate(!wasConnected()), 2000), []);
-  return isLate;
+  return useConnected() === undefined && isLate;
 }
 
 /** The state of a request. Both fields are absent while it is loading. */

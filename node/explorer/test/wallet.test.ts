@@ -52,6 +52,27 @@ test(
   },
 );
 
+test("after a reload, paying again continues a payment that is still open", options, async () => {
+  let hasReceipts = false;
+  await open(
+    url(),
+    async (tab) => {
+      await openWallet(tab);
+      const address = await tab.textContent("#address");
+      await pay(tab);
+      await says(tab, "−250");
+      await tab.reload();
+      await says(tab, "still open");
+      await pay(tab);
+      await says(tab, "Waiting for a quorum");
+      hasReceipts = true;
+      await says(tab, "Paid, and irrevocable");
+      assert.equal((await call(url(), "smt_getAccount", { address })).next_seq, "1");
+    },
+    (message) => (hasReceipts ? message : message.replace(/"receipt":"\w+"/, '"receipt":"00"')),
+  );
+});
+
 test(
   "a development network says only once that nothing is pinned, and its lists name the payee",
   options,

@@ -110,6 +110,12 @@ impl Payment {
         Some(self.pending.as_ref()?.transfer().ok()?.spend.expires_ms())
     }
 
+    /// Returns whether an error may end the payment as "not paid", which frees its idempotency key.
+    /// A withdrawal of everything pays in parts, so it may have paid although it is not complete.
+    pub(crate) fn can_be_void(&self) -> bool {
+        self.pending.is_none() && !self.is_complete && self.paid == Amount::ZERO
+    }
+
     /// Adds the pending transfer to the totals after it has run. If the transfer was a withdrawal,
     /// `withdrawal` is the sequence number of the resulting public payment.
     pub(crate) fn advance(&mut self, withdrawal: Option<Seq>) -> Result<(), Failure> {
@@ -349,6 +355,17 @@ mod tests {
             journal(&dir).closing(vec![payment.clone()]).note().unwrap();
             assert_eq!(journal(&dir).earlier(&payment.request).unwrap().is_some(), key.is_some());
             assert_eq!(journal(&dir).open_payments().unwrap(), []);
+        }
+    }
+
+    #[test]
+    fn a_payment_can_be_void_after_a_merge_but_not_after_it_has_paid_a_part() {
+        for (amount, can_be_void) in [(Amount::ZERO, true), (Amount(5), false)] {
+            let pending = Pending { transfer: Vec::new(), amount, fees: Amount(1), is_last: false };
+            let mut payment = Payment { pending: Some(pending), ..Payment::default() };
+            assert!(!payment.can_be_void());
+            payment.advance(None).unwrap();
+            assert_eq!(payment.can_be_void(), can_be_void);
         }
     }
 

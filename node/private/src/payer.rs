@@ -159,11 +159,11 @@ impl<'a> Payer<'a> {
         })
     }
 
-    /// Drives a payment to completion. An error is final only if none of the payment's transfers
-    /// can still run; otherwise it is marked as unfinished.
+    /// Drives a payment to completion. An error is final only if the payment has paid nothing and
+    /// none of its transfers can still run; otherwise it is marked as unfinished.
     fn complete(&mut self, payment: &mut Payment, if_expired: IfExpired) -> Result<(), Failure> {
         self.make_transfers(payment, if_expired).map_err(|mut failure| {
-            if payment.pending.is_some() || payment.is_complete {
+            if !payment.can_be_void() {
                 failure.exit = Exit::Unfinished;
                 // The error kind may come from the untrusted endpoint. Replace the two kinds that
                 // would promise the user that the payment will never happen.

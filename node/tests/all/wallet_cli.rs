@@ -213,6 +213,17 @@ fn unfinished_exits_3_and_the_same_command_goes_on() {
 }
 
 #[test]
+fn repeating_a_payment_of_everything_continues_it() {
+    let home = Home::new();
+    let send = format!("wallet send --key-file @key --to {} --amount all --timeout 0", payee());
+    home.node.fault([Fault::LoseReply]);
+    assert_eq!(home.fails(&send).0, Exit::Unfinished);
+    let repeated = home.json(&send);
+    assert_eq!((&repeated["amount"], &repeated["resumed"]), (&"1000".into(), &true.into()));
+    assert_eq!(home.node.applied().len(), 1);
+}
+
+#[test]
 fn open_payments_are_listed_and_finished_and_a_key_pays_once() {
     let home = Home::new();
     let send =

@@ -152,15 +152,21 @@ export function Pay({ wallet, network, known, interrupted }: PayProps) {
     const terms = JSON.stringify([payee.toLowerCase(), amount, memo]);
     // The idempotency key is random, so no other device can have paid with it. That is why
     // `idempotencyPeriod: 0` below turns off the wallet's search for such a payment.
-    const idempotencyKey = openKeys.get(terms) ?? bytesToHex(randomBytes(16));
+    let idempotencyKey = openKeys.get(terms) ?? bytesToHex(randomBytes(16));
     setStatus({ waitingFor: isObject(payee) ? "the object to accept or refuse it" : "a quorum" });
     try {
+      const units = parseMoney(amount, network.currency);
+      // The journal also has the payments that were left open before a reload, or by another tab.
+      const equal = (await wallet.openPayments()).find(
+        (open) =>
+          open.payee === payee.toLowerCase() && open.amount === units && open.memoText === memo,
+      );
+      if (equal?.idempotencyKey) {
+        idempotencyKey = equal.idempotencyKey;
+        openKeys.set(terms, idempotencyKey);
+      }
       setStatus({
-        paid: await wallet.pay(payee, parseMoney(amount, network.currency), {
-          memo,
-          idempotencyKey,
-          idempotencyPeriod: 0,
-        }),
+        paid: await wallet.pay(payee, units, { memo, idempotencyKey, idempotencyPeriod: 0 }),
       });
       openKeys.delete(terms);
       form.reset();
@@ -175,7 +181,8 @@ export function Pay({ wallet, network, known, interrupted }: PayProps) {
       if (!openKeys.has(terms)) return setStatus({ error: `Not paid: ${text(error)}` });
       setStatus({
         error:
-          "Its outcome is not known yet. Pressing Pay again with the same values does not pay twice.",
+          "Its outcome is not known yet. Until it is, pressing Pay again with the same values " +
+          "does not pay twice.",
       });
       interrupted();
     }

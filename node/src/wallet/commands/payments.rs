@@ -75,6 +75,34 @@ fn max_payable(context: &Context, network: &Network, payer: &Address) -> Result<
     Ok(balance.checked_sub(network.fee()).unwrap_or_default().max(Amount(1)))
 }
 
+/// Returns the amount of the open payment that `--amount all` without an idempotency key continues.
+/// Only the payee and the memo have to match, because the balance may have changed since.
+fn open_amount(
+    network: &Network,
+    payer: Address,
+    payee: &Address,
+    flags: &Send,
+) -> Result<Option<Amount>, Failure> {
+    if flags.once.again || flags.once.idempotency_key.is_some() {
+        return Ok(None);
+    }
+    // Claiming a payment fails if another command is sending it. This handle on the journal is a
+    // separate one, so that its claim ends before the sender claims the same payment.
+    let journal = network.journal(payer);
+    // Begin with the newest payment, because one that empties the account is usually the last.
+    for entry in journal.open_entries().map_err(IntoFailure::into_failure)?.iter().rev() {
+        let payment = &entry.signed.payment;
+        if entry.key.is_none()
+            && payment.payee == *payee
+            && *payment.memo == *flags.what.memo.as_bytes()
+            && journal.claim(payment.seq).map_err(IntoFailure::into_failure)?
+        {
+            return Ok(Some(payment.amount));
+        }
+    }
+    Ok(None)
+}
+
 /// Returns the stage to wait for and the deadline, from `--wait` and `--timeout` or their defaults.
 /// A payment to an object waits for `Credited` by default, which includes the object's reply.
 fn patience(until: &Until, payee: &Address) -> Patience {
@@ -125,7 +153,10 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
         // Reuse the amount of the first command with this idempotency key, because the balance has
         // changed since.
         (Sum::All, Some(first)) => first.signed.payment.amount,
-        (Sum::All, None) => max_payable(context, &network, &key.public().address())?,
+        (Sum::All, None) => match open_amount(&network, key.public().address(), &payee, flags)? {
+            Some(amount) => amount,
+            None => max_payable(context, &network, &key.public().address())?,
+        },
     };
     let request = request(&flags.what, payee, amount, flags.once.again, flags.seq);
     let idempotency_period = Duration::from_secs(flags.once.idempotency_period);
