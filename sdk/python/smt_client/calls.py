@@ -285,10 +285,11 @@ class Calls:
         """
         endpoints, forgotten = self._endpoints, itertools.count(1)
         turned_away: SmtError | None = None
+        was_in_doubt = is_in_doubt
 
         async def attempt() -> bytes:
             """Submits the call once. That leaves it in doubt, unless it was clearly rejected."""
-            nonlocal is_in_doubt, turned_away
+            nonlocal is_in_doubt, was_in_doubt, turned_away
             was_in_doubt, is_in_doubt = is_in_doubt, True
             try:
                 reply = await endpoints.ask("smt_submitOperation", operation=call.signed.hex())
@@ -334,7 +335,8 @@ class Calls:
             if turned_away and (not is_in_doubt or has_expired):
                 return turned_away
             is_forgotten = error.kind in FORGOTTEN and not error.refused
-            if error.from_node and not error.retryable and not is_forgotten:
+            is_unknown = is_forgotten or (was_in_doubt and not _is_conclusive(error))
+            if error.from_node and not error.retryable and not is_unknown:
                 self.note_ordinal(call.object, error)
                 return error
             cause = turned_away if turned_away and error.kind == "timeout" else error
@@ -390,6 +392,16 @@ def _is_turned_away(error: SmtError) -> bool:
     """
     is_unpaid = error.kind in ("no_gas", "rate_used_up") and not error.refused
     return (is_unpaid or "tried" in error.details) and "ordinal" not in error.details
+
+
+def _is_conclusive(error: SmtError) -> bool:
+    """Returns whether an error reports that the call has run or can never run.
+
+    Any other error, such as a follower's `unknown_object`, does not rule out that an earlier
+    submission has succeeded.
+    """
+    can_never_run = error.kind in ("operation_expired", "seq_used") and not error.refused
+    return can_never_run or "ordinal" in error.details
 
 
 def _is_worth_waiting(error: SmtError, deadline: Deadline) -> bool:

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 
 from . import history_receipt, proofs
 from .codec import Reader, Unproven, need
-from .committee import HAND_OVERS_MAX, HandOver, Header
+from .committee import HAND_OVERS_MAX, HandOver, Header, read_signatures
 from .endpoints import Endpoints
 from .error import SmtError, bad_reply
 from .journal import Entry, Store
@@ -76,7 +76,13 @@ async def reply_to(endpoints: Endpoints, network: Network, payment: Payment) -> 
         )
     ).hex("receipt")
     with _from_endpoint():
-        return verify_reply(network, payment, encoded)
+        reply = verify_reply(network, payment, encoded)
+        # Refuse a header from a committee that has closed. Its keys may have leaked, and a forged
+        # refusal would make the user pay again.
+        reader = Reader(encoded.removeprefix(history_receipt.MARK))
+        shard = network.shard_of(address_bytes(payment.payee, network.prefix))
+        network.succession(shard).check_header(Header.read(reader), read_signatures(reader))
+    return reply
 
 
 def verify_reply(network: Network, payment: Payment, receipt: bytes) -> Payment:

@@ -109,7 +109,7 @@ async def incoming(
     """
     network = await _network(endpoints)
     address = address_text(address_bytes(address, network.prefix), network.prefix)
-    retry, failures = Retry(endpoints), 0
+    delivered, retry, failures = after, Retry(endpoints), 0
     while True:
         try:
             reply = await endpoints.ask("smt_getAccountHistory", address=address, after=after)
@@ -123,12 +123,19 @@ async def incoming(
                 if payment.payee != address:
                     raise bad_reply("the payment is for another account")
                 yield dataclasses.replace(payment, cursor=entry.cursor)
-                after, retry, failures = entry.cursor, Retry(endpoints), 0
+                after = delivered = entry.cursor
+                retry, failures = Retry(endpoints), 0
             after, retry, failures = following, Retry(endpoints), 0
             await asyncio.sleep(0 if entries else POLL_SECONDS)
         except SmtError as error:
             if is_closed(error):
                 raise
+            # A node refuses a cursor that lies in the future. An earlier endpoint may have named it
+            # to hide payments, so go back to the last payment that was delivered.
+            if error.kind == "invalid_params" and after != delivered:
+                after = delivered
+                await asyncio.sleep(POLL_SECONDS)
+                continue
             # `unknown_transaction` does not count, because a retry can resolve it: either the
             # payer's shard does not know the payment yet, or this endpoint has made it up.
             failures += not error.retryable and error.kind != "unknown_transaction"

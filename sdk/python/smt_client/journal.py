@@ -258,14 +258,6 @@ class Store:
             "UPDATE payments SET reported = 1 WHERE payer = ? AND seq = ?", [_primary_key(entry)]
         )
 
-    async def has(self, payer: bytes, seq: int) -> bool:
-        """Returns whether the journal has a payment with this seq."""
-        return bool(
-            await self._select(
-                "SELECT 1 FROM payments WHERE payer = ? AND seq = ?", payer, seq.to_bytes(8)
-            )
-        )
-
     async def reply(self, entry: Entry) -> bytes | None:
         """Returns the stored receipt of an object's reply to this payment, if any."""
         return next(

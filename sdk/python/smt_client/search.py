@@ -194,13 +194,15 @@ class Search:
         """Fetches spans like `_fetch`, but ends the search at a restart of the network.
 
         No node has the payments from before a restart. So if the next seq is pruned, and this
-        device signed it on an earlier network, this returns one span for all remaining seqs.
+        device has its receipt from an earlier network, this returns one span for all remaining
+        seqs. A payment that was only signed does not count, because another device may have used
+        its seq after the restart.
         """
         try:
             return await self._fetch(limit)
         except SmtError as error:
             if error.kind == "pruned" and any(
-                [await old.has(self._payer, self._reached - 1) for old in self._ancestors]
+                [await old.paid_before(self._payer, self._reached, 1) for old in self._ancestors]
             ):
                 return [_Span(0, self._reached, 0)]
             raise

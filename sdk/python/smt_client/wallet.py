@@ -327,7 +327,9 @@ class AsyncWallet:
         """Waits until the endpoint reports that a final payment has reached the stage `wait`.
 
         If waiting fails, it raises `paid`, because the payment is final anyway. For a payment to an
-        object, it instead waits for the object's verified answer or refusal, as `pay` does.
+        object, it instead waits for the object's verified answer or refusal, as `pay` does. The
+        object may have refused, so a failed wait then raises its cause, such as `timeout`, and not
+        `paid`. Calling `reach` again is always safe.
         """
         t.choice(*_REACHED).write(wait, "")
         if _needs_reply(payment, wait):

@@ -35,8 +35,14 @@ from smt_client import (
     SharedObject,
     SmtError,
     Wallet,
+    evidence,
     t,
 )
+from smt_client.committee import Succession
+from smt_client.journal import Entry
+from smt_client.key import address_text
+from smt_client.payment import Record, Terms
+from smt_client.reply import Reply
 
 sys.path.append(str(Path(__file__).resolve().parents[3] / "node/tests"))
 from system.launcher import Dev  # noqa: E402
@@ -334,6 +340,34 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
         )
         self.assertEqual([paid.seq for paid in results[:1000]], list(range(1000)))
         self.assertEqual([error.kind for error in results[1000:]], ["signer_failed"] * 2)
+
+    async def test_a_search_ends_at_a_restart_only_with_an_old_receipt(self):
+        await self.wallet.faucet(100)
+        paid = await self.wallet.pay(PAYEE, 1, idempotency_key="rent")
+        journal, ancestor = Journal.in_memory(), "00" * 32
+        record = Record(7, self.key.public_key, 0, Terms(bytes(32), 1, b""), 0)
+        entry, old = Entry(record, record.encode() + bytes(64), None), journal.store(ancestor)
+        await old.record([entry])
+        (await self.connection.network()).ancestors.append(ancestor)
+        wallet = AsyncWallet(self.connection, self.key, journal)
+        pruned = SmtError("pruned", "deleted", from_node=True)
+        with mock.patch.object(evidence.Evidence, "receipts", side_effect=pruned):
+            with self.assertRaisesRegex(SmtError, "stopped at seq 0"):
+                await wallet.pay(PAYEE, 1, idempotency_key="rent")
+            await old.settle([(entry, paid.receipt)])
+            self.assertEqual((await wallet.pay(PAYEE, 1, idempotency_key="new")).seq, 1)
+
+    async def test_a_closed_committee_cannot_refuse_a_payment(self):
+        await self.wallet.faucet(100)
+        nowhere = address_text(bytes(16) + b"\xff" * 16, "smtdev")
+        paid = await self.wallet.pay(nowhere, 1, wait="final")
+        outcome = await self.connection.insist("smt_getOutcome", {"id": paid.id, "object": nowhere})
+        endpoint = mock.Mock(ask=mock.AsyncMock(return_value=Reply(outcome)))
+        known = await self.connection.network()
+        self.assertTrue((await evidence.reply_to(endpoint, known, paid)).refusal)
+        with mock.patch.object(Succession, "closing", return_value="a later header"):
+            with self.assertRaisesRegex(SmtError, "has closed"):
+                await evidence.reply_to(endpoint, known, paid)
 
     async def test_an_asynchronous_signer_pays_and_the_payee_sees_it(self):
         key, payee = self.key, Key.make()

@@ -14,7 +14,7 @@
 //!
 //! However, an earlier attempt to send the same call may have been accepted, and the call could
 //! then still run. So being turned away is final only if there was no such attempt, or once the
-//! call has expired.
+//! call has expired. Other errors that concern only the last attempt leave such a call open.
 
 mod journal;
 
@@ -267,9 +267,10 @@ impl Connection {
             || others.fetch_update(SeqCst, SeqCst, |others| others.checked_sub(1)).is_ok();
         let (deadline, may_be_accepted) =
             (self.deadline(OUTCOME_TIMEOUT), AtomicBool::new(is_resent));
-        let turned_away = Mutex::new(None);
+        let (turned_away, was_in_doubt) = (Mutex::new(None), AtomicBool::new(is_resent));
         let attempt = || async {
             let maybe_accepted_earlier = may_be_accepted.swap(true, SeqCst);
+            was_in_doubt.store(maybe_accepted_earlier, SeqCst);
             self.call("smt_submitOperation", &params).await.and_then(read).map_err(|mut error| {
                 // Decide whether to retry. `seq_conflict` means that this replica has another call
                 // at our seq, but other replicas may still choose ours. And if one endpoint has
@@ -308,6 +309,9 @@ impl Connection {
             _ if error.is(&["outcome_unknown", "pruned"]) => {
                 Sent::Settled(Err(outcome_unknown(signed, &error)))
             }
+            _ if was_in_doubt.load(SeqCst) && !is_conclusive(&error) => {
+                Sent::Open(outcome_unknown(signed, &error))
+            }
             _ => Sent::Settled(Err(error)),
         }
     }
@@ -330,6 +334,12 @@ pub(crate) fn check_length(arguments: &[u8]) -> Result<&[u8]> {
 fn is_turned_away(error: &Error) -> bool {
     (error.is(&["no_gas", "rate_used_up"]) || error.details.contains_key("tried"))
         && error.number("ordinal").is_none()
+}
+
+/// Returns whether an error reports that the call has run or can never run. Any other error, such
+/// as a follower's `unknown_object`, does not rule out that an earlier attempt has succeeded.
+fn is_conclusive(error: &Error) -> bool {
+    error.number("ordinal").is_some() || error.is(&["operation_expired", "seq_used"])
 }
 
 /// Returns the ordinal of a call that has run, whether it has succeeded or failed.

@@ -117,7 +117,8 @@ impl Connection {
     /// endpoints have deleted the next entries.
     pub fn incoming(&self, address: Address, after: Option<&str>) -> Watch<Payment> {
         let after = after.unwrap_or_default().to_owned();
-        let inbox = Inbox { connection: self.clone(), address, after, page: Page::default() };
+        let (connection, delivered) = (self.clone(), after.clone());
+        let inbox = Inbox { connection, address, after, delivered, page: Page::default() };
         Watch::new(stream::unfold(Some(inbox), |inbox| async move {
             let mut inbox = inbox?;
             let item = inbox.connection.clone().while_open(inbox.next()).await;
@@ -218,8 +219,10 @@ fn cursor(reply: &Value, name: &str) -> Result<String> {
 struct Inbox {
     connection: Connection,
     address: Address,
-    /// The cursor up to which all payments have been delivered.
+    /// The cursor up to which all payments have been delivered, according to the endpoints.
     after: String,
+    /// The cursor of the last payment that was delivered, or else the one that the user has passed.
+    delivered: String,
     /// The unprocessed entries of the last page.
     page: Page,
 }
@@ -238,7 +241,10 @@ impl Inbox {
         loop {
             let turn = self.connection.turn();
             let error = match self.step(&network).await {
-                Ok(Some(payment)) => return Ok(payment),
+                Ok(Some(payment)) => {
+                    self.delivered.clone_from(&self.after);
+                    return Ok(payment);
+                }
                 Ok(None) if self.page.entries.is_empty() => {
                     (retry, failing_since, pruned) = (Retry::default(), None, 0);
                     continue;
@@ -249,6 +255,13 @@ impl Inbox {
             // Discard the page and fetch it again, because the endpoint may have forged its
             // entries.
             let unproven = std::mem::take(&mut self.page).entries.pop_front();
+            // A node refuses a cursor that lies in the future. An earlier endpoint may have named
+            // it to hide payments, so go back to the last payment that was delivered.
+            if error.is(&["invalid_params"]) && self.after != self.delivered {
+                self.after.clone_from(&self.delivered);
+                time::sleep(POLL).await;
+                continue;
+            }
             pruned = if error.is(&["pruned"]) { pruned + 1 } else { 0 };
             if pruned >= PRUNED_TRIES * self.connection.endpoint_count() {
                 return Err(pruned_error(unproven));

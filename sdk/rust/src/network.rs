@@ -9,7 +9,8 @@
 //!
 //! The keys of a closed committee may have leaked. So once the client knows a hand-over, it refuses
 //! state proofs and objects' replies that the old committee has signed, unless they use the header
-//! with which that committee closed. The old committee's payment receipts remain valid.
+//! with which that committee closed. The old committee's payment receipts remain valid, so its keys
+//! can forge one. Checking such a receipt's epoch would not help, because the forger chooses it.
 //!
 //! A *history receipt* proves one record, such as a payment or a credit, in the history of a shard.
 
@@ -222,12 +223,15 @@ impl Network {
     }
 
     /// Verifies a history receipt, and returns it with the record that it proves. Also stores any
-    /// new hand-overs that the receipt carries.
+    /// new hand-overs that the receipt carries. Refuses the receipt if the known hand-overs assign
+    /// its header's epoch to another committee.
     pub fn verify_record(&self, receipt: &[u8]) -> Result<(HistoryReceipt, Record), ProofError> {
         let receipt = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)?;
         let record = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?.clone();
-        if !receipt.hand_overs.is_empty() {
-            self.add_hand_overs(&mut self.succession(receipt.header.shard)?, &receipt.hand_overs);
+        let mut succession = self.succession(receipt.header.shard)?;
+        self.add_hand_overs(&mut succession, &receipt.hand_overs);
+        if !receipt.header.is_of(succession.at(receipt.header.epoch)) {
+            return Err(ProofError::Receipt(ReceiptError::Foreign));
         }
         Ok((receipt, record))
     }

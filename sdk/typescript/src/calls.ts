@@ -97,6 +97,8 @@ interface Outcome {
 interface Attempts {
   /** Whether some endpoint might have accepted the call. */
   isInDoubt: boolean;
+  /** Whether the call was already in doubt before the last attempt. */
+  wasInDoubt?: boolean;
   /** The error with which an endpoint last rejected the call. */
   rejection?: SmtError;
 }
@@ -472,12 +474,13 @@ export class Calls {
       if (!skipsJournal) await this.#removeFromJournal(network, call);
       return outcome;
     } catch (thrown) {
-      const [last, { isInDoubt, rejection }] = [thrown as SmtError, attempts];
+      const [last, { isInDoubt, wasInDoubt, rejection }] = [thrown as SmtError, attempts];
       const error = rejection && (!isInDoubt || last.is("operation_expired")) ? rejection : last;
       // The call is signed and might run. So replace every error that the caller would take to mean
       // "nothing was sent", even if that error came from an endpoint.
       if (
         error.retryable ||
+        (wasInDoubt && !isConclusive(last)) ||
         error.is("cancelled", "closed", "unreachable", "wrong_network", ...FORGOTTEN)
       ) {
         const cause = error.is("timeout") && rejection ? rejection : error;
@@ -538,7 +541,7 @@ export class Calls {
       throw shouldRetry ? new SmtError(error.kind, error.message, true, error.details) : error;
     };
     return this.#connection.repeat(async () => {
-      const wasInDoubt = attempts.isInDoubt;
+      const wasInDoubt = (attempts.wasInDoubt = attempts.isInDoubt);
       attempts.isInDoubt = true;
       const reply = await this.#connection
         .call("smt_submitOperation", { operation })
@@ -570,6 +573,13 @@ export class Calls {
  */
 const isRejection = (error: SmtError): boolean =>
   (error.is("no_gas", "rate_used_up") || "tried" in error.details) && !("ordinal" in error.details);
+
+/**
+ * Returns whether an error reports that the call has run or can never run. Any other error, such as
+ * a follower's `unknown_object`, does not rule out that an earlier attempt has succeeded.
+ */
+const isConclusive = (error: SmtError): boolean =>
+  "ordinal" in error.details || error.is("operation_expired", "seq_used");
 
 /** Parses a signed operation. See "Operation" in `docs/reference/formats.md` for the layout. */
 function openCall(signed: Uint8Array, { address_prefix }: Network): OpenCall {

@@ -50,13 +50,7 @@ export function readHistoryReceipt(
   mustBeSigned = false,
 ): FinalPayment {
   const { address_prefix, level } = authority;
-  const reader = new Reader(receipt);
-  need(equalBytes(reader.take(MARK.length), MARK), "it is no history receipt");
-  const [header, signatures] = [readHeader(reader), readSignatures(reader)];
-  const handOvers = reader.list(HAND_OVERS_MAX, () => readHandOver(reader));
-  const slot = readSlotProof(reader, header);
-
-  const tag = reader.number(1);
+  const { header, signatures, handOvers, slot, tag, reader } = splitHistoryReceipt(receipt);
   need(tag === SIGNED || (tag === CREDIT && !mustBeSigned), "it is not of a payment");
   const {
     id,
@@ -101,6 +95,20 @@ export function readHistoryReceipt(
     served: { since: committee.since, ...(until !== undefined && { until }) },
     ...outcome,
   };
+}
+
+/**
+ * Parses a history receipt up to its record's tag, and checks no signature. The returned `reader`
+ * continues with the record's fields. @internal
+ */
+export function splitHistoryReceipt(receipt: Uint8Array) {
+  const reader = new Reader(receipt);
+  need(equalBytes(reader.take(MARK.length), MARK), "it is no history receipt");
+  const [header, signatures] = [readHeader(reader), readSignatures(reader)];
+  const handOvers = reader.list(HAND_OVERS_MAX, () => readHandOver(reader));
+  const slot = readSlotProof(reader, header);
+  const tag = reader.number(1);
+  return { header, signatures, handOvers, slot, tag, reader };
 }
 
 /** The fields of a record whose leaf in the transaction trie has been verified. */

@@ -139,6 +139,8 @@ export async function* incoming(
    * would otherwise wait forever for the receipt of an entry that an endpoint made up.
    */
   let page: { entries: HistoryEntry[]; next: string } | undefined;
+  /** The cursor of the last payment that was delivered, or else the one that the user passed. */
+  let delivered = after;
   let refusals = 0;
   let uncertified = 0;
 
@@ -207,10 +209,16 @@ export async function* incoming(
 
   /**
    * Rethrows the error of `advance` so that the attempt is retried, or throws a final error once
-   * `REFUSALS_MAX` is reached.
+   * `REFUSALS_MAX` is reached. Returns if the stream should instead poll from an earlier cursor.
    */
-  function failed(error: unknown): never {
+  function failed(error: unknown): undefined {
     page = undefined;
+    // A node refuses a cursor that lies in the future. An earlier endpoint may have named it to
+    // hide payments, so go back to the last payment that was delivered.
+    if (isKind(error, "invalid_params") && after !== delivered) {
+      after = delivered;
+      return;
+    }
     refusals = isKind(error, "pruned", "invalid_params") ? refusals + 1 : 0;
     if (refusals < REFUSALS_MAX) return distrust(error);
     if (!isKind(error, "pruned"))
@@ -233,6 +241,7 @@ export async function* incoming(
     const payment = await connection.repeat(() => advance(deadline).catch(failed), deadline);
     refusals = 0;
     if (payment) {
+      delivered = after;
       yield payment;
       deadline = new Deadline(options, Infinity);
     } else {

@@ -2,9 +2,10 @@
 // exactly one reply to each payment, and the history receipt of that reply proves the outcome. A
 // reply is a credit from the object to the payer, so it is represented as a `FinalPayment` too.
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
+import { shardOf } from "./committee.js";
 import { distrust, type Endpoints } from "./distrust.js";
 import { SmtError } from "./error.js";
-import { readHistoryReceipt } from "./history-receipt.js";
+import { readHistoryReceipt, splitHistoryReceipt } from "./history-receipt.js";
 import { addressBytes, digest } from "./key.js";
 import type { Network } from "./network.js";
 import { bytesOf, need } from "./reader.js";
@@ -30,12 +31,18 @@ export function fetchReply(
 ): Promise<FinalPayment> {
   const params = { id: payment.id, object: payment.payee, timeout_ms: WAIT_MS };
   // Use only the receipt. The other fields of the RPC result repeat its contents without proof.
-  const attempt = async () =>
-    verifyReply(
-      network,
-      payment,
-      (await connection.call("smt_getOutcome", params, deadline)).receipt,
-    );
+  const attempt = async () => {
+    const { receipt } = await connection.call("smt_getOutcome", params, deadline);
+    const reply = verifyReply(network, payment, receipt);
+    // Refuse a header from a committee that has closed. Its keys may have leaked, and a forged
+    // refusal would make the user pay again.
+    if (reply.served.until !== undefined) {
+      const { header, signatures } = splitHistoryReceipt(bytesOf(receipt));
+      const shard = shardOf(addressBytes(payment.payee), network.level);
+      network.succession(shard).certify(header, signatures);
+    }
+    return reply;
+  };
   return connection.repeat(() => attempt().catch(distrust), deadline);
 }
 

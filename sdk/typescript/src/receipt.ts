@@ -14,10 +14,10 @@ import {
   type Succession,
 } from "./committee.js";
 import type { Address } from "./form.js";
-import { isHistoryReceipt, readHistoryReceipt } from "./history-receipt.js";
+import { isHistoryReceipt, readHistoryReceipt, splitHistoryReceipt } from "./history-receipt.js";
 import { addressText, digest } from "./key.js";
 import { memoized } from "./memo.js";
-import { accountOf, memoTextOf, readPayment } from "./payment.js";
+import { accountOf, memoTextOf, readPayment, type SignedPayment } from "./payment.js";
 import { need, Reader } from "./reader.js";
 
 /** A payment that a receipt proves. Every field comes from the verified bytes. */
@@ -43,7 +43,8 @@ export interface FinalPayment {
   signers: number[];
   /**
    * The first epoch of the committee that signed, and its last epoch if it is known to have closed.
-   * The keys of a closed committee might have leaked since.
+   * The keys of a closed committee might have leaked since. For an ordinary receipt, only its own
+   * hand-overs count, so a missing `until` does not prove that the committee still serves.
    */
   served: { since: bigint; until?: bigint };
   /**
@@ -71,6 +72,7 @@ export interface Authority {
   succession(shard: number): Succession;
 }
 
+const BATCH_HEADER_BYTES = 109;
 const BATCH_COUNT_MAX = 1024;
 const SIBLINGS_MAX = 10;
 
@@ -175,6 +177,14 @@ export function readReceipt(
         : { since: committee.since, until: newest.since - 1n },
   };
 }
+
+/** Returns the signed payment in a receipt that `readReceipt` has accepted. @internal */
+export const signedPaymentOf = (receipt: Uint8Array): SignedPayment =>
+  readPayment(
+    isHistoryReceipt(receipt)
+      ? splitHistoryReceipt(receipt).reader
+      : new Reader(receipt.subarray(BATCH_HEADER_BYTES)),
+  );
 
 /**
  * Computes the Merkle root of a batch of `count` payments from the path of the payment at `index`.

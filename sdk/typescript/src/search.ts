@@ -20,11 +20,11 @@ import { distrust, type Endpoints, isKind } from "./distrust.js";
 import { isOfEndpoint, SmtError } from "./error.js";
 import { addressText, digest } from "./key.js";
 import type { Network } from "./network.js";
-import { readPayment, type SignedPayment } from "./payment.js";
+import type { SignedPayment } from "./payment.js";
 import { type Entry, type PaymentLog, type Run, VOID } from "./payment-log.js";
 import { provenConsumer } from "./proof.js";
-import { bytesOf, need, Reader } from "./reader.js";
-import { readReceipt } from "./receipt.js";
+import { bytesOf, need } from "./reader.js";
+import { readReceipt, signedPaymentOf } from "./receipt.js";
 import { listField } from "./reply.js";
 import type { Deadline } from "./wait.js";
 
@@ -45,8 +45,6 @@ const PAGE_MAX = 64;
 const OWN_WORTH_STORING = 16;
 /** How often endpoints have to answer `pruned` before the search fails. */
 const PRUNED_TRIES = 6;
-/** A receipt begins with the header of a batch, and the payment follows. */
-const BATCH_HEADER_BYTES = 109;
 /** Stands for an unknown epoch. It is so high that it never counts as old. */
 const UNKNOWN_EPOCH = Number.MAX_SAFE_INTEGER;
 
@@ -210,12 +208,14 @@ export class Search {
 
   /**
    * Handles a failure to fetch receipts. No node has the payments from before a restart of the
-   * network. So if the error is `pruned` and this device signed the next seq before a restart,
-   * returns a span down to seq 0, which ends the search. Otherwise rethrows the error.
+   * network. So if the error is `pruned` and this device has the next seq's receipt from before a
+   * restart, returns a span down to seq 0, which ends the search. Otherwise rethrows the error. A
+   * payment that was only signed does not count, because another device may have used its seq after
+   * the restart.
    */
   async #endAtRestart(error: unknown): Promise<Span[]> {
     for (const old of isKind(error, "pruned") ? this.ancestors : []) {
-      if (await old.at(BigInt(this.#reached - 1)))
+      if (await old.isPaid(BigInt(this.#reached - 1)))
         return [{ first: 0, end: this.#reached, epoch: 0 }];
     }
     throw error;
@@ -279,7 +279,7 @@ export class Search {
       const [bytes, first] = [bytesOf(hex), before - 1 - spans.length];
       const { payer, seq, epoch, receipt } = readReceipt(bytes, this.network);
       need(payer === this.#address && seq === BigInt(first), "the receipt is of another seq");
-      const payment = readPayment(new Reader(bytes.subarray(BATCH_HEADER_BYTES)));
+      const payment = signedPaymentOf(bytes);
       spans.push({ first, end: first + 1, epoch: Number(epoch), nonce: bytesToHex(payment.nonce) });
       if (this.#wanted.has(spans.at(-1)!.nonce)) this.#fetched.set(first, { payment, receipt });
     }

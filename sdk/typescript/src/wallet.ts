@@ -1089,7 +1089,7 @@ async function checkAncestors(
         ? "Repeating the request makes a second payment"
         : `Use another idempotency key than "${entry.key}" for another payment`;
       const message =
-        `this request was signed as payment ${id} before the network's restart, ` +
+        `this request was signed as payment ${bytesToHex(id)} before the network's restart, ` +
         `and its seq ${seq} is used. So it may be paid. ` +
         `The restart's report and the old network's archive show whether it is. ${advice}; ` +
         "nothing was signed";

@@ -9,7 +9,8 @@ import { resolve } from "node:path";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { shardOf } from "../src/committee.js";
-import { addressBytes, addressText, Key } from "../src/index.js";
+import { addressBytes, addressText, Key, verifyGenesis } from "../src/index.js";
+import { readReceipt } from "../src/receipt.js";
 import { command, EXAMPLES, launch, publish, skip, skipCompiler, skipPython } from "./dev.js";
 import {
   ask,
@@ -307,16 +308,24 @@ class Client {
           "--out",
           file,
         );
-      // It fails until the node has sealed the payment's epoch.
-      return make().then(
-        () => ({ receipt: readFileSync(file).toString("hex") }),
-        () => null,
-      );
+      // The command fails until the node has sealed the payment's epoch. Shards seal separately,
+      // and if the payee's shard is first, the command proves only the arrival of the credit.
+      // `readReceipt` refuses that receipt, so the step is repeated.
+      const genesis = verifyGenesis(await ask(network.urls[0]!, "smt_getGenesis"));
+      rmSync(file, { force: true });
+      return make()
+        .then(() => ({ receipt: readReceipt(new Uint8Array(readFileSync(file)), genesis).receipt }))
+        .catch(String);
     },
     flip: (hex, place) => {
       const bytes = Buffer.from(hex, "hex");
       bytes[place < 0 ? bytes.length + place : place]! ^= 1;
       return bytes.toString("hex");
+    },
+    "future cursor": (address) => {
+      // A cursor consists of the account, an epoch, a direction and a number.
+      const account = Buffer.from(addressBytes(address)).toString("hex");
+      return `${account}00000000ffffffff${"00".repeat(9)}`;
     },
     fees: async (...counts) => {
       const { fee } = (await ask(network.urls[0]!, "smt_nodeInfo")).limits.prices;

@@ -7,7 +7,9 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { after, before, test } from "node:test";
+import { bytesToHex } from "@noble/hashes/utils.js";
 import { WebSocket } from "ws";
+import { Committee, type HandOver } from "../src/committee.js";
 import {
   Connection,
   type IncomingPayment,
@@ -16,9 +18,12 @@ import {
   type SmtError,
   Wallet,
 } from "../src/index.js";
-import { addressBytes, signRecord } from "../src/key.js";
-import { PAYMENT_CONTEXT, paymentRecord } from "../src/payment.js";
-import { sleep } from "../src/wait.js";
+import { addressBytes, addressText, signRecord } from "../src/key.js";
+import { fetchReply } from "../src/outcome.js";
+import { PAYMENT_CONTEXT, paymentRecord, readPayment } from "../src/payment.js";
+import { PaymentLog } from "../src/payment-log.js";
+import { Reader } from "../src/reader.js";
+import { Deadline, sleep } from "../src/wait.js";
 import { browse, skipBrowser } from "./browser.js";
 import { launch, skip, start } from "./dev.js";
 import { reply } from "./endpoint.js";
@@ -116,7 +121,7 @@ before(async () => {
   url = urls[0]!;
   bank = new Wallet(connect(), Key.make(), Journal.inMemory());
   await bank.faucet(100_000n);
-  funded.push(...Array.from({ length: 12 }, Key.make));
+  funded.push(...Array.from({ length: 13 }, Key.make));
   await Promise.all(
     funded.map((key) => bank.pay(key.address("smtdev"), 1000n, { wait: "credited" })),
   );
@@ -420,6 +425,59 @@ test(
     assert.deepEqual(directions, ["out", "out", "out", "in"]);
   },
 );
+
+test("a search ends at a restart only with an old receipt", { skip }, async () => {
+  const [{ key, wallet }, journal, ancestor] = [payer(), Journal.inMemory(), "00".repeat(32)];
+  const old = new PaymentLog(
+    journal.shelf(ancestor, bytesToHex(addressBytes(key.address("smtdev")))),
+  );
+  const terms = { payee: addressBytes(payee), amount: 1n, memo: new Uint8Array() };
+  const signed = await signRecord(key, PAYMENT_CONTEXT, paymentRecord(7, key.publicKey, 0n, terms));
+  const entry = {
+    number: 0,
+    place: 0,
+    count: 1,
+    key: "old",
+    payment: readPayment(new Reader(signed)),
+  };
+  await old.append(undefined, { number: 0, entries: [entry], open: [] });
+  const { receipt } = await wallet().pay(payee, 1n, { idempotencyKey: "rent" });
+
+  const connection = connect(
+    await liar((method) =>
+      method === "smt_getPayerReceipts" ? Promise.reject(refuse("pruned")) : undefined,
+    ),
+  );
+  (await connection.network()).ancestors.push(ancestor);
+  const { pay } = new Wallet(connection, key, journal);
+  await assert.rejects(pay(payee, 1n, { idempotencyKey: "rent" }), {
+    details: { unsearched_seq: "0" },
+  });
+  await assert.rejects(pay(payee, 1n, { idempotencyKey: "old" }), {
+    kind: "signed_before_restart",
+    message: new RegExp(bytesToHex(entry.payment.id)),
+  });
+  await old.storeOutcomes(new Map([[entry, receipt]]));
+  assert.equal((await pay(payee, 1n, { idempotencyKey: "new" })).seq, 1n);
+});
+
+test("a closed committee cannot refuse a payment", { skip }, async (context) => {
+  const nowhere = addressText(new Uint8Array(32).fill(255, 16), "smtdev");
+  const [paid, connection] = [await bank.pay(nowhere, 1n, { wait: "final" }), connect()];
+  const network = await connection.network();
+  const { receipt } = await fetchReply(connection, network, paid, new Deadline());
+  // The client learns that the committee has closed with a later header.
+  const { newest } = network.succession(0);
+  const handOver = { header: { epoch: 2n ** 32n, digest: new Uint8Array(32) } } as HandOver;
+  const next = new Committee(newest.home, newest.members, 2n ** 32n + 1n, handOver);
+  context.mock.method(newest, "successor", () => next);
+  network.succession(0).follow([handOver]);
+  const once: any = {
+    call: async () => ({ receipt }),
+    repeat: (attempt: () => unknown) => attempt(),
+  };
+  await assert.rejects(fetchReply(once, network, paid, new Deadline()), /closed since/);
+});
 
 for (const hasLocks of [true, false]) {
   test(

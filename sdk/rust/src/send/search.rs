@@ -22,6 +22,7 @@ use super::outcome::{Backoff, IDEMPOTENCY_PERIOD};
 use super::{Patience, Result, SendError, Sender};
 use crate::endpoint::{Query, list};
 use crate::error::{bad_reply, unreadable};
+use crate::journal::State;
 use crate::network::ProofError;
 use serde::{Deserialize, Serialize};
 use smt_types::proof::Fate;
@@ -252,11 +253,11 @@ impl Search<'_> {
         let (sender, mut seq) = (self.sender, self.reached);
         let query = Query::PayerReceipts(sender.with_prefix(&self.payer), Seq(seq), limit);
         let reply = match sender.endpoint.ask(query).await {
-            // This seq was signed before a restart of the network, and no node has the payments
+            // This seq was paid before a restart of the network, and no node has the payments
             // from that time. So end the search here, by adding a span that covers all remaining
             // seqs.
             Err(error)
-                if error.is(&["pruned"]) && self.was_signed_before_restart(Seq(seq - 1))? =>
+                if error.is(&["pruned"]) && self.was_paid_before_restart(Seq(seq - 1))? =>
             {
                 self.searched.spans.insert(0, Span { end: seq, epoch: 0, nonce: None });
                 return Ok(());
@@ -298,14 +299,16 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// Returns whether this wallet signed a payment at `seq` before the network was restarted with
-    /// a new genesis. Such payments are in the journals of the earlier networks, the ancestors.
-    fn was_signed_before_restart(&self, seq: Seq) -> Result<bool> {
+    /// Returns whether this wallet has a receipt for `seq` from before the network was restarted
+    /// with a new genesis. Such receipts are in the journals of the earlier networks, the
+    /// ancestors. A payment that was only signed does not count, because another device may have
+    /// used its seq after the restart.
+    fn was_paid_before_restart(&self, seq: Seq) -> Result<bool> {
         let Sender { journal, network, .. } = self.sender;
         journal
             .ancestors(network.genesis())
             .iter()
-            .try_fold(false, |found, old| Ok(found || old.entry(seq)?.is_some()))
+            .try_fold(false, |found, old| Ok(found || old.state(seq)? == State::Paid))
     }
 
     /// Builds the error for an incomplete search, which names the highest seq that is still

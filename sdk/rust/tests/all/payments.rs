@@ -12,7 +12,8 @@ use smt_client::journal::{Journal, JournalError, PlanError};
 use smt_client::send::{Patience, Progress, Request, SendError, Sender, Sent};
 use smt_client::{Key, Network};
 use smt_ledger::history::Fate;
-use smt_types::{Address, Amount, Seq};
+use smt_types::genesis::{Ancestor, Predecessor};
+use smt_types::{Address, Amount, Bounded, Seq};
 use std::path::Path;
 use std::time::Duration;
 
@@ -420,6 +421,36 @@ fn search_needs_the_receipts_of_other_devices_within_its_period_only() {
         run(phone.path(), &node, &longer, Progress::Final, ONCE),
         Err(SendError::Unsearched { .. })
     ));
+}
+
+#[test]
+fn search_ends_at_a_restart_only_with_an_old_receipt() {
+    for is_paid in [false, true] {
+        let (laptop, phone) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let (old, new) = (PayNode::new(7, 0), PayNode::new(8, 0));
+        let ancestor = Ancestor { network: old.genesis.network, genesis_hash: old.genesis_hash() };
+        let mut genesis = new.genesis.clone();
+        genesis.predecessor = Some(Box::new(Predecessor {
+            ancestors: Bounded::truncated(vec![ancestor]),
+            starts: Bounded::truncated(Vec::new()),
+            last_headers: Bounded::truncated(Vec::new()),
+            report: smt_types::Digest::default(),
+            pool: None,
+        }));
+        let [before, after] =
+            [&old, &new].map(|node| laptop.path().join(node.genesis.network.to_string()));
+        old.fault((!is_paid).then_some(Fault::LoseRequest));
+        assert_eq!(pay(&before, &old, 1).is_ok(), is_paid);
+        // Seq 0 is used on the new network, and the node does not show by which payment.
+        pay(phone.path(), &new, 1).unwrap();
+        new.prune_below(1);
+        let network = Network::trusted(genesis, new.genesis_hash());
+        let (sender, patience) =
+            (sender(&after, &new, &network), Patience::new(Progress::Final, ONCE));
+        let sent = block_on(sender.send(&Key::from(payer()), &keyed("rent", 5), patience));
+        assert_eq!(matches!(sent, Err(SendError::Unsearched { .. })), !is_paid);
+        assert_eq!(new.applied().len(), if is_paid { 2 } else { 1 });
+    }
 }
 
 #[test]

@@ -16,6 +16,7 @@ use smt_trie::{HistoryLog, Trie};
 use smt_types::address::Hrp;
 use smt_types::batch::{self, BatchHeader, BatchPath};
 use smt_types::crypto::{JubSecretKey, SecretKey};
+use smt_types::proof::{HistoryReceipt, Record};
 use smt_types::receipt::AppliedPart;
 use smt_types::signer::Keys;
 use smt_types::vote::Applied;
@@ -263,6 +264,30 @@ impl PayNode {
             payment: signed.clone(),
             header,
             hand_overs: smt_types::Bounded::default(),
+        };
+        receipt.to_bytes()
+    }
+
+    /// Returns a history receipt for an applied payment, under a header of `epoch`. It has no
+    /// hand-overs, so call this before `replace_seat`.
+    pub fn history_receipt(&self, signed: &SignedPayment, epoch: u64) -> Vec<u8> {
+        let Signed { header, parts, transactions, mut history, .. } = self.signed_state();
+        for _ in 1..epoch {
+            history.append(&transactions.entry().0).unwrap();
+        }
+        let parts = StateParts { history: commitment(history.history()), ..parts };
+        let header = SnapshotHeader { epoch: Epoch(epoch), state: parts.digest(), ..header };
+        let sign =
+            |(key, seat)| header.sign(ReplicaIndex(seat), &Keys(SecretKey::clone(key), jub(key)));
+        let signatures = Bounded::truncated(self.keys.iter().zip(0..2).map(sign).collect());
+        let slot = transactions.prove(&signed.payment.slot(), &history).unwrap();
+        let receipt = HistoryReceipt {
+            mark: HistoryReceipt::MARK,
+            header,
+            signatures,
+            hand_overs: Bounded::default(),
+            proof: SeqProof { parts, slot },
+            record: Record::Payment(signed.clone()),
         };
         receipt.to_bytes()
     }

@@ -281,6 +281,21 @@ fn a_committee_that_is_known_to_have_closed_is_not_believed() {
 }
 
 #[test]
+fn a_closed_committee_proves_no_record_under_a_later_header() {
+    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    let signed = send(dir.path(), &node, &request(1), Progress::Final).unwrap().entry.signed;
+    let [early, late] = [4, 6].map(|epoch| node.history_receipt(&signed, epoch));
+    let (network, payer) = (network(dir.path(), &node), signed.payment.slot().payer);
+    network.verify_record(&late).unwrap();
+    node.replace_seat();
+    // The client learns the hand-over when it verifies a state of the new committee.
+    let state = json!(node.signed_state().account(&payer));
+    block_on(network.next_seq(&node, &payer, &state)).unwrap();
+    network.verify_record(&early).unwrap();
+    network.verify_record(&late).unwrap_err();
+}
+
+#[test]
 fn seq_of_ones_own_choice_is_no_way_round_an_equal_payment() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let liar = Liar::new(&node, Lie::Error(ErrorKind::Overloaded), true);
