@@ -137,7 +137,8 @@ pub(crate) fn transport(
         mux_other,
     });
     // Disable Nagle's algorithm, which would delay a vote by up to 40 ms until the previous one is
-    // acknowledged.
+    // acknowledged. `Counted` adds each socket's bytes to the swarm's statistics, and `Hello` runs
+    // our handshake and then starts Yamux with the settings for a member or a non-member.
     let shared = Arc::clone(shared);
     Ok(tcp::tokio::Transport::new(tcp::Config::new().nodelay(true))
         .map(move |socket, _| Counted { socket, shared })
@@ -164,6 +165,7 @@ fn behaviour(
     shared: &Arc<Shared>,
     delivery: &Delivery,
 ) -> Result<Behaviour, SpawnError> {
+    // Requests and one-way messages share this memory limit for the large bodies being read.
     let reading = ReadingBudget::new(config.limits.reading_bytes_max);
     let name = |suffix: &str| {
         StreamProtocol::try_from_owned(format!("{}/{suffix}", config.network.prefix()))
@@ -208,6 +210,8 @@ fn behaviour(
     });
     let member_protocols = MemberProtocols { exchange, gossip: gossip(config)?, messages };
     let others_max = usize::try_from(config.limits.other_peers_max).unwrap_or(usize::MAX);
+    // `MembersOnly` runs these protocols only on members' connections. It also limits the inbound
+    // connections of non-members to `others_max`.
     let member_protocols = MembersOnly::new(
         member_protocols,
         Arc::clone(shared),
@@ -345,6 +349,7 @@ pub(crate) fn check_port_free(addr: &Multiaddr) -> Result<(), SpawnError> {
         Some(Protocol::Ip6(ip)) => ip.into(),
         _ => return Ok(()),
     };
+    // Port 0 needs no check, because the system then chooses a free port.
     let Some(Protocol::Tcp(port @ 1..)) = parts.next() else {
         return Ok(());
     };

@@ -110,9 +110,11 @@ impl Driver {
     async fn run(&mut self, swarm: &mut Swarm<Behaviour>) -> Exit {
         let delivery = self.inbox.delivery().clone();
         loop {
+            // Move as many events into the application's queue as fit without waiting.
             self.inbox.pump();
             let due = self.timers.first().map(|&(at, _)| at);
             tokio::select! {
+                // libp2p reports a connection change, a request, a response, gossip or a ping.
                 event = swarm.select_next_some() => self.on_swarm(swarm, event),
                 () = self.shared.wake.notified() => self.on_wake(swarm),
                 command = self.commands.recv() => match command {
@@ -120,10 +122,12 @@ impl Driver {
                     None => return Exit::Stopped,
                 },
                 Some(answer) = self.answers.recv() => Self::on_answer(swarm, answer),
+                // The queue was full, so deliver the oldest waiting event once there is room.
                 () = self.inbox.deliver_next(), if self.inbox.has_held_events() => {}
                 () = sleep_until(due), if due.is_some() => self.dial_due_peers(swarm),
                 () = self.panicked.notified() => return Exit::Panicked,
                 () = self.shared.stop.notified() => return Exit::Stopped,
+                // The application has dropped its event receiver.
                 () = delivery.closed() => return Exit::Stopped,
             }
         }
@@ -146,6 +150,7 @@ impl Driver {
             hang_up(swarm, peer);
         }
         for (peer, refusal) in self.shared.handshakes.refusals() {
+            // Lengthen the peer's backoff, and report the failed handshake to the application.
             self.on_refusal(peer, refusal);
         }
     }
@@ -157,8 +162,8 @@ impl Driver {
         if link.connections > 0 {
             return;
         }
-        // After a failed dial, keep to the backoff even if the peer has new addresses. Otherwise
-        // every announcement of an address would cause a dial.
+        // After a failed dial, keep to the backoff even if the peer has new addresses. Without this
+        // rule, every announcement of an address would cause a dial.
         match (link.failures, link.due) {
             (0, _) => self.schedule(peer, self.dial_delay(peer)),
             (_, Some(_)) => {}
@@ -178,6 +183,7 @@ impl Driver {
         }
         hang_up(swarm, peer);
         if self.links.get(&peer).is_none_or(|link| link.connections == 0) {
+            // No connection is open, so drop the peer's link, timer and shared entry now.
             self.forget(peer);
         }
     }
@@ -208,6 +214,7 @@ impl Driver {
             })
             .collect();
         for peer in gone {
+            // Mark the peer as disconnected in the shared table, and notify the application.
             self.on_disconnected(peer);
         }
     }
@@ -231,6 +238,7 @@ impl Driver {
                 }
             }
             #[cfg(test)]
+            // A test runs its closure on the libp2p swarm.
             Command::Do(action) => (action.0)(swarm),
         }
     }
@@ -277,6 +285,7 @@ impl Driver {
     /// discarded if its stream has closed in the meantime.
     fn on_answer(swarm: &mut Swarm<Behaviour>, answer: Answer) {
         match answer {
+            // A response to a member.
             Answer::Reply(channel, body) => {
                 drop(
                     swarm
@@ -287,6 +296,7 @@ impl Driver {
                         .send_response(channel, body),
                 );
             }
+            // A response to a non-member.
             Answer::OtherReply(channel, body) => {
                 drop(swarm.behaviour_mut().other_exchange.send_response(channel, body))
             }

@@ -330,6 +330,7 @@ impl SwarmHandle {
         let too_large = bodies.iter().map(Bytes::len).find(|got| *got > max);
         bodies.retain(|body| body.len() <= max);
         let outbox = self.shared.book().peers.get(&peer).map(|entry| Arc::clone(&entry.outbox));
+        // `push` returns how many old messages it has dropped to make room.
         let dropped = outbox.map(|outbox| outbox.push(Instant::now(), bodies));
         count(&self.shared.counters.messages_overflowed, dropped.unwrap_or(0));
         match too_large {

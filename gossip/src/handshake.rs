@@ -8,7 +8,7 @@
 //!
 //! Both sides send a *hello* with their protocol versions, network, genesis and a fresh nonce (see
 //! [`hello`]). A peer is disconnected if it belongs to another network or has no version in common
-//! with us. Otherwise the connection uses the newest common version.
+//! with us. With any other peer, the connection uses the newest common version.
 //!
 //! Each side then proves its role, with a proof that is bound to the other side's nonce. Only a
 //! committee member may use the protocols for messages, requests and gossip
@@ -178,7 +178,12 @@ pub enum HandshakeError {
         ours: NetworkTag,
     },
     /// The peer belongs to our network but speaks none of our wire versions.
-    #[error("the peer speaks {}, we speak {} (genesis {})", theirs.versions(), ours.versions(), Hex(&ours.genesis))]
+    #[error(
+        "the peer speaks {}, we speak {} (genesis {})",
+        theirs.versions(),
+        ours.versions(),
+        Hex(&ours.genesis)
+    )]
     OtherVersion {
         /// The peer's network and versions.
         theirs: NetworkTag,

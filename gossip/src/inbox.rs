@@ -155,6 +155,7 @@ impl Delivery {
             {
                 return Reservation { room, slot };
             }
+            // The application has dropped its end of the queue.
             std::future::pending().await
         }))
     }
@@ -262,6 +263,7 @@ impl Inbox {
             }
         }
         if self.held.is_empty() && self.held.capacity() > 4_096 {
+            // Free the memory that a burst of events has left allocated.
             self.held = VecDeque::new();
         }
     }

@@ -54,8 +54,8 @@ impl Outbox {
     /// limits.
     pub(crate) fn push(&self, now: Instant, messages: Vec<Bytes>) -> u64 {
         let mut state = self.state();
-        // Wake the writer only if the queue was empty. Otherwise it has already been woken or is
-        // busy.
+        // Wake the writer only if the queue was empty. If messages were already waiting, the writer
+        // has been woken or is busy.
         let writer =
             state.writers.last().filter(|_| state.waiting.is_empty()).map(|(_, task)| task.clone());
         for message in messages {

@@ -36,6 +36,7 @@ impl ExplorerCommand {
         let opened = fs::create_dir_all(&self.dir).and_then(|()| self.dir.read_dir());
         let is_empty = opened.with_context(|| format!("cannot create {dir}"))?.next().is_none();
         ensure!(is_empty, "{dir} is not empty, and nothing is overwritten: name a new directory");
+        // `None` selects the ordinary explorer, and not the workbench for one object.
         let page = pages::standalone_page(self.endpoint.as_deref(), self.genesis_hash, None);
         for file in pages::FILES.iter() {
             let bytes = if file.name == pages::INDEX { page.as_bytes() } else { file.bytes };

@@ -90,6 +90,7 @@ fn show(path: &Path) -> anyhow::Result<()> {
     let file = if path.is_dir() { path.join(GENESIS_FILE) } else { path.to_owned() };
     let book = Some(path.join(NETWORK_FILE)).filter(|book| book.exists());
     let (genesis, _, hash, book) = network_from(&file, book.as_deref())?;
+    // Verify each replica's proof that it has the secret keys for its seat.
     smt_genesis::network::check_possession(&genesis)?;
     let source = if book.is_some() {
         format!(

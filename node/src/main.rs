@@ -152,6 +152,7 @@ fn main() -> ExitCode {
         Command::Budgets(budgets) => {
             with_logging(log, || exit_code(budgets.run().map(|()| ExitCode::SUCCESS)))
         }
+        // `config` only inspects the settings, of which `--log` is one, so it sets up no logging.
         Command::Config(config) => {
             config.run(log).unwrap_or_else(|error| usage_error(&chain(error)))
         }
@@ -161,6 +162,8 @@ fn main() -> ExitCode {
         Command::Light(light) => with_logging(log, || light.run()),
         Command::Zk(zk) => with_logging(log, || zk.run()),
         Command::Object(object) => with_logging(log, || object.run()),
+        // Creating the shielded pool needs the `object` commands, which import the wallet's module.
+        // Passing the function in avoids an import cycle.
         Command::Wallet(wallet) => with_logging(log, || wallet.run(create_pool)),
         Command::Receipt(receipt) => with_logging(log, || receipt.run()),
         Command::Network(network) => with_logging(log, || network.run()),

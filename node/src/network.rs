@@ -148,7 +148,8 @@ fn list(dir: &Path) -> Result<Report, Failure> {
         lines.push(format!("    genesis   {genesis_hash}"));
         lines.extend(endpoints.iter().map(|url| format!("    endpoint  {url}")));
         networks.push(json!({
-            "name": name, "kind": kind, "network": number, "genesis_hash": genesis_hash.to_hex(), "endpoints": endpoints,
+            "name": name, "kind": kind, "network": number, "genesis_hash": genesis_hash.to_hex(),
+            "endpoints": endpoints,
         }));
     }
     lines.extend([title(&local), "    the development network on this machine".to_owned()]);

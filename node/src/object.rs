@@ -90,6 +90,8 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         Action::Dev(flags) => dev::run(&flags, choice.remote(rpc.clone())?, &choice),
         Action::Build(flags) => compile(&flags),
         Action::DryRun => dry_run(),
+        // `near` makes the session create the object in the shard and family of that address. The
+        // objects of a family can call each other directly.
         Action::Publish(flags) => {
             let session = session()?.near(flags.near.as_deref())?;
             publish::run(&session, &key(&session, &flags.signer)?, &flags)
@@ -147,6 +149,7 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
             let session = session()?;
             call::run(&session, &flags, || key(&session, &flags.signer))
         }
+        // `read_with_login` loads the key and logs in only if the node demands a login.
         Action::Watch(flags) => session()?
             .read_with_login(&flags.signer, |session| inspect::watch(session, &flags, json)),
         Action::Logs(flags) => session()?

@@ -38,8 +38,8 @@ impl Partition {
                 let node = self.nodes.get_mut(number);
                 node.sum = node.sum.wrapping_add(item.delta);
                 if node.children_count() >= 2 {
-                    // Fast path: the cell itself stores all skipped trits. Otherwise `self.block`
-                    // below gets them from a key under the node.
+                    // Fast path: the cell itself stores all skipped trits. If it does not,
+                    // `self.block` below gets them from a key under the node.
                     if let Some(skip) = short_skip(node, node.branch - item.slot) {
                         blocks.push(inner_block(item.slot, &skip, &node.hashes, node.sum));
                         continue;
@@ -94,7 +94,8 @@ impl Partition {
             Target::Node(number) => {
                 let node = self.nodes.get(number);
                 // A very long skip is hashed as two nodes, and the slot's hash is that of the upper
-                // one.
+                // one. For trits that the cell does not store, the closure supplies the path of a
+                // key below the node, in the current state (`Moments::NOW`).
                 let levels = Levels::new(node, slot, || self.path_below(node, Moments::NOW));
                 Some(levels.top().block())
             }

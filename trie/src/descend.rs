@@ -70,6 +70,7 @@ impl Partition {
                     && first.head >= node.head
                     && last.head - node.head < span(node.branch)
                 {
+                    // Save the node's content for older versions. That can give it a new number.
                     let number = self.make_node_writable(number);
                     item.at = Ref::node(number);
                     let node = self.nodes.get(number);
@@ -184,6 +185,8 @@ impl Partition {
                 let node = self.nodes.get(number);
                 let branch = shared(first).min(shared(last));
                 if branch >= node.branch {
+                    // All changes have the node's prefix, so the node stays. Save its content for
+                    // older versions, which can give it a new number.
                     let number = self.make_node_writable(number);
                     item.at = Ref::node(number);
                     let node = self.nodes.get(number);
@@ -219,6 +222,7 @@ impl Partition {
             }
         }
         self.push_children(item, index, &Fork { children, branch, splits }, next);
+        // The new node is stored without children. The pass upwards links them from their items.
         item.at = Ref::node(self.new_node(node));
     }
 
@@ -270,6 +274,8 @@ impl Partition {
                 if branch < LEADING_TRITS {
                     Some(trit_of_head(node.head, branch))
                 } else {
+                    // A node stores only its head, so read the trit from any key that is now below
+                    // it.
                     Some(usize::from(self.path_below(node, Moments::NOW).trit(branch)))
                 }
             }

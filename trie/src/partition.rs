@@ -102,6 +102,8 @@ impl PartitionRoot {
             Apex::Leaf(leaf, content) => block_hash(&leaf.block(slot, content)),
             Apex::Node(cell, path) => {
                 let path = || path.expect("a deep apex comes with its path");
+                // `Levels` is the cell in the form in which it is hashed. A very long prefix takes
+                // two nodes, and `top` is the upper one.
                 let levels = Levels::new(cell, slot, path);
                 crate::levels::hash(levels.top())
             }
@@ -164,6 +166,7 @@ impl Partition {
     /// Retains the current content as the version `epoch`, which must be newer than all others.
     pub(crate) fn retain(&mut self, epoch: u64) {
         self.rebase();
+        // `begin` marks the start of a version in a log, and returns its moment.
         self.newest = Moments { nodes: self.past_nodes.begin(), leaves: self.past_leaves.begin() };
         self.versions.push_back(Version {
             epoch,
@@ -205,10 +208,12 @@ impl Partition {
                 self.long.free(long);
             }
         }
+        // Free the log's records from before the oldest version. `NOW` frees all of them.
         let oldest = self.versions.front().map_or(Moments::NOW, |version| version.moments);
         self.past_nodes.drop_before(oldest.nodes, &mut self.nodes);
         self.past_leaves.drop_before(oldest.leaves, &mut self.leaves);
         if self.versions.is_empty() {
+            // `START` is before every stamp, so updates no longer log any old content.
             self.newest = Moments::START;
         }
     }
@@ -264,6 +269,8 @@ impl Partition {
         }
         let newest =
             self.versions.back_mut().expect("without versions every stamp is after the newest");
+        // The log's records live in the same arena. `push` reserves the cell `index` for the copy,
+        // and returns the stamp that points to it.
         let Some((stamp, index)) = self.past_nodes.push(&mut self.nodes) else {
             newest.removed_nodes.push(number);
             return self.new_node(node);
@@ -344,6 +351,8 @@ impl Partition {
         let LeafCell { key, sum: before, mut stamp, .. } = old;
         let changed = self.newest.leaves.is_before(stamp);
         if !changed {
+            // `push` reserves the cell `index` for the copy, and `kept` is the stamp that points to
+            // it.
             let Some((kept, index)) = self.past_leaves.push(&mut self.leaves) else {
                 self.drop_leaf(number);
                 return (self.new_leaf(&key, value, sum), before);

@@ -43,6 +43,7 @@ impl Top {
         let len = parts.iter().map(|part| part.len).sum();
         let nodes = Vec::new();
         let mut top = Self { nodes, parts, at: Ref::NOTHING, root: Root::EMPTY, len };
+        // Fill the unused index 0.
         top.nodes.push(NodeCell::new(0, 0, 0));
         let (at, hash, sum) = top.build_subtree(0..top.parts.len(), root_depth, root_depth, trits);
         (top.at, top.root) = (at, Root { hash, sum });
@@ -74,6 +75,8 @@ impl Top {
             (1..=trits).find(|&level| first / width(level) != last / width(level)).unwrap_or(trits);
         let branch = root_depth + level - 1;
         let (start, width) = (first / width(level - 1) * width(level - 1), width(level));
+        // The node takes its key prefix from the first partition (`head`), and starts with the sum
+        // 0.
         let mut cell = NodeCell::new(branch, self.parts[first].head(), 0);
         for turn in 0..3 {
             let from = start + turn * width;

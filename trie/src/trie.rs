@@ -101,6 +101,7 @@ impl Trie {
         let settings = settings.checked();
         let count =
             POWERS.get(usize::from(settings.partition_trits)).map_or(1, |&count| count as usize);
+        // This is the depth of the partitions' roots, in trits.
         let slot = settings.partition_slot();
         let partition = || Partition::new(slot, settings.huge_pages);
         Self {
@@ -266,6 +267,8 @@ impl Trie {
         // The batch is sorted, so if its first and last keys have the prefix, all keys do.
         for change in [first, last] {
             let key = batch.key(change.position);
+            // Count the leading trits that the key shares with that node. An inner node comes with
+            // a whole path only if its prefix is longer than a head.
             let got = match prefix.map(|root| &root.apex) {
                 Some(Apex::Leaf(leaf, _)) => {
                     KeyPath::new(&leaf.key).common_trits(&KeyPath::new(key))
@@ -345,6 +348,7 @@ impl Trie {
         let count = self.partitions.len() as u64;
         // A trie whose root is deeper than 40 trits has a single partition, which covers all heads.
         let deep = root_depth.saturating_add(partition_trits) > LEADING_TRITS;
+        // `span(depth)` is the number of heads that share one prefix of `depth` trits.
         let width = if deep { u64::MAX } else { span(root_depth + partition_trits) };
         let start = if deep { 0 } else { head / width / count * count };
         (start..start + count).map(move |part| part * width..(part + 1).saturating_mul(width))

@@ -103,6 +103,8 @@ impl<'a> View<'a> {
         if self.partitions.len() == 1 {
             return 0;
         }
+        // The division leaves the trits above the partitions' roots, and the remainder drops the
+        // prefix that all keys share.
         (head / span(self.settings.partition_slot()) % self.partitions.len() as u64) as usize
     }
 
@@ -192,6 +194,9 @@ impl Nodes for View<'_> {
             }
             Target::Node(number) => {
                 let Some((cell, partition)) = self.cell(at, number) else { return Slot::Empty };
+                // `short_skip` gives the skipped trits if they lie within the 40 that the cell
+                // stores. If they do not, `Levels` reads them from a key, and builds one node or a
+                // chain, whose upper node is `top` and whose lower node is `last`.
                 Slot::Inner(match short_skip(cell, cell.branch.saturating_sub(at.slot)) {
                     Some(skip) => {
                         InnerNode { slot: at.slot, skip, sum: cell.sum, children: cell.hashes }

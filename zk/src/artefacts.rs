@@ -60,7 +60,11 @@ pub enum ArtefactError {
         source: io::Error,
     },
     /// The file holds the constraints of another circuit, or of another version of this circuit.
-    #[error("{} is not the circuit of this version of the program: its SHA-256 is {got}, it should be {want}", file.display())]
+    #[error(
+        "{} is not the circuit of this version of the program: its SHA-256 is {got}, it should be \
+         {want}",
+        file.display()
+    )]
     Other {
         /// The constraints' file.
         file: PathBuf,
@@ -71,7 +75,11 @@ pub enum ArtefactError {
     },
     /// A network's own key is missing or damaged. Unlike a development key, it cannot be
     /// regenerated.
-    #[error("{} is missing or damaged; copy it from the network's coordinator, or make it from a ceremony's file with smt-node zk import", .0.display())]
+    #[error(
+        "{} is missing or damaged; copy it from the network's coordinator, or make it from a \
+         ceremony's file with smt-node zk import",
+        .0.display()
+    )]
     NoKey(PathBuf),
     /// The constraints, the witness program or the key are invalid.
     #[error(transparent)]
@@ -127,8 +135,8 @@ fn unpack(file: &Path) -> Result<Vec<u8>, ArtefactError> {
 }
 
 /// Returns the path of a circuit's development key. The file name includes the hash of the
-/// constraints. Otherwise a key for another version of the circuit could be loaded by mistake,
-/// because loading checks only that the key has the right size.
+/// constraints. Without the hash, a key for another version of the circuit could be loaded by
+/// mistake, because loading checks only that the key has the right size.
 fn development_key_file(folder: &Path, name: &str) -> PathBuf {
     let constraints = hash_of(name).and_then(|hash| hash.get(..8)).unwrap_or_default();
     folder.join(format!("{name}-{constraints}.key"))
@@ -161,6 +169,7 @@ pub fn development_key(
     progress: &mut dyn FnMut(Progress),
 ) -> Result<ProvingKey<Bn254>, ArtefactError> {
     let file = development_key_file(folder, name);
+    // `fits` checks that the key has as many points as these constraints need.
     let kept = read_key(&file).filter(|key| fits(key, r1cs).is_ok());
     kept.map_or_else(|| make_key(&file, r1cs, progress), Ok)
 }

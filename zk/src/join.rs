@@ -86,6 +86,7 @@ impl Join {
             inputs.put_number("money", claim.money);
             inputs.put_number("time", claim.oldest_us);
             inputs.put_number("epochs", claim.epochs);
+            // The flows are the sums that the child has sent to and received from other triangles.
             inputs.put("flow", flow_fields(&claim.flows));
         }
         inputs

@@ -72,6 +72,8 @@ impl Origin {
             network: self.network.0,
             file: self.file.0,
             global_root: *self.global_root.as_bytes(),
+            // If the network has fewer shards (3^level) than a `Step` has room for (3^span), this
+            // tells the client which empty subtrees the circuit adds to the Merkle tree.
             padding: smt_verify::padding(self.tiling.level(), self.tiling.span()),
         };
         Some(ProofFile { state, proof: proof.proof, opening }.to_bytes())

@@ -118,6 +118,7 @@ pub fn compressed(value: &impl CanonicalSerialize) -> Vec<u8> {
 /// # Errors
 /// [`ProveError::Key`] if it does not.
 pub(crate) fn fits(key: &ProvingKey<Bn254>, r1cs: &R1cs) -> Result<(), ProveError> {
+    // The FFTs cover all constraints, and one extra constraint for each public signal.
     let domain = r1cs
         .constraints()
         .saturating_add(r1cs.public)
@@ -225,6 +226,7 @@ impl Prover {
     ) -> Result<(Proof<Bn254>, Vec<Field>), ProveError> {
         let (signals, values) = self.witness(inputs)?;
         done("witness");
+        // Skip signal 0, which is the constant 1.
         let public = signals.iter().take(self.r1cs.public).skip(1).map(Field::from_ark).collect();
         let mut seed = [0; 32];
         getrandom::fill(&mut seed).map_err(ProveError::Random)?;
@@ -278,6 +280,8 @@ impl Prover {
         let Sums { signals: mut changes, mut a, mut b, mut private } = mem::take(&mut *kept());
         changes.resize(signals.len(), Fr::ZERO);
         changes.iter_mut().zip(&signals).for_each(|(old, new)| *old = *new - *old);
+        // The second argument of `sum` is the index of the signal that multiplies the first point.
+        // `l_query` has points only for the private signals, which follow the public ones.
         let scalars = Scalars::new(&changes);
         a += scalars.sum(&key.a_query, 0);
         done("A");

@@ -77,6 +77,7 @@ fn words(key: &VerifyingKey<Bn254>) -> Result<Vec<Word>, KeyError> {
     if key.delta_g2 == key.gamma_g2 {
         return Err(KeyError::Delta);
     }
+    // `Shape::whole` selects the real verifier circuit, as opposed to the shortened ones of tests.
     Shape::whole().key(key).ok_or(KeyError::Identity("a point made of IC0 and IC1"))
 }
 

@@ -106,6 +106,7 @@ impl Solver {
     #[must_use]
     pub fn new(r1cs: &R1cs) -> Option<Solver> {
         let mut search = Search::new(r1cs);
+        // Signal 0 is the constant 1.
         for signal in [0].into_iter().chain(r1cs.inputs.clone()) {
             search.mark_known(signal as u32);
         }
@@ -178,6 +179,7 @@ impl Solver {
                     1 => quotient(c, a, terms[2]) - b,
                     _ => a * b - c,
                 };
+                // Divide by the signal's coefficient. `ONE` is the index of the coefficient 1.
                 let value = if *factor == ONE {
                     rest
                 } else {

@@ -112,10 +112,13 @@ impl Step {
     /// # Errors
     /// [`InputError`] if a point or a scalar is invalid, or if a signer is not in its committee.
     pub fn body(&self, keys: &Keys, claim: &Claim) -> Result<Inputs, InputError> {
+        // The circuit needs the previous claim to verify its proof. This hash covers all of that
+        // claim's fields except its origin and its root.
         let old_sums =
             self.previous.as_ref().map_or(Field::ZERO, |previous| previous.claim.hash_of_sums());
         let mut inputs = Inputs::default();
         inputs.put("keys", keys.hashes());
+        // `padded` extends the root of a small network with the placeholder shards added below.
         inputs.put("origin", [keys.tiling().padded(claim.origin)]);
         inputs.put_number("first", self.previous.is_none());
         inputs.put("oldSums", [old_sums]);
@@ -123,12 +126,16 @@ impl Step {
         inputs.put_number("money", claim.money);
         inputs.put_number("oldest", claim.oldest_us);
 
-        // The circuit has a fixed number of shards, so pad a smaller network with placeholders.
+        // The circuit has a fixed number of shards, 3^span, so pad a smaller network with
+        // placeholders. A *leaf* holds the fields of a header that the circuit sees.
         let shards = self.old.iter().map(|old| (old.leaf(), self.update(old.shard)));
         let padded = shards.chain(std::iter::repeat((Leaf::padding(), None)));
+        // A shard without an update gets placeholder keys and signatures, which are not verified.
         let unsigned = inputs::no_signers(keys.tiling().replicas())?;
         for (old, update) in padded.take(ShardAddress::count(keys.tiling().span()) as usize) {
             let new = update.map_or_else(|| old.clone(), |update| update.header.leaf());
+            // The *flows* are the sums of money exchanged with other shards. The circuit gets the
+            // new ones in full, and hashes them itself.
             let [new_fields @ .., _hash_of_flows] = new.fields();
             inputs.put_number("fresh", update.is_some());
             inputs.put_number("address", old.address);

@@ -155,6 +155,7 @@ impl WitnessProgram {
             return signals;
         }
         let mut run = self.start()?;
+        // The argument is circom's flag for sanity checks.
         run.call::<_, ()>("init", 1i32)?;
         let mut given = 0usize;
         for (name, values) in inputs.0.iter().filter(|(_, values)| !values.is_empty()) {

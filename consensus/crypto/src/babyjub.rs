@@ -164,6 +164,7 @@ fn unpack(packed: &[u8; 32]) -> Option<EdwardsAffine> {
 /// ever multiplies a point of order l.
 fn challenge(r: &EdwardsAffine, a: &EdwardsAffine, message: &Field) -> Scalar {
     let (r, a) = (coordinates(r), coordinates(a));
+    // `permute` is the Poseidon hash of elements in arkworks' form.
     let hash = permute(&[r.x, r.y, a.x, a.y, message.to_ark()]);
     Scalar::from_le_bytes_mod_order(&to_little_endian(&hash.into_bigint()))
 }
@@ -187,8 +188,11 @@ impl Prepared {
     /// signature is malformed.
     fn check(&self, message: &Field, signature: &JubSignature) -> Option<bool> {
         let r = unpack(signature.0.first_chunk()?)?;
-        // `from_bigint` refuses S ≥ l. Otherwise S and S + l would both satisfy the equation.
+        // `from_bigint` refuses S ≥ l. Without that check, S and S + l would both satisfy the
+        // equation.
         let s = Scalar::from_bigint(little_endian(signature.0.last_chunk()?))?;
+        // `multiples` sums each comb's point times its scalar. So this checks S·B₈ − k·(8·A) = R,
+        // where k is the challenge.
         let minus_k = -challenge(&r, &self.key, message);
         Some(
             multiples([(&BASE, scalar_bytes(s)), (&self.eight, scalar_bytes(minus_k))])
@@ -335,6 +339,7 @@ impl JubSecretKey {
     #[must_use]
     pub fn sign(&self, message: &Field) -> JubSignature {
         let nonce = hash_to_scalar(CONTEXT_JUB_NONCE, &[&self.seed, message.as_bytes()]);
+        // Compute R = nonce·B₈ with the base point's comb.
         let r = multiples([(&BASE, scalar_bytes(nonce))]).into_affine();
         // S = r + h·8·k satisfies the verification equation S·B₈ = R + h·(8·A), where r is the
         // nonce, h the challenge and k the secret scalar.

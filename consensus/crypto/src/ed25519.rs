@@ -162,6 +162,8 @@ impl PublicKey {
         signature: &Signature,
     ) -> bool {
         let Some((minus_k, s, r)) = self.equation(message, signature) else { return false };
+        // Both kinds of table compute S·B − k·A. `is_small_fixed` also compares that sum with R, as
+        // `matches_nonce` does.
         match (key, base) {
             (Multiples::Comb(key), Multiples::Comb(base)) => {
                 matches_nonce(multiples([(key, minus_k.to_bytes()), (base, s.to_bytes())]), r)
@@ -261,6 +263,7 @@ impl Multiples {
     /// Precomputes the multiples of `point` in the form that is fastest on this processor.
     fn new(point: EdwardsPoint) -> Multiples {
         #[cfg(target_arch = "x86_64")]
+        // `lanes::table` returns `None` on a processor without IFMA.
         if let Some(table) = lanes::table(point) {
             return Multiples::Lanes(table);
         }

@@ -282,6 +282,7 @@ impl Hierarchy {
     fn on_message(&mut self, now: u64, from: NodeId, message: Message, out: &mut Vec<Effect>) {
         match message {
             Message::Header(certified) => {
+                // `insert` returns whether it has stored a new header, which can affect any round.
                 if self.headers.insert(now, *certified) {
                     self.rounds.values_mut().for_each(|round| round.wake_us = 0);
                 }
@@ -355,6 +356,8 @@ impl Hierarchy {
                 return;
             }
             round.wake_us = 0;
+            // `take` adds the claim. It returns `false` for a duplicate, or if the signer has
+            // already made two claims.
             if claims.take(signed)
                 && let Some(settled) = claims.settled()
                 && self.newest(&triangle).is_none_or(|known| known.round <= number)
@@ -392,6 +395,7 @@ impl Hierarchy {
             let known =
                 self.rounds.get(&number).and_then(|round| round.folded.get(&parent.level()));
             if known.is_none_or(|known| known.parts != parts) {
+                // If a part is missing, neither this triangle nor those above it can be folded.
                 let Ok(parts) = <[Summary; 3]>::try_from(parts) else { return };
                 let Some(whole) = Summary::fold(number, &parts) else { return };
                 self.record_fold(now, number, whole, parts.into(), out);
@@ -409,6 +413,7 @@ impl Hierarchy {
         let is_shard = height == 0;
         let round = self.rounds.get(&number);
         if !is_shard && is_in(&self.me.shard, address) {
+            // This replica folds the triangles that contain it, so it needs no claims about them.
             let own = round.and_then(|round| round.folded.get(&address.level()));
             return own.map_or(Part::Missing, |own| Part::Known(own.whole.clone()));
         }
@@ -546,6 +551,8 @@ impl Hierarchy {
         if claims.summary().is_some_and(|summary| summary.is_same_state(&folded.whole)) {
             folded.turn = None;
         } else if claims.accepts(&self.me, &folded.whole) {
+            // `accepts` has checked that we have not signed this summary yet, and have not reached
+            // the limit of two claims per triangle and round.
             let turn = *folded.turn.get_or_insert(folded.due.max(now.saturating_add(spread)));
             if now < turn {
                 return self.wake_at(turn);
@@ -628,7 +635,9 @@ fn at_genesis(network: &Network, triangle: ShardAddress) -> Option<Summary> {
         triangle,
         root: network.genesis_root(triangle)?,
         supply: headers.iter().map(|header| u128::from(header.supply.0)).sum(),
+        // No money has been exchanged with other triangles yet, so these totals are all zero.
         outside: SierpinskiClock::new(triangle.level()),
+        // The other fields are the same as in the first shard's summary for round 0.
         ..Summary::of(0, headers.first()?)
     })
 }

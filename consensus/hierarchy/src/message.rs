@@ -55,9 +55,11 @@ impl Deref for Verified {
 /// [`Refused`] if the message is malformed or is not validly signed.
 pub fn verify(gate: &Gate, message: Message) -> Result<Verified, Refused> {
     match &message {
+        // Check that a quorum of the shard's committee has signed the header.
         Message::Header(certified) => gate.certified(certified)?,
         Message::Summary(signed) => verify_summary(gate, signed)?,
         Message::Settled(settled) => {
+            // The summaries must agree and come from at least two replicas, each listed once.
             let mut pairs = settled.iter().zip(settled.iter().skip(1));
             let are_equal = pairs.all(|(one, next)| one.summary.is_same_state(&next.summary));
             let replicas: BTreeSet<NodeId> = settled.iter().map(|signed| signed.by).collect();
@@ -74,6 +76,8 @@ pub fn verify(gate: &Gate, message: Message) -> Result<Verified, Refused> {
 /// Verifies that a summary is signed by a replica of the summarized triangle that still holds its
 /// seat.
 fn verify_summary(gate: &Gate, signed: &SignedSummary) -> Result<(), Refused> {
+    // The refusal is `Foreign` for a shard outside this network, `Unknown` for a committee that we
+    // do not know yet, and `Closed` for a signer whose seat has new keys.
     let known = gate.roster().of(signed.by.shard).ok_or(Refused::Foreign("summary"))?;
     let named = known.committees().rev().find(|committee| committee.digest() == signed.committee);
     let committee = named.ok_or(Refused::Unknown("summary"))?;

@@ -91,6 +91,7 @@ impl Summary {
         let mut all = Summary {
             triangle,
             round,
+            // This is the Poseidon hash of the three roots.
             root: node_above(&[first.root, second.root, third.root]),
             supply: 0,
             in_flight: 0,
@@ -138,6 +139,7 @@ impl Summary {
 
     /// Returns the money that this triangle has sent to `sibling` and received from it.
     fn exchanged(&self, sibling: &Summary) -> Option<LevelEntry> {
+        // Each level of `outside` has totals for two other triangles. Find those of `sibling`.
         let (level, side) = SierpinskiClock::position(&self.triangle, &sibling.triangle)?;
         self.outside.levels.get(level)?.get(side).copied()
     }
@@ -202,6 +204,7 @@ impl SignedSummary {
         summary.is_well_formed()
             && is_in(&by.shard, &summary.triangle)
             && (committee.shard(), committee.digest()) == (by.shard, *named)
+            // This verifies the signature, in a way that is faster for committee members' keys.
             && checker.check_member(&keys.ed25519, &digest(), signature)
     }
 }

@@ -85,6 +85,7 @@ impl TriangleHeaders {
     /// Starts with the genesis headers of the triangle that contains `shard`.
     pub(super) fn new(network: &Network, shard: &ShardAddress) -> TriangleHeaders {
         let headers = network.genesis_headers_in(shard.parent().unwrap_or(*shard)).iter();
+        // The arrival time `u64::MAX` ensures that no genesis timestamp counts as in the future.
         let known = headers.map(|header| {
             let (header, changes) = (header.clone(), LinkChanges::default());
             let certified = CertifiedHeader { header, changes, signatures: Bounded::default() };

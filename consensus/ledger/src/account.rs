@@ -132,19 +132,29 @@ mod tests {
 
     proptest! {
         #[test]
-        fn accounts_agree_with_a_model(changes in prop::collection::vec((0..40u8, any::<Option<u64>>()), 0..200)) {
+        fn accounts_agree_with_a_model(
+            changes in prop::collection::vec((0..40u8, any::<Option<u64>>()), 0..200)
+        ) {
             let (mut accounts, mut model) = (Accounts::default(), BTreeMap::new());
             for (byte, balance) in changes {
                 let address = Address([byte; 32]);
                 prop_assert_eq!(accounts.get(&address), model.get(&address));
-                match balance.map(|balance| Account { balance: Amount(balance), next_seq: Seq(0) }) {
-                    Some(account) => prop_assert_eq!(accounts.insert(address, account), model.insert(address, account)),
+                match balance
+                    .map(|balance| Account { balance: Amount(balance), next_seq: Seq(0) })
+                {
+                    Some(account) => prop_assert_eq!(
+                        accounts.insert(address, account),
+                        model.insert(address, account)
+                    ),
                     None => prop_assert_eq!(accounts.remove(&address), model.remove(&address)),
                 }
                 prop_assert_eq!(accounts.len(), model.len());
             }
             let rows = accounts.unordered();
-            prop_assert_eq!(Accounts::new(rows.repeat(2)).err(), rows.first().map(|(address, _)| *address));
+            prop_assert_eq!(
+                Accounts::new(rows.repeat(2)).err(),
+                rows.first().map(|(address, _)| *address)
+            );
         }
     }
 }

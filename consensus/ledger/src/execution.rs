@@ -52,6 +52,7 @@ impl Execution {
         slice: usize,
     ) -> Execution {
         let records = objects.operations.len().saturating_add(credits.len());
+        // Start with an empty trie, sized for the expected number of transactions.
         let transactions = Transactions::none(epoch, plan.entries.len().saturating_add(records));
         let all = plan.accounts.len().max(plan.entries.len()).max(records).max(1);
         // A payee's new balance may be entered in an earlier slice than its payer's, so the sum of
@@ -91,6 +92,8 @@ impl Execution {
         let entries = self.plan.entries.iter().skip(start).take(self.slice);
         self.transactions.add(entries).expect("the plan has each slot once");
         objects.enter(&mut self.objects, self.slice);
+        // Operations and credits enter the transaction trie as *records*, whose keys are their
+        // hashes.
         let operations = self.objects.operations.iter().skip(start).take(self.slice);
         let credits = self
             .credits

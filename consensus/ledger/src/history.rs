@@ -84,6 +84,7 @@ impl Transactions {
 
     /// Creates an empty trie for an epoch that will have about `expected` transactions.
     pub(crate) fn none(epoch: Epoch, expected: usize) -> Transactions {
+        // `small(0)` gives a trie with a single partition, whose root is at depth 0.
         let settings =
             if expected < LARGE_EPOCH { Settings::small(0) } else { Settings::default() };
         Transactions { epoch, count: 0, trie: Trie::with_settings(settings) }
@@ -107,6 +108,7 @@ impl Transactions {
 
     /// Adds the records with these keys. Returns `None` if the count would exceed 2^32 − 1.
     pub(crate) fn add_records(&mut self, keys: impl IntoIterator<Item = Key>) -> Option<()> {
+        // The key already commits to the record, so the leaf's value is only a constant marker.
         let leaf = |key| (key, Some(Leaf { value: RECORD_LEAF.to_vec(), sum: 0 }));
         let mut leaves: Vec<_> = keys.into_iter().map(leaf).collect();
         // A faulty shard can send the same credit twice, which gives two equal keys. A cut's
@@ -161,6 +163,7 @@ impl Transactions {
         key: &Key,
         nodes: &N,
     ) -> Result<SlotProof, HistoryError> {
+        // Epoch 1 is the history's entry 0.
         let index = self.epoch.0.saturating_sub(1);
         // Encodings are never longer than their bounds, so nothing is cut off.
         Ok(SlotProof {

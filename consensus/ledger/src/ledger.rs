@@ -157,6 +157,7 @@ impl ShardLedger {
     ) -> Result<ShardLedger, LedgerError> {
         let refused = |source| LedgerError::Accounts { shard, source };
         let trie = account_trie(shard, &accounts)?;
+        // For a ledger that is not stored yet, assume the layout that writing all accounts gives.
         let saved = saved.unwrap_or_else(|| Saved::whole(&trie));
         let accounts = Accounts::new(accounts)
             .map_err(|twice| refused(smt_trie::UpdateError::DuplicateKey { key: twice.0 }))?;
@@ -166,6 +167,7 @@ impl ShardLedger {
             return Err(GenesisError::FeeAccounts.into());
         }
         let objects = Objects::new(shard, limits, epoch, objects)?.with_fee_account(fee_account);
+        // `small(0)` suits a trie of a few hundred keys, whose root is at depth 0.
         let small = || Trie::with_settings(Settings::small(0));
         let (mut outboxes, mut cursors) = (small(), small());
         put_links(&mut outboxes, &mut cursors, &links).map_err(refused)?;
@@ -393,6 +395,8 @@ impl ShardLedger {
                 .map(|(peer, parcel)| stored::put_parcel(Column::Outbox, *peer, parcel)),
         );
         writes.extend(plan.links.iter().map(|(peer, link)| store::link_write(*peer, link)));
+        // Store the objects' changed rows. The store has two *sides*, so that state sync can fill
+        // one while the other is in use. `side` is the one in use.
         let rows = self.objects.finish(epoch, objects);
         writes.extend(rows.into_iter().map(|row| store::object_write(self.saved.extent.side, row)));
         if let Some(rules) = rules {
@@ -465,6 +469,7 @@ impl Ledger for ShardLedger {
         if self.planned.borrow().as_ref().is_some_and(|planned| planned.key == key) {
             return Ok(());
         }
+        // Plan without the objects' payments and gas fees, which cannot make a cut invalid.
         let plan = self.base().plan(value, payments, credits, &[], Amount::ZERO)?;
         *self.planned.borrow_mut() = Some(Planned { key, plan });
         Ok(())
@@ -506,6 +511,7 @@ impl Ledger for ShardLedger {
         };
         // The history also records the replies by which the cut refuses messages for full queues.
         sent.append(&mut plan.refused);
+        // Messages between objects are private, so they are recorded only if they carry money.
         sent.retain(Credit::is_recorded);
         let fees = self
             .fee_account
@@ -516,6 +522,8 @@ impl Ledger for ShardLedger {
         // and the effects of the cut's log entries.
         let delivered = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
         let objects = self.objects.settle(value.log.end, delivered).at(value.dense.time_us);
+        // List the credits for the history: those from other shards, those that objects have sent,
+        // and one for the fees.
         let credits = recorded(self.shard, value.epoch, credits, &arrivals.paid, fees);
         self.execution =
             Some(Execution::new(value.epoch, plan, objects, credits, self.supply(), slice));
@@ -680,6 +688,8 @@ pub(crate) fn account_trie(
 ) -> Result<Trie, LedgerError> {
     let refused = |source| LedgerError::Accounts { shard, source };
     if let Some((address, _)) = accounts.iter().find(|(address, _)| !shard.contains(address)) {
+        // `want` is the number of leading trits that all keys must share. The number that this key
+        // shares (`got`) is not computed.
         let (key, want) = (address.0, shard.level());
         return Err(refused(smt_trie::UpdateError::ForeignKey { key, got: 0, want }));
     }

@@ -143,6 +143,8 @@ pub fn link(history: &impl HistoryNodes, succession: &Succession, from: Epoch) -
         closed.filter(|(_, last)| from < last.header.epoch && last.header.epoch < to)
     {
         link.extend(hand_over.header.to_bytes());
+        // The committee is encoded as its first epoch, its size, its members' keys, and the
+        // coordinates of their BabyJubJub keys (`jub`).
         link.extend(committee.since().to_bytes());
         link.extend(u32::try_from(committee.size()).ok()?.to_le_bytes());
         link.extend(committee.members().iter().flat_map(ReplicaKeys::to_bytes));

@@ -39,6 +39,7 @@ pub(crate) fn link_changes(links: &BTreeMap<ShardAddress, Link>) -> LinkChanges 
 pub(crate) fn link_roots(
     links: &BTreeMap<ShardAddress, Link>,
 ) -> Result<(Digest, Digest), smt_trie::UpdateError> {
+    // `small(0)` suits a trie of a few hundred keys, whose root is at depth 0.
     let small = || Trie::with_settings(Settings::small(0));
     let (mut outboxes, mut cursors) = (small(), small());
     put_links(&mut outboxes, &mut cursors, links)?;

@@ -37,6 +37,7 @@ impl ShardLedger {
     pub fn bulk(&self) -> impl Iterator<Item = Write> {
         let (rows, side) = (self.live_objects().all(), self.saved.extent.side);
         let rows = rows.map(move |(key, value)| object_write(side, (key, Some(value.to_vec()))));
+        // `Extent::bulk` writes the accounts of the trie, many to a row.
         Extent::bulk(side, &self.trie).chain(rows)
     }
 
@@ -104,6 +105,7 @@ impl ShardLedger {
         if meta.history.size() != meta.epoch.0 {
             return Err(LedgerError::Record { kind: "meta", source: None });
         }
+        // `saved` describes the rows that hold the accounts, so that later cuts can append to them.
         let (saved, accounts) = Saved::load(meta.saved, reader)?;
         let links = read_links(shard, reader)?;
         let rows = stored::rows(reader, meta.saved.side.objects(), &[], &[]);

@@ -100,6 +100,7 @@ impl Planned {
         part(&u64::try_from(payments.len()).unwrap_or(u64::MAX).to_le_bytes());
         // Hash all ids in one call, which is several times faster than one call for each.
         part(payments.iter().map(|payment| payment.id.0.0).collect::<Vec<_>>().as_flattened());
+        // `Parcel::after` is the channel's state after a parcel. Its chain hash covers the credits.
         let chains = credits
             .iter()
             .map(|(source, parcels)| (source, Vec::from_iter(parcels.iter().map(Parcel::after))));
@@ -156,6 +157,7 @@ impl Base<'_> {
             planner.add(credit.payer, debit.saturating_neg());
             planner.send(credit.clone());
         }
+        // The registry holds the money with which gas was bought, so it pays for the spent gas.
         let debit = planner.charge(Amount::ZERO, gas_fees)?;
         planner.add(self.objects.live().registry, debit.saturating_neg());
         planner.consume(value, credits)?;
@@ -200,6 +202,7 @@ impl Base<'_> {
         payments: &[Known<'p>],
     ) -> Result<Vec<Passed<'p>>, CutError> {
         let mut slots: Vec<Passed<'p>> = Vec::with_capacity(payments.len());
+        // Load the payers' accounts into the CPU cache, a few at a time.
         let prefetched = payments.chunks(PREFETCH_MAX).flat_map(|payments| {
             self.accounts.prefetch(payments.iter().map(|known| &known.slot.payer));
             payments
@@ -384,6 +387,7 @@ impl Planner<'_> {
             let given = credits.iter().find(|(given, _)| *given == source);
             let mut parcels = given.into_iter().flat_map(|(_, parcels)| parcels);
             while cursor.count < named.count {
+                // `planted(..)` is false except in tests that switch on a deliberate bug.
                 let is_next =
                     |parcel: &&Parcel| parcel.before() == cursor || planted(Bug::CreditTwice);
                 let parcel = parcels
@@ -442,6 +446,7 @@ impl Planner<'_> {
             if fits {
                 self.for_objects.push(credit);
             } else if !credit.is_reply() {
+                // The refusal is a reply from the object, which takes the money back to the sender.
                 let back = credit
                     .refused("shard_busy", "too many messages wait for this object and its shard");
                 self.add(back.payer, i128::from(back.amount.0).saturating_neg());

@@ -99,7 +99,10 @@ pub enum SnapshotError {
     Closed(Epoch),
     /// The state follows rules that this program does not know.
     #[error(
-        "the state follows rules {}, and this release knows rules up to {}: install a newer release", .0.0, Rules::NEWEST.0
+        "the state follows rules {}, and this release knows rules up to {}: install a newer \
+         release",
+        .0.0,
+        Rules::NEWEST.0
     )]
     Rules(Rules),
     /// A part is not what the header commits to.
@@ -156,10 +159,12 @@ fn verify_header(
 ) -> Result<(), SnapshotError> {
     let header = &certified.header;
     let committee = succession.at(header.epoch);
+    // Look for the hand-over that has closed the committee of this epoch.
     match succession.hand_over_after(header.epoch) {
         Some(hand_over) if hand_over.header != *header => {
             Err(SnapshotError::Closed(hand_over.header.epoch))
         }
+        // `element` is the hash by which headers name their committee.
         None if header.committee != committee.element() => {
             Err(SnapshotError::Unknown(header.epoch))
         }
@@ -230,6 +235,7 @@ impl Head {
             && (value.lamport, value.dense) == (header.lamport, header.dense)
             && self.history.size() == header.epoch.0;
         let committee = succession.at(header.epoch);
+        // This checks that a quorum of commit votes names the value, but not their signatures.
         let is_decided = self.decision.is_well_formed(committee.quorum());
         if matches_header && is_decided && self.decision.commits.is_signed(committee, checker) {
             Ok(())

@@ -31,6 +31,7 @@ pub fn cut(
 ) -> Vec<Write> {
     let CertifiedHeader { header, changes, .. } = certified;
     let (shard, epoch) = (header.shard, header.epoch);
+    // `signed` would be this replica's own signature, but it has not signed the header.
     let stored = StoredHeader { header: header.clone(), changes: changes.clone(), signed: None };
     let mut writes = vec![
         stored::put(Column::Cut, stored::epoch_key(epoch), decision),
@@ -60,6 +61,7 @@ pub fn outbox(
     shown_by: Option<&CertifiedHeader>,
 ) -> Vec<Write> {
     let key = stored::shard_key(destination);
+    // `Column::Other` has what this replica knows about each other shard.
     let mut writes = vec![stored::put(
         Column::Other,
         key.clone(),
@@ -76,6 +78,7 @@ pub fn outbox(
             stored::shard_number_key(shard, epoch.0),
             certified,
         ));
+        // Record in which epoch's header the outbox's newest change can be found.
         writes.push(stored::put(Column::LastChange, key, &epoch));
     }
     writes

@@ -107,6 +107,7 @@ impl Share {
         match *item {
             Item::Operation(ref signed) => of_lane(&signed.operation.lane_id()),
             Item::Deliver { .. } => Share::Deliveries,
+            // A `Due` item runs a call from an object's queue, or a step of its upgrade.
             Item::Due { object, .. } if !has_prices => Share::Members(object),
             Item::Due { object, call: UPGRADE_STEP } => Share::Upgrade(object),
             Item::Due { object, .. } => Share::Queue(object),

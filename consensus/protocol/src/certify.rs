@@ -400,6 +400,7 @@ impl Certify {
     /// Returns the payments that the next report lists: all that are applied here and are in no
     /// cut, even if an earlier cut included other payments of their batch.
     pub(crate) fn unjoined_bits(&self) -> Vec<BatchBits> {
+        // `planted(..)` is false except in tests that switch on a deliberate bug.
         let is_left_out =
             |header: &Digest| planted(Bug::ForgetLateBits) && self.listed.contains(header);
         let live = self.batches.iter().filter(|(header, _)| !is_left_out(header));

@@ -121,6 +121,7 @@ impl Clocks {
     pub(crate) fn move_to(&mut self, node: NodeId) {
         let last = self.hybrid.last();
         self.hybrid = HybridClock::new(node.shard.index(), node.replica.0);
+        // `resume` makes all later stamps exceed the given one.
         self.hybrid.resume(&last);
     }
 
@@ -159,6 +160,8 @@ impl Clocks {
     /// Issues a stamp for the value of a cut. The stamp exceeds `causes`, the stamp of the records
     /// that the value depends on, however far ahead that is.
     pub(crate) fn stamp_above(&mut self, now: u64, causes: Stamp) -> Option<Stamp> {
+        // Stamp on a copy of the clock, so that a stamp which is too far ahead does not advance the
+        // replica's own clocks.
         let mut hybrid = self.hybrid.clone();
         hybrid.resume(&causes.dense);
         let stamp = Stamp::new(self.lamport.max(causes.lamport).tick().ok()?, hybrid.stamp(now));
@@ -170,7 +173,8 @@ impl Clocks {
     pub(crate) fn check(&self, now: u64, limit: Limit, stamp: Stamp) -> Option<Checked> {
         let step = if planted(Bug::MovingClockLimit) { MAX_DRIFT_US } else { STEP_US };
         // The stamp passes if it is at most `drift_us` ahead of the wall clock. It also passes if
-        // it is at most `step_us` above the shard's time or above `causes_us`.
+        // it is at most `step_us` above the shard's time or above `causes_us`. `MAX_DRIFT_US` is
+        // the tolerated error of a wall clock, five seconds.
         let (drift_us, causes_us, step_us) = match limit {
             Limit::Vote => (MAX_DRIFT_US, 0, step),
             Limit::Merge => (MAX_DRIFT_US / 2, 0, step / 2),

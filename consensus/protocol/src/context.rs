@@ -105,6 +105,7 @@ impl Identity {
     /// of whatever the timer is for.
     pub(crate) fn jitter(&self, subject: &Digest, base: u64) -> u64 {
         let byte = subject.0.get(usize::from(self.node.replica.0) % 32).copied().unwrap_or(0);
+        // Mix in the replica's index, spread over the byte by an odd multiplier.
         let share = u64::from(byte ^ self.node.replica.0.wrapping_mul(0x9d));
         (base / 4).saturating_mul(3).saturating_add((base / 2).saturating_mul(share) / 255)
     }
@@ -405,6 +406,8 @@ impl Cx<'_> {
         match &self.right.voting {
             Voting::No(reason) => Some(reason.clone()),
             _ if self.right.clock.allows_signing() => None,
+            // Our clock is not confirmed. If the peers disagree with it, describe the difference.
+            // If they have merely not answered yet, clients may wait.
             _ => Some(self.right.clock.status()).filter(ClockStatus::is_wrong)?.difference(),
         }
     }

@@ -232,7 +232,8 @@ impl EpochState {
         self.view_timer = ViewTimer::default();
         let mut reports = std::mem::take(&mut self.early);
         // Drop the reports that cannot be part of this cut, because they would invalidate our
-        // proposal.
+        // proposal. `admits` applies the extra conditions that hold after an announcement, and
+        // `is_closed` means that our committee has made its last cut.
         reports.retain(|_, report| {
             report.base == self.base && self.admits(id, report) && !self.is_closed(id)
         });
@@ -256,6 +257,7 @@ impl EpochState {
         // another reconfiguration.
         self.announced =
             stored::decision(cx.reader, self.decided).and_then(|decision| decision.value.announced);
+        // Recompute what this replica may sign, because a reconfiguration restricts that.
         self.limit_signing(cx);
     }
 
@@ -299,6 +301,7 @@ impl EpochState {
             cx.ignore(Ignored::Early);
             self.note_claimed_epoch(cx, Epoch(epoch.0.saturating_sub(1)));
         } else if self.is_closed(cx.id) {
+            // Our committee has made its last cut, so this epoch belongs to the next committee.
             cx.ignore(Ignored::OtherCommittee);
         }
         epoch == self.current() && !self.is_closed(cx.id)
@@ -366,6 +369,7 @@ impl EpochState {
         let last = self.named_entries(cx).map(|point| point.position).max().unwrap_or(0);
         let has_tried_all =
             usize::try_from(self.keeper.view().0).is_ok_and(|view| view >= cx.id.committee.size());
+        // `is_pair_enough` means that two replicas are a quorum, as in a triad.
         Wanted { last, at_any_time: has_tried_all && cx.id.is_pair_enough() }
     }
 
@@ -379,6 +383,7 @@ impl EpochState {
             .chain(reports.iter().map(|report| &*report.bits));
         match lists.any(|bits| bits.binary_search_by_key(&key, BatchBits::key).is_ok()) {
             true if self.decision.is_some() => Need::Decided,
+            // Only a report or a proposal names the batch, and its signer may be Byzantine.
             true => Need::Claimed,
             false => Need::None,
         }
@@ -428,6 +433,8 @@ impl EpochState {
             let proposed = value.into_iter().map(|value| (&*value.bits, None));
             let reported = reports.iter().map(|report| (&*report.bits, Some(report.replica)));
             for (bits, by) in reported.chain(proposed) {
+                // Before the decision, we need each batch and also proof that its listed payments
+                // are certified. The answer to `Ask::Batch` brings both.
                 let lacking: Vec<&BatchBits> =
                     bits.iter().filter(|entry| !certify.holds_batch_bits(entry)).collect();
                 // If a report or value lists payments that an earlier cut has already decided,
@@ -437,10 +444,12 @@ impl EpochState {
                 }
             }
         }
+        // Request the signatures for our oldest uncertified header once they are overdue.
         let open = self.open_headers.first_key_value();
         let open = open
             .filter(|(_, open)| cx.now >= open.since.saturating_add(cx.wait_us(Wait::Signatures)));
         missing.extend(open.map(|(epoch, _)| (Ask::Headers(*epoch), None)));
+        // After our committee's last cut, we need the hand-over to continue with the next one.
         if self.is_closed(cx.id) {
             missing.push((cx.id.ask_hand_overs(), None));
         }
@@ -480,6 +489,7 @@ impl EpochState {
         {
             self.decided = decided;
             self.base = decision.value.digest();
+            // Advance the logical clocks to the cut's stamp.
             cx.clocks.execute(cx.now, &decision);
             self.header = stored.header.clone();
             // Normally the pending announcement is that of the newest cut. But if the newest cut
@@ -513,7 +523,9 @@ impl EpochState {
         if let Some(report) = stored::reports(cx.reader, current).pop() {
             self.record_report(report);
         }
+        // Reapply the restrictions on signing that a reconfiguration imposes.
         self.limit_signing(cx);
+        // Our applied records carry this epoch, as a promise to report their payments from then on.
         certify.open_epoch = self.open_epoch(me);
         let (changes, votes) =
             (stored::view_changes(cx.reader, current), stored::cut_votes(cx.reader, current));
@@ -523,7 +535,8 @@ impl EpochState {
         });
         self.keeper.restore(changes, votes, prepared);
         // Reload our own newest proposal, so that we neither reuse its stamp nor propose another
-        // value in its view.
+        // value in its view. The clocks advance to that stamp, unless it is so far ahead
+        // (`Limit::Own`) that our wall clock must have been wrong.
         if let Some(proposal) = stored::proposal(cx.reader) {
             cx.clocks.merge_within(
                 cx.now,
@@ -536,6 +549,7 @@ impl EpochState {
             }
         }
         if self.reports.contains_key(&me) {
+            // We have reported already, so restart the timer that retransmits and changes views.
             self.begin_view(cx);
         }
     }

@@ -183,11 +183,12 @@ impl Fetcher {
             *turn = turn.saturating_add(1);
             *turn
         });
+        // Here `hint` is the item's claimant, not a `Hint`.
         for (ask, hint) in missing {
             let mut request = before.remove(&ask);
             // If another peer now claims to have the item, ask it at once, without changing whose
-            // turn is next. Otherwise a Byzantine peer could claim the item first and never send
-            // it, and so use up the time that we have for fetching.
+            // turn is next. Without this, a Byzantine peer could claim the item first and never
+            // send it, and so use up the time that we have for fetching.
             if let Some((known, claimant)) =
                 request.as_mut().zip(hint.map(|replica| cx.id.peer(replica)))
                 && known.claimant != hint
@@ -207,6 +208,7 @@ impl Fetcher {
             };
             self.open.insert(ask, request);
         }
+        // Schedule the next round, sooner while requests are open.
         let ask_us = cx.id.params.ask_us;
         cx.ask_within(if self.open.is_empty() { ask_us } else { ask_us / 4 });
     }
@@ -294,6 +296,7 @@ fn holders(id: &Identity, ask: &Ask) -> Vec<NodeId> {
     let source = match ask {
         // A follower asks only its own shard, because it has no reliable connection to any other.
         _ if id.node.is_follower() => here,
+        // These ask for credits with a header, credits alone, and an acknowledgement of ours.
         Ask::Credits { source: shard, .. }
         | Ask::Chain { source: shard, .. }
         | Ask::Consumed { by: shard, .. } => *shard,

@@ -22,22 +22,29 @@ const HEADERS_MAX: usize = 16;
 #[must_use]
 pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -> Vec<Message> {
     match ask {
+        // Echo the follower's clock reading along with ours, so that it can compare the clocks.
         Ask::Time(asked_us) => vec![Message::Time(Time { asked_us: *asked_us, now_us })],
         Ask::Headers(epoch) => {
             let headers = stored::headers(reader, here, *epoch, HEADERS_MAX);
             headers.into_iter().map(|header| Message::Header(Box::new(header))).collect()
         }
+        // Send a channel's credits from number `first` on, with the header that proves them.
         Ask::Credits { source, destination, first } => {
             links::credits_for(reader, here, (*source, *destination), *first).into_iter().collect()
         }
+        // Send our incoming credits numbered `first..count`, without a header.
         Ask::Chain { source, first, count } => {
             links::chain_part(reader, here, (*source, here), *first, *count).into_iter().collect()
         }
+        // Send the newest header of shard `by` that changed a channel with us. It shows how many of
+        // our credits that shard has consumed.
         Ask::Consumed { by, of, .. } if *of == here => stored::linked_header(reader, *by)
             .map(|header| Message::Header(Box::new(header)))
             .into_iter()
             .collect(),
+        // Send the hand-overs after the committees that the follower already knows.
         Ask::HandOvers(known) => stored::hand_overs_for(reader, known),
+        // Batches and entries can carry a vote as their second field. A follower gets none.
         Ask::Batch(digest) => {
             let batch = stored::batch(reader, digest)
                 .map(|(batch, _)| Message::Batch(Box::new(batch), None));
@@ -70,6 +77,7 @@ pub fn cut(
     epoch: Epoch,
     skip: usize,
 ) -> Option<impl Iterator<Item = Message>> {
+    // A cut that came with a state fetched from peers (`is_fetched`) has no batches in this store.
     let decision =
         stored::decision(reader, epoch).filter(|_| !stored::is_fetched(reader, epoch))?;
     let batches: Vec<Part> =

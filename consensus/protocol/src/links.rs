@@ -136,6 +136,7 @@ fn is_adoptable(cx: &Cx<'_>, stamp: Stamp) -> bool {
 /// catch up. They wait only if the stamp is slightly ahead. A stamp that is further ahead comes
 /// from a wrong clock, so it is ignored and the credits are consumed at once.
 fn is_early(cx: &Cx<'_>, stamp: Stamp) -> bool {
+    // `Limit::Vote` allows a stamp to be twice as far ahead as `Limit::Merge` does.
     !is_adoptable(cx, stamp)
         && (cx.clocks.check(cx.now, Limit::Vote, stamp).is_some()
             || planted(Bug::WaitForSourceClock))
@@ -172,6 +173,7 @@ impl Links {
         sources.rotate_left(usize::try_from(turn).unwrap_or(0));
         let mut room = receivable_max(cx, supply);
         let name = |(source, inbox): (&ShardAddress, &Inbox)| {
+            // `proven` is the highest count under a header that need not wait for our clock.
             let (cursor, proven) = (inbox.cursor(), inbox.proven(|stamp| !is_early(cx, stamp))?);
             let share_end = cursor.count.saturating_add(source_limit(cx, *source));
             let money = |channel: Channel| channel.sum.saturating_sub(cursor.sum);
@@ -187,6 +189,7 @@ impl Links {
             Some(SourceCount {
                 source: *source,
                 count,
+                // Name the earliest known header that proves these credits.
                 epoch: inbox.header_over(count)?.epoch,
                 chain: channel.chain,
             })
@@ -313,6 +316,7 @@ impl Links {
         {
             is_taken |= inbox.take_vouched(cx, from, &part.parcels, named.point);
         }
+        // Record the reason for the log: we have these credits, or nothing here proves them.
         if !is_taken {
             let is_known =
                 part.parcels.0.last().is_some_and(|last| last.after().count <= inbox.stored());
@@ -369,7 +373,9 @@ impl Links {
             if let Some(inbox) = self.inboxes.get(&of).filter(|inbox| inbox.cursor().count < sent) {
                 // Request the credits even if we have them all, because the answer brings the
                 // source's newest header. The header that we have may be from a committee that has
-                // since closed, and our peers would refuse it.
+                // since closed, and our peers would refuse it. If a known header already proves all
+                // `sent` credits (`expects`), start at their end, so that the answer repeats none
+                // of them.
                 let first = if inbox.expects(sent) { sent } else { inbox.stored() };
                 cx.send(from, Message::Ask(Ask::Credits { source: of, destination: here, first }));
             }
@@ -393,6 +399,7 @@ impl Links {
             if *is_vouched {
                 missing.extend(inbox.missing_vouched(cx.now, *point).map(|ask| (ask, None)));
             }
+            // No known header proves these credits, so request them together with a header.
             if !inbox.expects(point.count) {
                 let ask = Ask::Credits {
                     source: point.source,

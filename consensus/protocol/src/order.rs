@@ -165,6 +165,8 @@ impl Order {
             self.log.take(link);
             if self.log.holds(link.point) {
                 let header = &entry.signed.header;
+                // Advance our clocks to the entry's stamp, unless it is too far ahead of the wall
+                // clock. The limit is wider for a stamp that we have issued ourselves.
                 let limit = if self.log.is_sequencer() { Limit::Own } else { Limit::Merge };
                 cx.clocks.merge_within(cx.now, limit, Stamp::new(header.lamport, header.dense));
                 self.entries.insert(link.point.position, Arc::new(entry));
@@ -209,6 +211,8 @@ impl Order {
         let Order { appointed_at, final_at, .. } = *self;
         let progress =
             Progress { appointed_at, final_at, waiting_since: self.waiting_since(cx), suspecting };
+        // `suspects_from` is the sequencer's deadline. Compare it with the time up to which we have
+        // run all final entries, so that our own slowness is not blamed on the sequencer.
         let is_late = || {
             suspects_from(&self.log, &progress, cx.round_trip())
                 .is_some_and(|from| from <= self.caught_up_at(cx))
@@ -235,6 +239,8 @@ impl Order {
         mut named: impl Iterator<Item = smt_types::LogPoint>,
         missing: &mut Vec<Missing>,
     ) {
+        // `last` is the newest entry known to be final, and `ready` the newest that we can run. The
+        // log *proves* a point if it holds all entries up to it and knows them to be fixed.
         let (ready, last) = (self.log.ready(), self.log.last_final());
         let is_open = self.waiting_since(cx).is_some() || self.log.end().position > last.position;
         let is_idle =

@@ -38,6 +38,7 @@ pub(crate) struct Parts {
 impl Parts {
     /// Rebuilds everything that is not in the ledger from the store.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
+        // If this key has stopped voting for good in an earlier run, it must not vote now.
         if let Some(reason) = stored::retired_at(cx.reader, &cx.id.retired_row()) {
             cx.right.step_back(&reason);
         }
@@ -54,6 +55,7 @@ impl Parts {
         // Apply the restored payments. The effects of this step are discarded: whatever follows
         // from the store is durable already, and timers repeat any requests.
         self.certify.settle(cx);
+        // Request missing data at once, and arm the timer for the start of the next epoch.
         cx.ask_within(0);
         schedule(cx);
     }
@@ -79,6 +81,8 @@ impl Parts {
     /// with the replica that claims to have the data, if there is one.
     pub(crate) fn missing(&self, cx: &Cx<'_>) -> Vec<Missing> {
         let mut missing: Vec<Missing> = Vec::new();
+        // Before it signs anything, a starting replica asks for its own records, to check that its
+        // store has lost none of them.
         if matches!(cx.right.voting, Voting::Starting(_)) {
             missing.push((cx.id.ask_records(), None));
         }
@@ -98,6 +102,8 @@ impl Parts {
             };
             missing.iter_mut().filter(|(ask, _)| named(ask)).for_each(|(_, by)| *by = Some(holder));
         }
+        // Last come the batches that peers have mentioned, and the applied records that batches of
+        // closed committees still lack.
         missing.extend(self.fetcher.hinted());
         missing.extend(self.certify.missing_receipts());
         missing
@@ -109,6 +115,7 @@ impl Parts {
         let here = cx.me().shard;
         let before = cx.effects.out.len();
         match ask {
+            // Send a channel's credits from number `first` on, with the header that proves them.
             Ask::Credits { source, destination, first } => {
                 if destination == from.shard
                     && let Some(credits) =
@@ -117,6 +124,7 @@ impl Parts {
                     cx.send(from, credits);
                 }
             }
+            // Send the credits numbered `first..count`, without a header.
             Ask::Chain { source, first, count } => {
                 if let Some(part) =
                     crate::links::chain_part(cx.reader, here, (source, from.shard), first, count)
@@ -124,13 +132,17 @@ impl Parts {
                     cx.send(from, part);
                 }
             }
+            // Send the header that shows how many credits of shard `of` shard `by` has consumed.
             Ask::Consumed { by, of, sent } => self.links.on_consumed(cx, from, by, of, sent),
+            // Send the hand-overs after the committees that the requester already knows.
             Ask::HandOvers(known) => {
                 stored::hand_overs_for(cx.reader, &known)
                     .into_iter()
                     .for_each(|message| cx.send(from, message));
             }
             _ if from.shard != here => {}
+            // Echo the requester's clock reading along with ours, so that it can compare the
+            // clocks.
             Ask::Time(asked_us) => cx.send(from, Message::Time(Time { asked_us, now_us: cx.now })),
             Ask::Headers(epoch) => {
                 let headers = stored::headers(cx.reader, here, epoch, HEADERS_MAX);
@@ -145,6 +157,8 @@ impl Parts {
                     cx.send(from, Message::Header(Box::new(header)));
                 }
             }
+            // Send the batch with its certificates and, if its committee has closed, its applied
+            // records.
             Ask::Batch(digest) => {
                 self.certify.send_certificate(cx, from, &digest);
                 self.certify.send_closed_applied(cx, from, &digest);
@@ -170,6 +184,8 @@ impl Parts {
             {
                 cx.send(from, Message::Ask(cx.id.ask_hand_overs()));
             }
+            // The requester wants its own records: those of the genesis committee (`Records`) or of
+            // a later one (`RecordsIn`). Only members of that same committee answer.
             Ask::Records | Ask::RecordsIn(_)
                 if ask != cx.id.ask_records() || cx.me().is_follower() => {}
             Ask::Records | Ask::RecordsIn(_) => {
@@ -196,6 +212,7 @@ impl Parts {
     /// Handles evidence of misbehaviour that a peer has sent, by recording it against the offending
     /// replica. Its signatures have already been verified.
     pub(crate) fn on_evidence(&mut self, cx: &mut Cx<'_>, evidence: Evidence) {
+        // A `pair` is two conflicting records with the same signer, who is the offender.
         let replica = match &evidence {
             Evidence::Batches(pair) => pair.first().map(|first| first.header.gateway),
             Evidence::Votes(pair) => pair.first().map(|first| first.replica),
@@ -211,6 +228,7 @@ impl Parts {
                     && slot.seq >= cx.ledger.cut_seq(&slot.payer);
                 is_known.then_some(omission.report.replica)
             }
+            // A gateway has signed a batch in which a payer's signature is invalid.
             Evidence::BadPayment(bad) => Some(bad.batch.header.gateway),
             Evidence::Entries(pair) => pair.first().map(|first| first.header.sequencer),
             Evidence::LogVotes(pair) => pair.first().map(|first| first.replica),

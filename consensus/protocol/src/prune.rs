@@ -141,6 +141,8 @@ fn first_position(reader: &dyn Reader, epoch: Epoch) -> u64 {
     else {
         return 0;
     };
+    // Find the cut that added position `end`. If that is an earlier cut, the cut of `epoch` has
+    // added no entries.
     match stored::log_cut(reader, end) {
         Some((found, _, first, _)) if found == epoch => first,
         _ => end.saturating_add(1),
@@ -280,6 +282,7 @@ impl Pruner {
     fn prune_voids(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let rows = self.old_rows(reader, Column::Voided, &[], horizon.epoch.0, SLICE_ROWS);
         self.resume_after(Column::Voided, &[], &rows);
+        // `Voided` lists the payments by (epoch, id), and `Void` has their records by id.
         let both = |(key, _): Row| {
             let id = key.last_chunk::<32>().map(|id| stored::delete(Column::Void, id.to_vec()));
             id.into_iter().chain([stored::delete(Column::Voided, key)])
@@ -289,6 +292,7 @@ impl Pruner {
 
     /// Deletes a slice of the batches evicted in old epochs, and raises their gateways' watermarks.
     fn prune_batches(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+        // `Forgotten` has the notes, each of which maps (epoch, digest) to (gateway, number).
         let rows = self.old_rows(reader, Column::Forgotten, &[], horizon.epoch.0, SLICE_LARGE_ROWS);
         self.resume_after(Column::Forgotten, &[], &rows);
         if rows.is_empty() {
@@ -362,6 +366,7 @@ impl Pruner {
             let rows = self.old_rows(reader, Column::Entry, &[], first, PAGE_ENTRIES);
             self.resume_after(Column::Entry, &[], &rows);
             if rows.is_empty() {
+                // The entries are gone, so delete the rows that tell which cut included them.
                 writes.extend(self.delete_old_rows(reader, Column::LogCut, &[], first));
                 break;
             }
@@ -372,6 +377,7 @@ impl Pruner {
                 {
                     bytes = bytes.saturating_add(outcome.map_or(0, |answer| answer.len()));
                     writes.push(stored::delete(Column::Outcome, id.0.0.to_vec()));
+                    // This row has the operation's details for clients, such as its events.
                     writes.push(stored::delete(Column::Outcome, stored::notes_key(&id)));
                 }
                 writes.extend(
@@ -472,6 +478,8 @@ impl Pruner {
     /// Deletes a slice of old headers. Keeps the last header of each closed committee, and each
     /// header that is the newest proof of a channel's state.
     fn prune_headers(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+        // For each channel, `LastChange` has the epoch of our newest header that changed it, and
+        // `linked` has that of the other shard's.
         let changes = reader.range(Column::LastChange, &[], &[], usize::MAX);
         let ours = changes
             .iter()
@@ -520,6 +528,7 @@ fn is_last_note(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
     // The replica may be evicting the batch right now, which moves it from `Live` to `Forgotten`.
     // Read the columns in that same order, so that we see the batch in at least one of them.
     let last = || reader.get(Column::Forgotten, &stored::last_forgotten_key(digest));
+    // `last` is the epoch of the batch's latest eviction.
     let is_passed = |last: Vec<u8>| {
         Epoch::from_bytes(&last, 8).is_ok_and(|last| *stored::forgotten_key(last, digest) <= *key)
     };

@@ -169,6 +169,7 @@ impl<L: Ledger> Replica<L> {
     /// of their payments.
     #[must_use]
     pub fn live(&self) -> (usize, usize) {
+        // `load` has one entry per gateway, which counts that gateway's batches in the window.
         let loads = self.parts.certify.load.values();
         loads.fold((0, 0), |(batches, payments), load| {
             (load.batches.saturating_add(batches), load.payments.saturating_add(payments))
@@ -245,6 +246,8 @@ impl<L: Ledger> Replica<L> {
         let mut found: BTreeMap<PaymentId, Found> =
             found.into_iter().map(|(id, (found, _))| (id, found)).collect();
         self.parts.certify.mempool.for_each(|pending| {
+            // A payment stays in the mempool while its batch collects votes. The loop above has
+            // already found such a payment, with its location.
             if !pending.in_batch && ids.contains(&pending.id) {
                 found.insert(pending.id, (pending.payment.clone(), None));
             }

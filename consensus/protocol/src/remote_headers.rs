@@ -41,10 +41,13 @@ impl RemoteHeaders {
         let remote = self.known.entry(shard).or_default();
         let before = *remote;
         remote.newest = remote.newest.max(epoch);
+        // If the header's cut has changed a channel with our shard, record its epoch in `linked`,
+        // and how many of our credits that shard has consumed.
         if let Some(change) = certified.changes.with(cx.id.node.shard) {
             remote.linked = remote.linked.max(epoch);
             remote.consumed = remote.consumed.max(change.received.count);
         }
+        // `HEADERS_MIN` is the number of epochs for which pruning always keeps headers.
         let is_old =
             epoch.0.saturating_add(HEADERS_MIN) < remote.newest.0 && epoch != remote.linked;
         let row = stored::put(Column::Other, stored::shard_key(shard), remote);

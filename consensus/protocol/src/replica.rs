@@ -90,6 +90,7 @@ impl<L: Ledger> Replica<L> {
         now: u64,
     ) -> Option<Self> {
         let Config { node: seat, network, params } = config;
+        // Make the ledger's cuts send credits along this network's routes.
         ledger.follow(network.routes);
         let first = network.committee(seat.shard)?.clone();
         if !first.has(seat.replica) && !seat.is_follower() {
@@ -220,25 +221,41 @@ impl<L: Ledger> Replica<L> {
     /// A driver calls this while it has more inputs queued. Batches and log entries are made by
     /// timers, so the payments or operations of all these inputs then share one batch or entry.
     pub fn receive(&mut self, now: u64, input: Input, reader: &dyn Reader, effects: &mut Effects) {
+        // After a long pause between steps, the wall clock may have jumped. In that case this
+        // discards what we know about how it compares with our peers' clocks.
         self.right.clock.step(now);
+        // Our committee is closed once it has made its last cut.
         if self.parts.epoch.is_closed(&self.id) {
             self.change_committee(now, reader, effects);
         }
         let (parts, mut cx) = self.split(now, reader, effects);
         match input {
+            // A client submits a payment. Here and below, `token` identifies the client's request,
+            // so that the driver can pass the answer on.
             Input::Submit(token, payment) => parts.certify.on_submit(&mut cx, token, payment),
             Input::Message(from, message) => on_message(parts, &mut cx, from, message),
             Input::Operate(token, operation) => parts.order.on_operate(&mut cx, token, operation),
+            // A client wants to read up-to-date state. It is answered once our state includes every
+            // operation whose result any client had received before this request.
             Input::Confirm(token) => parts.order.on_confirm(&mut cx, token),
+            // A client waits for this position of the log, so request the entries up to it from our
+            // peers.
             Input::Await(position) => parts.order.on_await(&mut cx, position),
+            // Our operator now approves these changes of keys, rules or budgets, instead of any
+            // earlier ones. Our reports will list them.
             Input::Approve(approved) => parts.epoch.approved = approved,
+            // A peer has connected. If it is in our shard, request its time and the records that it
+            // has seen us sign.
             Input::Met(peer) => on_met(&mut cx, peer),
+            // The programs thread has run some log entries. A decided cut may have been waiting for
+            // their results, so try to execute it.
             Input::Ran(results) => {
                 parts.order.on_results(&mut cx, results);
                 if parts.epoch.decision.is_some() {
                     parts.poll_epoch(&mut cx);
                 }
             }
+            // Only time has passed, and `step` handles the timers.
             Input::Tick => {}
         }
     }
@@ -247,6 +264,7 @@ impl<L: Ledger> Replica<L> {
     /// beginning of a step, because it reads what earlier steps have written.
     fn change_committee(&mut self, now: u64, reader: &dyn Reader, effects: &mut Effects) {
         let (parts, mut cx) = self.split(now, reader, effects);
+        // Send the hand-over out, and get the shard's committees including the next one.
         let Some(succession) = parts.hand_over(&mut cx) else { return };
         let (id, committee) = (&mut self.id, succession.newest().clone());
         let stored = stored::succession(reader, succession.at(smt_types::Epoch(0)));
@@ -256,6 +274,7 @@ impl<L: Ledger> Replica<L> {
         let known = if stored.newest().since() > committee.since() { &stored } else { &succession };
         let (node, voting) = role(id.seat, &id.signer.key(), &committee, known, reader);
         match voting {
+            // The replica has lost its seat, or has gained a seat in which it must not vote.
             Voting::No(reason) if node != id.node => self.step_back(reason, effects),
             // A replica that has stopped voting does not resume. Any other member first asks its
             // peers for its records again, because it may have served in this committee before with
@@ -264,8 +283,10 @@ impl<L: Ledger> Replica<L> {
             voting => self.right.voting = voting,
         }
         (self.id.node, self.id.committee, self.id.succession) = (node, committee, succession);
+        // Stamps include the replica's index, which changes if it has gained or lost its seat.
         self.clocks.move_to(node);
         let (parts, mut cx) = self.split(now, reader, effects);
+        // Discard the old committee's votes and locks, but keep waiting payments and operations.
         parts.open_committee(&mut cx);
     }
 
@@ -286,6 +307,7 @@ impl<L: Ledger> Replica<L> {
     /// replica's key. Nothing is written, so the replica may vote again after a restart. If the
     /// other node has signed anything meanwhile, the peers' records will reveal that.
     pub fn step_back(&mut self, reason: String, effects: &mut Effects) {
+        // Report the event only if voting had not been stopped already.
         if self.right.step_back(&reason) {
             effects.out.push(Effect::Event(Event::NotVoting(reason)));
         }
@@ -299,6 +321,7 @@ impl<L: Ledger> Replica<L> {
         reader: &dyn Reader,
         effects: &mut Effects,
     ) {
+        // Storing and broadcasting evidence does not use the time, so pass 0 for `now`.
         self.split(0, reader, effects).1.record_misbehaviour(evidence, replica);
     }
 }
@@ -316,6 +339,7 @@ fn role(
     reader: &dyn Reader,
 ) -> (NodeId, Voting) {
     if committee.seats(seat.replica, key) && known.newest().seats(seat.replica, key) {
+        // `planted` is false unless a test of the simulator has switched this deliberate bug on.
         if is_store_newer_than_seat(seat.replica, key, known, reader)
             && !planted(Bug::VoteFromAbsentState)
         {
@@ -325,6 +349,8 @@ fn role(
         }
         return (seat, Voting::Starting(BTreeSet::new()));
     }
+    // The replica is a follower, so choose the explanation. If its key once had the seat, name the
+    // epoch of the hand-over that replaced the key.
     let last = known.committees().rev().find(|served| served.seats(seat.replica, key));
     let reason = match last.and_then(|last| known.hand_over_after(last.since())) {
         _ if seat.is_follower() => {
@@ -373,18 +399,25 @@ fn why_irrelevant(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignor
 /// Passes a peer's message to its handler, and then advances the cut if it may have been waiting
 /// for that message.
 fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: VerifiedMessage) {
+    // If the message is a batch, `payments` has the ids and slots that its verification computed.
     let (message, payments) = message.into_parts();
     if from.shard == cx.me().shard {
+        // By default, a request for missing data goes first to the peer that we heard from last.
         parts.fetcher.note_sender(from.replica);
     }
     if let Some(reason) = why_irrelevant(parts, cx, &message) {
         return match message {
+            // An applied record of another committee is still stored, because receipts need it.
             Message::Applied(applied) => parts.certify.on_closed_applied(cx, *applied),
             _ => cx.ignore(reason),
         };
     }
     let Parts { certify, epoch, links, order, fetcher } = parts;
+    // An arm with a value tells whether the cut in progress may have been waiting for the message.
+    // The other arms return at once.
     let may_advance_cut = match message {
+        // `vote` is the gateway's own vote. Here and for a certificate, `need` tells the handler
+        // whether the cut in progress names the batch, and whether that cut is decided.
         Message::Batch(batch, vote) => {
             let need = epoch.need_for(
                 cx.id,
@@ -393,19 +426,25 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
             let vote = vote.map(|vote| *vote);
             certify.on_batch(cx, fetcher, from, (*batch, payments), vote, need).may_advance_cut()
         }
+        // `advice` has the voter's reasons for the payments that it has not accepted.
         Message::Vote(vote, advice) => certify.on_vote(cx, *vote, advice.into_inner()),
         Message::Certificate(certificate) => {
             let need = epoch
                 .need_for(cx.id, (certificate.gateway, certificate.number, certificate.header));
             certify.on_certificate(cx, fetcher, from, *certificate, need)
         }
+        // The next two bring credits from another shard. `Credits` has the newest ones with a
+        // header that proves them, and `Chain` has credits without a header. `named_sources` lists
+        // the incoming credits that the cut in progress needs.
         Message::Chain(part) => links.on_chain(cx, from, &part, &epoch.named_sources(cx)),
         Message::Credits(credits) => links.on_credits(cx, from, *credits, &epoch.named_sources(cx)),
         Message::Applied(applied) => return certify.on_applied(cx, fetcher, *applied),
+        // A payer has signed these two payments for one slot.
         Message::Contested(pair) => return certify.on_contested(cx, *pair),
         Message::Report(report) => return parts.on_report(cx, from, *report),
         Message::Proposal(proposal) => return parts.on_proposal(cx, from, *proposal),
         Message::CutVote(vote) => return parts.on_cut_vote(cx, from, *vote),
+        // A peer moves to a later view of the cut, and may attach its highest prepared value.
         Message::ViewChange(change, value) => {
             return parts.on_view_change(cx, from, *change, value.map(|v| *v));
         }
@@ -414,6 +453,8 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
         Message::Header(header) => return parts.on_header(cx, *header),
         Message::HandOver(hand_over) => return parts.on_hand_over(cx, from, *hand_over),
         Message::Evidence(evidence) => return parts.on_evidence(cx, *evidence),
+        // `Ask` is a peer's request for data that it lacks. `Records` and `Time` answer our
+        // requests for our own records and for the peer's wall clock.
         Message::Ask(ask) => return parts.on_ask(cx, from, ask),
         Message::Records(records) => return parts.on_records(cx, from, *records),
         Message::Time(time) => return parts.on_time(cx, from, time),
@@ -441,31 +482,55 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
 fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
     let Parts { certify, epoch, order, fetcher, .. } = parts;
     match timer {
+        // As a gateway, make batches of the payments that are ready.
         Timer::Flush => certify.on_flush_timer(cx),
+        // Retransmit our batch to the voters that have not answered.
         Timer::Batch(digest) => certify.on_batch_timer(cx, digest),
+        // In a triad, we have asked only one peer to vote on this batch. That peer is late, so ask
+        // the other peer too.
         Timer::Spared(digest) => certify.ask_spared(cx, digest),
+        // Retry or give up the payment that waits in the mempool for this slot.
         Timer::Pending(slot) => certify.on_pending_timer(cx, slot),
+        // Make the first check on the payments that have been in the mempool for a while.
         Timer::Waits => certify.on_waits_timer(cx),
+        // As a voter, check whether the payments that we have locked in this batch are certified.
         Timer::Locks(digest) => certify.on_locks_timer(cx, fetcher, digest),
+        // Put locked payments that still have no certificate into our own mempool.
         Timer::Relock => certify.on_relock_timer(cx),
+        // Write more of the index by which queries find the payments of executed cuts.
         Timer::Index => certify.index.on_timer(cx),
+        // Publish the certified header of epoch `number`, unless another replica has done so.
         Timer::Publish(number) => epoch.on_publish_timer(cx, number),
+        // As the proposer, stop waiting for more reports than a quorum, and propose.
         Timer::Propose => {
             epoch.propose_armed = false;
             parts.poll_epoch(cx);
         }
+        // The next epoch begins.
         Timer::Epoch => parts.on_epoch_timer(cx),
+        // The last cut has announced a change of keys, rules or budgets, so report for the next cut
+        // without waiting for the end of the epoch.
         Timer::Report => parts.report_early(cx),
+        // This view of the cut has timed out, or its messages are due to be retransmitted.
         Timer::View(number, view) => parts.on_view_timer(cx, number, view),
+        // Check whether our header of epoch `number` already has a quorum of signatures.
         Timer::Certify(number) => parts.certify_header(cx, number),
+        // Continue to execute a decided cut. A large cut takes several steps.
         Timer::Execute => parts.execute(cx),
+        // Evict batches from memory, because a cut has been executed or is late.
         Timer::Forget => parts.forget(cx),
+        // Send new operations out or, as the sequencer, put them into an entry.
         Timer::Order => order.on_flush_timer(cx),
+        // The sequencer may make an entry: a task is due or the budget has refilled (`Tasks`), or
+        // it has waited long enough for the votes on earlier entries (`Entry`).
         Timer::Tasks | Timer::Entry => order.advance(cx),
+        // Retransmit or give up the operations and entries that still wait. If we now suspect the
+        // sequencer, report at once, so that a cut can replace it.
         Timer::WaitingCheck => {
             order.on_waiting_check_timer(cx);
             parts.report_early(cx);
         }
+        // Request whatever is missing from our peers.
         Timer::Ask => parts.on_ask_timer(cx),
     }
 }

@@ -30,9 +30,10 @@ pub(crate) fn on_met(cx: &mut Cx<'_>, peer: NodeId) {
 impl Parts {
     /// Handles a peer's answer, which has the newest records that the peer has seen us sign. If our
     /// store lacks one of them, and pruning does not explain that, `lost_record` stops this replica
-    /// from voting permanently. Otherwise the replica starts to vote once it forms a quorum with
-    /// the peers that have answered.
+    /// from voting permanently. If nothing is missing, the replica starts to vote once it forms a
+    /// quorum with the peers that have answered.
     pub(crate) fn on_records(&mut self, cx: &mut Cx<'_>, from: NodeId, records: Records) {
+        // Each `check_own_…` function makes this comparison for one kind of record.
         for vote in records.votes.iter() {
             self.certify.check_own_vote(cx, vote);
         }
@@ -66,6 +67,7 @@ impl Parts {
         {
             cx.lost_record("a view change");
         }
+        // Our store must have this very batch under its number, unless that number is pruned.
         if let Some(batch) = &records.batch
             && cx.numbered(cx.me().replica, batch.header.number) != Some(batch.header.digest())
             && !cx.is_number_deleted(cx.me().replica, batch.header.number)
@@ -96,27 +98,37 @@ impl Parts {
         for digest in open {
             let Some(state) = self.certify.batches.get(&digest) else { continue };
             let gateway = cx.id.peer(state.batch.header.gateway);
+            // Vote, unless the other two replicas of a triad have already made the batch final, or
+            // our committee is closing and so takes no new work (`is_working`).
             if !state.voted && !state.is_final_without_us(cx.id) && cx.is_working() {
                 self.certify.vote_on(cx, digest, gateway);
             }
             if gateway.replica == me {
-                // A restarted gateway finishes its open batches first.
+                // A restarted gateway finishes its open batches first. This timer fires at once,
+                // and retransmits the batch to the voters that have not answered.
                 cx.arm(0, Timer::Batch(digest));
             }
+            // Mark the batch as one that may need a new applied record. `settle` then applies all
+            // payments that it can, and signs those records.
             self.certify.dirty.insert(digest);
         }
         self.certify.settle(cx);
+        // Sign the headers of the cuts that we have executed meanwhile, and resend our messages for
+        // the current view of the cut in progress.
         self.epoch.sign_open_headers(cx);
         self.epoch.repeat(cx);
         // Clients may be waiting for a read that this replica must first confirm as up to date, by
         // signing an empty operation for the log.
         self.order.flush_soon(cx);
+        // Vote on the log's entries, and make new ones if we are the sequencer.
         self.order.advance(cx);
+        // If making our next batch of payments has been postponed, do it now.
         self.certify.flush_if_delayed(cx);
         // A cut has announced a reconfiguration, so do not wait for the end of the epoch.
         if self.epoch.announced.is_some() {
             self.report_early(cx);
         }
+        // Propose, vote on or execute the cut in progress, as far as that is possible.
         self.poll_epoch(cx);
     }
 
@@ -127,6 +139,8 @@ impl Parts {
         let mut votes: BTreeMap<ReplicaIndex, Vote> = BTreeMap::new();
         let mut batch: Option<&Batch> = None;
         let mut applied = None;
+        // The batches in memory are sorted by gateway and number, so a record for a gateway's later
+        // batch replaces that for an earlier one.
         for ((gateway, _), digest) in &self.certify.numbers {
             let Some(state) = self.certify.batches.get(digest) else { continue };
             if *gateway == asker {
@@ -149,6 +163,8 @@ impl Parts {
                     .filter(|vote| vote.committee == cx.id.committee.digest()),
             );
         }
+        // If none of the asker's batches is in memory, load its highest-numbered one from the
+        // store.
         let stored = batch.is_none().then(|| cx.newest_number(asker)).flatten();
         let stored = stored.and_then(|number| cx.numbered(asker, number));
         let stored =

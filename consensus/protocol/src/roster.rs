@@ -102,7 +102,9 @@ impl Roster {
     pub fn take(&self, hand_over: &HandOver, checker: &dyn Checker) -> Result<HandOver, Refused> {
         let header = &hand_over.header;
         let known = self.of(header.shard).ok_or(Refused::Foreign("hand-over"))?;
+        // Check that the header names the committee of its epoch.
         self.signer_of(header)?;
+        // If that committee is known to have closed, accept only the header that closed it.
         if let Some(first) = known.hand_over_after(header.epoch) {
             return if first.header == *header {
                 Ok(first.clone())

@@ -52,6 +52,8 @@ pub(crate) fn forget(
     epoch: Epoch,
 ) -> [Write; 3] {
     [
+        // Remove the batch from the list of those in memory, write its note, and record when it was
+        // last forgotten.
         delete(Column::Live, header.0.to_vec()),
         put(Column::Forgotten, forgotten_key(epoch, header), &number),
         put(Column::Forgotten, last_forgotten_key(header), &epoch),
@@ -534,6 +536,8 @@ const ANSWER_ENTRIES: usize = 512;
 pub fn answer_entries(reader: &dyn Reader, term: Epoch, position: u64, bytes: usize) -> Vec<Entry> {
     let (mut found, mut length) = (Vec::new(), 0usize);
     for position in (position..=u64::MAX).take(ANSWER_ENTRIES) {
+        // This is a deliberate bug, which only a test of the simulator switches on: it counts the
+        // entries of earlier terms towards the limit.
         if planted(Bug::CountDroppedEntries) {
             let prefix = position.to_be_bytes();
             let dropped = rows(reader, Column::Entry, &prefix, &[])
@@ -593,6 +597,8 @@ pub(crate) fn notes_key(id: &OperationId) -> Vec<u8> {
 /// position and term of its new entries.
 #[must_use]
 pub fn log_cut(reader: &dyn Reader, position: u64) -> Option<(Epoch, u64, u64, Epoch)> {
+    // A cut's row has its last position as the key, so the first row at or after `position` is the
+    // only candidate.
     let (key, value) = reader.range(Column::LogCut, &[], &position.to_be_bytes(), 1).pop()?;
     let (epoch, first, term) = <(Epoch, u64, Epoch)>::from_bytes(&value, 24).ok()?;
     (first <= position).then_some((epoch, number_of(&key)?, first, term))
@@ -610,6 +616,7 @@ pub(crate) fn entry_keys(
 ) -> impl Iterator<Item = (u64, Epoch)> + use<> {
     let cut = decision(reader, epoch)
         .and_then(|decision| log_cut(reader, decision.value.log.end.position));
+    // If the cut has added no entries, its log ends with an entry of an earlier cut.
     let own = cut.filter(|(found, ..)| *found == epoch);
     own.into_iter()
         .flat_map(|(_, last, first, term)| (first..=last).map(move |position| (position, term)))

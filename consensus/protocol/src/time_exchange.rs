@@ -10,6 +10,9 @@ impl Parts {
     /// Requests the time from all other committee members, if it is time to compare clocks again.
     pub(crate) fn compare_clocks(cx: &mut Cx<'_>) {
         let (now, id) = (cx.now, cx.id);
+        // `begin_comparison` returns whether a comparison is due, and records that it has begun. A
+        // member whose clock is not confirmed yet retries every `ask_us`. Comparisons are also more
+        // frequent while recent answers suggest a high latency (`may_be_far`).
         if cx.right.clock.begin_comparison(
             now,
             id.node,
@@ -27,12 +30,16 @@ impl Parts {
     /// one that lets it start voting.
     pub(crate) fn on_time(&mut self, cx: &mut Cx<'_>, from: NodeId, time: Time) {
         let (was_voting, id) = (cx.is_voting(), cx.id);
+        // `take` records the peer's clock. It refuses an answer that is too old, or is not from a
+        // committee member.
         if from == cx.me()
             || !cx.right.clock.take(cx.now, id.node, &id.committee, from.replica, time)
         {
             return cx.ignore(Ignored::Unfit);
         }
         cx.round_trips.take(cx.now, &id.committee, from.replica, time.asked_us);
+        // The mempool's capacity depends on the round trip, because payments stay there while their
+        // votes are in flight.
         self.certify.mempool.round_trip = cx.round_trip();
         if cx.is_voting() && !was_voting {
             self.begin_voting(cx);

@@ -174,6 +174,7 @@ impl Gate {
         let mut payments = BatchPayments::default();
         match &message {
             Message::Header(header) => self.header(header, header.header.shard == here)?,
+            // Verify only the header of the sending shard. The core checks the credits against it.
             Message::Credits(batch) => {
                 if batch.destination != here || batch.header.header.shard == here {
                     return Err(Refused::Foreign("credits"));
@@ -181,13 +182,17 @@ impl Gate {
                 self.header(&batch.header, false)?;
             }
             Message::HandOver(hand_over) => {
+                // `take` verifies the hand-over and adds it to the roster. If the roster has it
+                // already, `take` returns that verified copy instead, so pass its result on.
                 let message = Message::HandOver(Box::new(self.roster.take(hand_over, checker)?));
                 return Ok(VerifiedMessage { message, payments });
             }
-            // These messages have no signatures, and may come from any shard.
+            // Requests (`Ask`) and credits without a header (`Chain`) have no signatures, and may
+            // come from any shard.
             Message::Ask(_) | Message::Chain(_) => {}
             _ if from.shard != here => return Err(Refused::Foreign("message")),
             Message::HeaderSignature(signed) => {
+                // Verify the signature against the committee that served in the header's epoch.
                 self.for_committee(&self.roster.signer_of(&signed.header)?.0).message(&message)?;
             }
             _ => {
@@ -238,8 +243,8 @@ impl Gate {
             }
             _ => None,
         };
-        // Skip messages of other committees. A peer is not penalised for sending those, so it could
-        // otherwise make us verify signatures at no cost to itself.
+        // Skip messages of other committees. A peer is not penalised for sending those, so without
+        // this filter it could make us verify signatures at no cost to itself.
         let ours = messages.filter(|message| message.is_of(&committee));
         self.checker.check_all(&ours.filter_map(signatures).flatten().collect::<Vec<_>>());
     }
@@ -350,6 +355,7 @@ impl CommitteeGate<'_> {
                 self.check_signatures(&items, "contested pair")?;
             }
             Message::Evidence(evidence) => {
+                // `convicts` verifies the evidence, and returns the replica that has misbehaved.
                 if evidence.convicts(self.committee, self.checker).is_none() {
                     return Err(Refused::Signature("evidence"));
                 }
@@ -397,6 +403,8 @@ impl CommitteeGate<'_> {
     ) -> Result<(), Refused> {
         let (key, digest, signature) =
             self.with_member_key(replica, digest, signature).ok_or(Refused::Foreign(what))?;
+        // `check_member` is an ordinary signature check that may use tables precomputed for the
+        // key.
         if self.checker.check_member(&key, &digest, &signature) {
             Ok(())
         } else {
@@ -454,6 +462,7 @@ impl CommitteeGate<'_> {
         if header.network != self.network.id || header.shard != self.node.shard {
             return Err(Refused::Foreign("batch"));
         }
+        // The batch must have payments, and they must match the header's count and Merkle root.
         if !batch.is_consistent() {
             return Err(Refused::Malformed("batch"));
         }
@@ -520,6 +529,8 @@ impl CommitteeGate<'_> {
             (vote.replica, vote.term, vote.point.position, vote.point.entry)
                 == (header.sequencer, header.term, header.position, digest)
         };
+        // The items must match the header's count and Merkle root, positions begin at 1, and an
+        // attached vote must be the sequencer's vote for this entry.
         if !entry.is_consistent() || header.position == 0 || !vote.is_none_or(is_own) {
             return Err(Refused::Malformed("log entry"));
         }

@@ -54,6 +54,8 @@ pub(crate) fn by_shard<'a>(
     let mut hand_overs: Vec<_> =
         exports.iter().flat_map(|(_, export)| &export.hand_overs).collect();
     hand_overs.sort_by_cached_key(|hand_over| (hand_over.header.epoch, hand_over.header.digest()));
+    // `take` verifies a hand-over against the committee before it and adds it to the roster, which
+    // is why they are sorted by epoch.
     hand_overs.into_iter().for_each(|hand_over| drop(roster.take(hand_over, checker)));
 
     let mut all = BTreeMap::new();
@@ -76,6 +78,7 @@ pub(crate) fn by_shard<'a>(
         let sources =
             all.get_mut(&export.header().shard).filter(|_| export.header().network == network.id);
         sources.ok_or_else(|| invalid(name, "it belongs to another network"))?.exports.push(named);
+        // `neighbours` has the newest headers of other shards that the export's store held.
         for certified in &export.neighbours {
             let sources = all.get_mut(&certified.header.shard);
             if let Some(sources) = sources.filter(|of| {
@@ -182,6 +185,8 @@ impl<'a> Sources<'a> {
         genesis: &Genesis,
     ) -> Result<ShardLedger, RestartError> {
         let name = base.name;
+        // `parts` are the roots and sums behind the header's state root, and `contents` are the
+        // accounts and objects themselves. `start_state` recomputes the former from the latter.
         let (parts, contents) = (base.export.opening.parts, base.export.contents.clone());
         let ledger = ShardLedger::from_contents(genesis, self.shard, contents, parts.log.position);
         let ledger = ledger.map_err(|error| invalid(name, error))?;
@@ -200,6 +205,7 @@ impl<'a> Sources<'a> {
     /// also returns `None` for an outdated copy of a store. Such a copy is recognized by a later
     /// header with the seat's signature.
     fn seat_of(&self, export: &Export) -> Option<u8> {
+        // The newest report that the store's replica has signed proves which seat it had.
         let report = export.report.as_ref().filter(|report| report.shard == self.shard)?;
         let key = self.succession.newest().keys(report.replica)?.ed25519;
         let all = self
@@ -228,6 +234,8 @@ impl<'a> Sources<'a> {
             ));
         }
         let committee = self.succession.at(header.epoch);
+        // Only the genesis state has no decision. For any other state, the decided cut must have
+        // the header's epoch and timestamp.
         let is_decided =
             export.decision.as_ref().map_or(header == self.genesis_header, |decision| {
                 (decision.value.epoch, decision.value.dense) == (header.epoch, header.dense)
@@ -245,6 +253,7 @@ impl<'a> Sources<'a> {
     /// signatures in all exports are counted together.
     fn is_proven(&self, header: &SnapshotHeader) -> bool {
         let committee = self.succession.at(header.epoch);
+        // A replica signs a header twice: `digest` with ed25519, and `message` for the circuits.
         let (digest, message) = (header.digest(), self.checker.header_message(header));
         let all = self
             .exports

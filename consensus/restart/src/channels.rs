@@ -68,6 +68,7 @@ pub(crate) fn compare(
     let parcels = Parcels(all.map(|parcel| (parcel.after().chain, parcel)).collect());
     let mut ends: BTreeMap<(ShardAddress, ShardAddress), [Channel; 2]> = BTreeMap::new();
     for (Sources { shard, .. }, base) in shards {
+        // A link has this shard's ends of both channels with `peer`: its outbox and its cursor.
         for link in base.export.opening.links.0.iter() {
             let [sent, _] = ends.entry((*shard, link.peer)).or_default();
             *sent = link.sent;

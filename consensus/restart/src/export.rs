@@ -133,6 +133,8 @@ impl Export {
             node,
             opening: Opening { certified, parts: ledger.parts(), links: ledger.channels() },
             decision,
+            // Search backwards from the next epoch, for which the replica may have reported
+            // already.
             report: (0..=epoch.0.saturating_add(1))
                 .rev()
                 .take(EARLIER_HEADERS)
@@ -185,6 +187,7 @@ fn newest_header(
 /// Returns the batches that may still have payments outside any cut, and the batches of the most
 /// recent cuts, each with its votes.
 fn batches(store: &dyn Reader, epoch: Epoch) -> Vec<(Batch, Vec<Vote>)> {
+    // `Column::Live` lists the batches that the replica had in memory.
     let live = stored::rows(store, Column::Live, &[], &[])
         .filter_map(|(key, _)| key.try_into().ok().map(Digest));
     let mut digests: BTreeSet<Digest> = live.collect();

@@ -106,6 +106,8 @@ impl LastCut {
         {
             return Err(RestartError::Header(*unused));
         }
+        // Describe each shard whose last header is in doubt and has not been chosen by the
+        // operators.
         let undecided: String = shards
             .iter()
             .filter_map(|(sources, base)| sources.undecided(base, &choices.headers))
@@ -113,6 +115,9 @@ impl LastCut {
         if !undecided.is_empty() && !choices.is_copy {
             return Err(RestartError::Undecided(undecided));
         }
+        // Compare the two ends of each channel. `early` are the credits that a base state has
+        // received although the sender's base state has not sent them. `later` are those sent in
+        // lost cuts, and `unexplained` are the channels whose parcels are missing.
         let Differences { in_flight, early, later, unexplained } =
             channels::compare(&shards, exports, network.routes);
         let mut cut = Cut {
@@ -125,9 +130,12 @@ impl LastCut {
                 ..Report::default()
             },
         };
+        // Load the accounts of all base states, and credit the money in flight.
         shards.iter().for_each(|(_, base)| cut.books.open(&base.export.contents.accounts));
         in_flight.into_iter().for_each(|credit| cut.books.deliver(credit));
 
+        // `stopped` holds one shard's objects. `waiting` collects the messages and replies that
+        // they have not run yet, which the new network will deliver.
         let (mut objects, mut waiting) = (BTreeMap::new(), Vec::new());
         for (sources, base) in &shards {
             let mut stopped = cut.run_entries(sources, base)?;
@@ -136,16 +144,18 @@ impl LastCut {
             cut.report.shards.push(base.end.clone());
         }
         cut.make_payments(&shards, later)?;
+        // Add the messages and replies that this cut has credited to objects.
         waiting.append(&mut cut.books.brought);
         // Drop the messages that were already refused and refunded in a lost cut.
         waiting.retain(|credit| credit.is_reply() || !cut.books.reclaim_if_refused(credit));
         // An object may have sent a message in a lost cut, and the receiver's state may still have
         // it. The sender's state no longer knows that the message's number is used, so skip that
-        // number. Otherwise the reply could be mistaken for the reply to a new message with the
-        // same number.
+        // number. If the number were reused, the reply could be mistaken for the reply to the new
+        // message.
         let is_between_objects = |credit: &&Credit| {
             credit.payer.is_object() && credit.payee.is_object() && !credit.is_reply()
         };
+        // `uncovered` yields the early credits that this cut has not sent again.
         for message in cut.books.uncovered().filter(is_between_objects) {
             let sender = objects.get_mut(&message.payer.shard(genesis.level));
             sender
@@ -197,6 +207,7 @@ impl Cut<'_> {
         for entry in sources.fixed_entries(base) {
             self.entries.push((sources.shard, entry.clone()));
             let (operations, gas_fees) = stopped.run(entry);
+            // The registry holds the money with which gas was bought, so it pays the fee account.
             self.books.charge(registry_of(sources.shard), gas_fees);
             for ran in operations {
                 self.report.operations.push(ran.id.to_string());
@@ -214,6 +225,9 @@ impl Cut<'_> {
         shards: &[(Sources<'_>, Base<'_>)],
         later: Vec<Credit>,
     ) -> Result<(), RestartError> {
+        // A `Claim` is the strength of the evidence, and decides between two payments with the same
+        // seq. `Credited` is the strongest: the payee has the money, but the payer has not been
+        // debited (`uncovered`). `Final` comes next, and then `Certified`.
         let credited = self.books.uncovered().map(|credit| (credit.clone(), Claim::Credited));
         let mut proposed: Vec<_> =
             credited.chain(later.into_iter().map(|credit| (credit, Claim::Final))).collect();
@@ -238,6 +252,7 @@ impl Cut<'_> {
         for (payment, claim) in
             proposed.into_iter().filter(|(payment, _)| !payment.payer.is_object())
         {
+            // `propose` makes the payment a candidate for this cut, unless its seq is used.
             if self.books.propose(payment.clone(), claim) {
                 continue;
             }
@@ -250,12 +265,14 @@ impl Cut<'_> {
             }
         }
         self.report.uncertain = uncertain.into_values().collect();
+        // Execute the candidates. Those that cannot be made are returned, each with the reason.
         let left_out = self.books.make_payments().into_iter();
         self.report.left_out = left_out
             .map(|(credit, reason)| LeftOut { payment: Transfer::of(&credit, hrp), reason })
             .collect();
         self.report.payments =
             self.books.made.iter().map(|credit| Transfer::of(credit, hrp)).collect();
+        // Seqs are skipped if their payments are lost, but a later payment was already credited.
         for (payer, seqs) in &self.books.skipped {
             self.report.skipped.push(Skipped {
                 payer: payer.to_bech32(hrp),

@@ -2,7 +2,7 @@
 //! or forked shard, and how it grows.
 //!
 //! ```text
-//! stores ──► exports ──► one base state per shard ──► the last cut ──► one start state per new shard
+//! stores ──► exports ──► one base state per shard ──► the last cut ──► new shards' start states
 //!            `export`    `base`                       `last_cut`       `start`
 //! ```
 //!

@@ -51,13 +51,15 @@ impl LastCut {
         for (address, amount) in std::mem::take(&mut genesis.accounts).iter() {
             update_balance(&mut accounts, *address, |balance| balance.checked_add(*amount))?;
         }
+        // Group the messages and replies that objects have yet to run by their new shard.
         let mut waiting: BTreeMap<_, Vec<_>> = BTreeMap::new();
         self.waiting.iter().for_each(|credit| {
             waiting.entry(credit.payee.shard(level)).or_default().push(credit.clone())
         });
 
         // Divide each old shard's objects among its new shards. An `Inheritance` is one new shard's
-        // part. The money that the old registry holds for that part moves to the new registry.
+        // part. The money that the old registry holds for that part's deposits and gas (`held`)
+        // moves to the new registry.
         let mut inheritances = Vec::new();
         for (parent, stopped) in &self.objects {
             for inheritance @ Inheritance { shard, held, .. } in
@@ -72,6 +74,8 @@ impl LastCut {
                 inheritances.push((inheritance, stopped.position().saturating_add(POSITION_GAP)));
             }
         }
+        // `kept_at` drops the empty accounts of objects. The rest are in address order, like the
+        // shards, so each shard takes its accounts from the front.
         let kept = accounts
             .into_iter()
             .filter_map(|(address, account)| Some((address, account.kept_at(&address)?)));
@@ -88,6 +92,8 @@ impl LastCut {
 
         let parent = Ancestor { network: old.network, genesis_hash: self.genesis_hash };
         let ancestors = Bounded::new([&[parent], old.ancestors()].concat());
+        // A development copy never takes the shielded pool over, because private transfers made in
+        // the copy would also be valid in the original.
         let has_pool = old.pool.is_some() && !genesis.is_development();
         if has_pool {
             genesis.pool.clone_from(&old.pool);
@@ -145,6 +151,7 @@ impl LastCut {
                  `closed` and `pool_key`",
             ));
         }
+        // `served` has every key that has ever held a seat in the old network.
         let served: BTreeSet<_> = self.served.iter().map(|keys| keys.ed25519).collect();
         if new
             .committees

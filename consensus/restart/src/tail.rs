@@ -60,6 +60,7 @@ impl Sources<'_> {
     /// other entry can have become final in their place. All final entries are fixed. The list ends
     /// before any entry that depends on a cut after the base state.
     pub(crate) fn fixed_entries(&self, base: &Base<'_>) -> Vec<&Entry> {
+        // `head` names the sequencer and the term after the base state's cut.
         let head =
             base.export.decision.as_ref().map(|decision| decision.value.log).unwrap_or_default();
         let committee = self.succession.at(Epoch(base.last.epoch.0.saturating_add(1)));
@@ -89,6 +90,8 @@ impl Sources<'_> {
         // larger committee needs a quorum of prepare votes for that entry or a later one.
         let mut fixed: BTreeSet<Digest> =
             entries.keys().copied().filter(|_| committee.liars() == 0).collect();
+        // An export's `fixed` is its newest quorum of prepare votes. Mark that quorum's entry and,
+        // following the hashes in `before`, all earlier entries.
         let proofs = self.exports.iter().filter_map(|(_, export)| export.fixed.as_ref());
         for proof in proofs
             .filter(|proof| proof.term == head.term && proof.is_signed(committee, self.checker))

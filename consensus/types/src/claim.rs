@@ -17,7 +17,8 @@
 //! A proof has one public input, [`Claim::hash`]:
 //!
 //! ```text
-//! Poseidon("smt claim", keys, origin, root, PoseidonMany(balanced, money, oldest time, sum of epochs, flows))
+//! Poseidon("smt claim", keys, origin, root,
+//!          PoseidonMany(balanced, money, oldest time, sum of epochs, flows))
 //! ```
 //!
 //! A claim needs no fields for the triangle's address, height or network, because the headers under
@@ -121,6 +122,7 @@ impl Claim {
         {
             return Err(ClaimError::Shards);
         }
+        // Join the sums three at a time, level by level, until those of the whole triangle remain.
         let mut row: Vec<Sums> = headers.iter().map(Sums::of_header).collect();
         while row.len() > 1 {
             row = row
@@ -142,6 +144,7 @@ impl Claim {
         if !children.iter().all(|child| child.balanced) {
             return Err(ClaimError::Unbalanced);
         }
+        // `node_above` hashes three Merkle nodes into their parent.
         let origin = node_above(&children.map(|child| child.origin));
         let root = node_above(&children.map(|child| child.root));
         Ok(Sums::join(&children.map(Sums::of_claim), true)?.into_claim(origin, root, true))
@@ -187,6 +190,7 @@ impl Claim {
     /// verifying keys.
     #[must_use]
     pub fn hash(&self, tiling: Tiling, keys: &Field) -> Field {
+        // In a network that is smaller than a `Step`, the circuit's roots include the dummy leaves.
         let [origin, root] = [self.origin, self.root].map(|root| tiling.padded(root));
         poseidon(&[Field::from_u128(TAG), *keys, origin, root, self.hash_of_sums()])
     }

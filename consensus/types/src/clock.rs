@@ -310,7 +310,10 @@ impl SierpinskiClock {
 impl BorshDeserialize for SierpinskiClock {
     fn deserialize_reader<R: Read>(reader: &mut R) -> std::io::Result<Self> {
         let levels =
-            crate::Bounded::<[LevelEntry; 2], { ShardAddress::MAX_LEVEL as usize }>::deserialize_reader(reader)?;
+            crate::Bounded::<
+                [LevelEntry; 2],
+                { ShardAddress::MAX_LEVEL as usize }
+            >::deserialize_reader(reader)?;
         Ok(SierpinskiClock { levels: levels.into_inner() })
     }
 }

@@ -192,6 +192,7 @@ impl Credit {
     pub fn gas(&self) -> u64 {
         match self.content {
             Content::Declared(gas, _) => gas,
+            // A payment's fee buys a fixed amount of gas. Any other message gets the default.
             _ if self.has_money() => FEE_GAS,
             _ => MESSAGE_GAS,
         }

@@ -134,6 +134,7 @@ impl Evidence {
     #[must_use]
     pub fn is_of(&self, committee: &Committee) -> bool {
         let named_committee = match self {
+            // A snapshot header names its committee by a Poseidon hash instead of the digest.
             Evidence::Headers(pair) => return first(pair).header.committee == committee.element(),
             Evidence::Batches(pair) => first(pair).header.committee,
             Evidence::Votes(pair) => first(pair).committee,

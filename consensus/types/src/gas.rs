@@ -90,8 +90,8 @@ pub struct Rates {
 }
 
 impl Default for Rates {
-    /// Returns the default rates pay for about five chat messages per second for each member, and
-    /// twenty for all guests together.
+    /// Returns the default rates, which pay for about five chat messages per second for each
+    /// member, and twenty for all guests together.
     fn default() -> Rates {
         Rates { member: 1_000_000, guests: 4_000_000 }
     }

@@ -268,7 +268,10 @@ pub enum GenesisError {
     Decode(#[from] DecodeError),
     /// A test network has a number outside the range for test networks, or another kind of network
     /// has a number inside it.
-    #[error("a {kind} network cannot have the number {network}, which is for {} networks", NetworkKind::of_number(*network))]
+    #[error(
+        "a {kind} network cannot have the number {network}, which is for {} networks",
+        NetworkKind::of_number(*network)
+    )]
     Number {
         /// The network's number.
         network: NetworkId,
@@ -299,7 +302,11 @@ pub enum GenesisError {
     #[error("an epoch of {0} ms is outside 20 ms to 1 h")]
     Epoch(u32),
     /// Rules that this program does not know.
-    #[error("the network has rules {0}; this program knows rules 1 to {known}: install a release that knows them", known = Rules::NEWEST)]
+    #[error(
+        "the network has rules {0}; this program knows rules 1 to {known}: install a release \
+         that knows them",
+        known = Rules::NEWEST
+    )]
     Rules(Rules),
     /// A limit or price that no network can work with.
     #[error(transparent)]
@@ -355,6 +362,7 @@ impl Genesis {
             (0..u64::MAX).map(|n| Address(hash::hash_of(Domain::DevelopmentSeed, &("fees", n)).0));
         let ownerless =
             addresses.filter(|address| !address.is_object()).map(|address| (address, address));
+        // `first_of_each` draws addresses until it has one in every shard.
         let accounts = limits.prices.map(|_| ShardAddress::first_of_each(self.level, ownerless));
         Genesis { limits, fee_accounts: Bounded::truncated(accounts.unwrap_or_default()), ..self }
     }
@@ -449,6 +457,7 @@ impl Genesis {
         if !(20..=3_600_000).contains(&self.epoch_ms) {
             return Err(GenesisError::Epoch(self.epoch_ms));
         }
+        // `Rules::OBJECTS` are the first rules.
         if !(Rules::OBJECTS..=Rules::NEWEST).contains(&self.rules) {
             return Err(GenesisError::Rules(self.rules));
         }

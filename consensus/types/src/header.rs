@@ -83,6 +83,7 @@ impl SnapshotHeader {
             dense: DenseTime::ZERO,
             committee: committee.element(),
             next: committee.element(),
+            // These are the first rules, with the number 1.
             rules: Rules::OBJECTS,
             more: Field::ZERO,
             levels: SierpinskiClock::new(committee.shard().level()),

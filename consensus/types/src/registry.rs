@@ -91,6 +91,7 @@ pub fn program_hash(module: &[u8]) -> Digest {
 /// cached.
 fn built_in_objects(shard: ShardAddress) -> (Address, Address) {
     static FOUND: LazyLock<Cache<(Address, Address)>> = LazyLock::new(|| Cache::new(64));
+    // `of_object` gives a hash the bit pattern that marks an address as an object's.
     let address = move |number: u32| {
         Address::of_object(hash::hash_of(Domain::BuiltInObject, &(shard, number)).0)
     };

@@ -58,9 +58,9 @@ impl Reconfiguration {
     /// Returns the seat whose approval and signature do not count for this change, if any.
     ///
     /// In a committee of three, the seat that is being replaced does not count, because its key may
-    /// be stolen. The thief and one replica that has missed recent events would otherwise be a
+    /// be stolen. If it counted, the thief and one replica that has missed recent events would be a
     /// quorum. A larger committee excludes nobody, because it tolerates the thief as one of its
-    /// Byzantine replicas.
+    /// Byzantine replicas (`liars`).
     #[must_use]
     pub fn left_out(&self, committee: &Committee) -> Option<ReplicaIndex> {
         self.seat().filter(|_| committee.liars() == 0)
@@ -121,6 +121,7 @@ impl HandOver {
         let since = header.epoch.next().ok_or(SeatError::Next)?;
         let next =
             Committee::from_epoch(header.network, header.shard, since, self.members.to_vec())?;
+        // `element` is the Poseidon hash by which headers name a committee.
         if next.element() == header.next { Ok(next) } else { Err(SeatError::Next) }
     }
 
@@ -191,6 +192,7 @@ impl Succession {
         let mut succession = Succession::new(genesis);
         for hand_over in hand_overs {
             match hand_over.successor() {
+                // `is_of` checks that the header names this committee as its signer.
                 Ok(next) if hand_over.header.is_of(&succession.newest) => {
                     succession.close(hand_over, next)
                 }

@@ -60,6 +60,8 @@ impl Driver {
             Libp2pEvent::Behaviour(BehaviourEvent::MemberProtocols(
                 MemberProtocolsEvent::Gossip(event),
             )) => self.on_gossip(swarm, event),
+            // One-way messages cause no events here, because each connection's task delivers them
+            // to the application itself.
             Libp2pEvent::Behaviour(BehaviourEvent::MemberProtocols(
                 MemberProtocolsEvent::Messages(event),
             )) => match event {},
@@ -79,6 +81,7 @@ impl Driver {
             Libp2pEvent::ConnectionClosed { peer_id, cause, .. } => {
                 tracing::debug!(peer = %peer_id, ?cause, "connection closed");
                 let connections = swarm.behaviour().member_protocols.connections(peer_id);
+                // If the count is unchanged, the closed connection was not one that we track.
                 let Some(link) =
                     self.links.get_mut(&peer_id).filter(|link| link.connections != connections)
                 else {
@@ -96,6 +99,8 @@ impl Driver {
                     self.retry_or_forget(peer);
                 }
             }
+            // `spawn` has already reported the first address, which is `config.listen`. The `None`
+            // means that the event holds no memory reservation for a body.
             Libp2pEvent::NewListenAddr { address, .. } if address != self.config.listen => {
                 self.inbox.push(SwarmEvent::Listening(address), None);
             }
@@ -139,6 +144,7 @@ impl Driver {
         let known =
             self.shared.book().peers.get(&peer).is_some_and(|entry| !entry.addrs.is_empty());
         if known {
+            // Count a failure, and dial again after the backoff.
             self.retry(peer);
         } else {
             self.forget(peer);
@@ -169,6 +175,7 @@ impl Driver {
     /// Reports a connection event to the application. The event is dropped only if the application
     /// is thousands of events behind.
     fn notify(&mut self, event: SwarmEvent) {
+        // The argument is the size of the event's body, and connection events have none.
         if self.inbox.has_room(0) {
             self.inbox.push(event, None);
         } else {
@@ -229,6 +236,8 @@ impl Driver {
             count(&self.shared.counters.inbound_refused, 1);
             return;
         }
+        // The application responds through `reply`. Only non-members' requests need a `permit`.
+        // `budget` keeps the body's memory reserved until the event enters the application's queue.
         let reply = ReplySlot { channel, answers, permit: None };
         self.inbox.push(SwarmEvent::Request { from, body, reply }, budget);
     }
@@ -245,6 +254,7 @@ impl Driver {
         request: Request,
         channel: ResponseChannel<Bytes>,
     ) {
+        // As in `on_request`, this fails only if the application has dropped all its handles.
         let (Request::In(body, budget), Some(answers)) = (request, self.reply_to.upgrade()) else {
             return;
         };
@@ -256,6 +266,7 @@ impl Driver {
             count(&self.shared.counters.inbound_refused, 1);
             return;
         }
+        // The permit counts the request as in progress until `reply` is used or dropped.
         let reply = ReplySlot { channel, answers, permit };
         self.inbox.push(SwarmEvent::OtherRequest { from, origin, body, reply }, budget);
     }

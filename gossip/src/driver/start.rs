@@ -41,15 +41,20 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
     let local = config.keypair.public().to_peer_id();
     let shared =
         Arc::new(Shared::new(local, config.topics.clone(), config.ask_only, config.limits.clone()));
+    // These are the sending and the receiving end of the caller's queue of events.
     let (delivery, events) = Delivery::new(&config.limits);
     let (swarm, listen) = build_and_listen(&config, &panicked, &shared, &delivery).await?;
     // A swarm that is built again must use the same port.
     config.listen = listen.clone();
     shared.listen.get_or_init(|| listen.clone());
     let (commands, command_queue) = mpsc::channel(COMMANDS_MAX);
+    // This queue carries the caller's responses to requests and its verdicts on gossip.
     let (answers, answer_queue) = mpsc::unbounded_channel();
+    // Nothing is sent on this channel. Dropping `alive` tells the handles that the task has exited.
     let (alive, done) = watch::channel(());
     let limits = config.limits.clone();
+    // The inbox holds the driver's events until the caller's queue has room. The first event has no
+    // body, and so no memory reservation (`None`).
     let mut inbox = Inbox::new(delivery);
     inbox.push(SwarmEvent::Listening(listen), None);
     let driver = Driver {
@@ -87,11 +92,13 @@ async fn supervise(mut driver: Driver, mut swarm: Swarm<Behaviour>) {
         }
         count(&driver.shared.counters.restarts, 1);
         tracing::error!(peer = %driver.shared.local, "the swarm panicked and is built again");
+        // Forget the old swarm's connections and timers, and fail its pending requests.
         driver.reset();
         swarm = loop {
             tokio::select! {
                 () = tokio::time::sleep(RESTART_DELAY) => {}
                 () = driver.shared.stop.notified() => return,
+                // The caller has dropped its event receiver.
                 () = driver.inbox.delivery().closed() => return,
             }
             // Tasks of the old swarm may still panic. They must not stop the new swarm, so it gets
@@ -122,6 +129,7 @@ async fn build_and_listen(
     shared: &Arc<Shared>,
     delivery: &Delivery,
 ) -> Result<(Swarm<Behaviour>, Multiaddr), SpawnError> {
+    // libp2p would silently share a port that another node uses, so check for that first.
     behaviour::check_port_free(&config.listen)?;
     let failed = |source| behaviour::listen_error(&config.listen, source);
     let mut swarm = behaviour::build(config, Arc::clone(panicked), shared, delivery)?;

@@ -86,6 +86,7 @@ pub(crate) async fn exchange<T: AsyncRead + AsyncWrite + Unpin>(
     }
     let version =
         ours.common_version(&theirs).ok_or(HandshakeError::OtherVersion { theirs, ours })?;
+    // Prove our own role. In a `Challenge`, the speaker proves and the listener verifies.
     let proof =
         admission.introduce(&Challenge { speaker: local, listener: peer, nonce: their_nonce });
     let length = u16::try_from(proof.len()).ok().filter(|_| proof.len() <= PROOF_BYTES_MAX);
@@ -103,6 +104,7 @@ pub(crate) async fn exchange<T: AsyncRead + AsyncWrite + Unpin>(
     }
     let mut proof = vec![0; length];
     io.read_exact(&mut proof).await?;
+    // Verify the peer's proof, which must be bound to our nonce.
     let challenge = Challenge { speaker: peer, listener: local, nonce };
     let role = admission.judge(&challenge, &proof).map_err(HandshakeError::Proof)?;
     Ok(Greeted { role, version })

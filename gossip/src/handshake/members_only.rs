@@ -177,6 +177,7 @@ impl<B> MembersOnly<B> {
         key: Vec<u8>,
         version: u16,
     ) {
+        // Tell the application which peer id this member now uses.
         self.admission.enter(&key, peer);
         let mut staying = 1usize;
         for member in
@@ -226,6 +227,7 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
                 .flat_map(|peer| &peer.addrs)
                 .any(|addr| pending::ip(addr) == Some(ip))
         };
+        // Register the handshake as in progress, which fails if a limit is reached.
         self.pending.enter(connection, remote, is_known).map_err(ConnectionDenied::new)?;
         self.inner.handle_pending_inbound_connection(connection, local, remote)
     }
@@ -242,6 +244,8 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         local: &Multiaddr,
         remote: &Multiaddr,
     ) -> Result<THandler<Self>, ConnectionDenied> {
+        // The handshake is over, so stop counting it, and collect the result that the connection's
+        // task has recorded.
         self.pending.leave(connection);
         match self.handshakes().take(peer, remote) {
             Some(Greeted { role: PeerRole::Member(key), version }) => {
@@ -294,6 +298,7 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         role: Endpoint,
         port: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
+        // Collect the result of the handshake, which the connection's task has recorded.
         match self.handshakes().take(peer, addr) {
             Some(Greeted { role: PeerRole::Member(key), version }) => {
                 self.check_room_for(&key)?;

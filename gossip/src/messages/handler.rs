@@ -137,7 +137,11 @@ impl ConnectionHandler for Handler {
                 self.sending = Some(self.send(stream.protocol))
             }
             ConnectionEvent::DialUpgradeError(failure) => {
-                tracing::debug!(peer = %self.peer, error = %failure.error, "stream of messages not opened");
+                tracing::debug!(
+                    peer = %self.peer,
+                    error = %failure.error,
+                    "stream of messages not opened"
+                );
                 self.sending = Some(sleep(REOPEN_INTERVAL).boxed());
             }
             _ => {}

@@ -84,7 +84,7 @@ async fn receive_one(
         ));
     }
     // If there is no memory for a large body, read and discard it, so that the messages behind it
-    // are not lost as well.
+    // are not lost as well. If there is memory, `budget` keeps it reserved until we return.
     let budget = parts.budget(from, header.length);
     let body = read_body(stream, header.length, budget.is_ok(), limits.stream_timeout).await?;
     let arrival = Arrival { written_ms: header.written_ms, at: Instant::now() };
@@ -93,6 +93,7 @@ async fn receive_one(
         return Ok(arrival);
     }
     count(&counters.messages_received, 1);
+    // `offer` hands the event back if the application's queue is full.
     if let Some(event) = parts.delivery.offer(SwarmEvent::Message { from, body }) {
         let _holding = parts.delivery.hold(1, header.length);
         parts.delivery.reserve(&event).await.fill(event);

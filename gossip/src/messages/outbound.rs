@@ -22,6 +22,7 @@ pub(super) async fn send(
 ) -> io::Error {
     let expired = &shared.counters.messages_expired;
     count(expired, outbox.expire(Instant::now(), shared.limits.backlog_age_max));
+    // Register this stream as the peer's newest, which is the only one that takes messages.
     let writer = outbox.writer(connection);
     let (mut incoming, outgoing) = stream.split();
     let mut byte = [0];
@@ -29,11 +30,12 @@ pub(super) async fn send(
         biased;
         // The peer never writes on this stream, but we read from it anyway. The read completes
         // libp2p's protocol negotiation, and it returns as soon as the peer closes the stream.
-        read = incoming.read(&mut byte) => read.err().unwrap_or_else(|| io::ErrorKind::ConnectionReset.into()),
+        read = incoming.read(&mut byte) =>
+            read.err().unwrap_or_else(|| io::ErrorKind::ConnectionReset.into()),
         Err(error) = write(outgoing, &writer, outbox, shared) => error,
     };
     // The peer closes the stream after a stall, so the messages that have piled up in the outbox
-    // are stale too.
+    // are stale too. `clear` drops them, unless a newer stream has taken over the outbox.
     count(expired, writer.clear());
     error
 }

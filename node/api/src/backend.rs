@@ -47,8 +47,10 @@ pub struct Realm {
 macro_rules! backend_trait {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
-              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
+            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?,
+              $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr,
+              $summary:literal;)*
         }
         server { $($ignored:tt)* }
     ) => {
@@ -62,14 +64,21 @@ macro_rules! backend_trait {
         pub trait Backend: Send + Sync + 'static {
             $(
                 #[doc = $summary]
-                fn $call(&self, params: $params) -> impl Future<Output = Result<$reply, RpcError>> + Send;
+                fn $call(
+                    &self,
+                    params: $params
+                ) -> impl Future<Output = Result<$reply, RpcError>> + Send;
             )*
 
             /// Sends events of a topic to `sink` until [`EventSink::send`] returns `false`, or
             /// drops the sink when no more events can come. For the topic `transaction`, the first
             /// event is the payment's current stage, so that nothing is missed between a query and
             /// the subscription.
-            fn subscribe(&self, request: Subscribe, sink: EventSink) -> impl Future<Output = Result<(), RpcError>> + Send;
+            fn subscribe(
+                &self,
+                request: Subscribe,
+                sink: EventSink
+            ) -> impl Future<Output = Result<(), RpcError>> + Send;
 
             /// Returns the node's health. Must not block, because it is called on the connection's
             /// task.

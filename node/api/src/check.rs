@@ -122,13 +122,14 @@ pub fn decode_named<P: DeserializeOwned>(mut named: Value) -> Result<P, RpcError
     };
     // Find the invalid parameter by decoding each parameter alone. Decoding can then fail for a
     // valid parameter too, because the other parameters are missing. Ignore such errors. They can
-    // be recognised because they have no path to a field.
+    // be recognised because they have no path to a field. `names` lists the fields of `P`.
     let culprit = names::<P>().iter().find_map(|name| {
         let alone = Value::from_iter([(*name, named.get_mut(name)?.take())]);
         let error = decode(&alone).err().filter(|error| error.path().iter().next().is_some())?;
         Some((format!("{name}: "), error.into_inner().to_string()))
     });
     let (field, text) = culprit.unwrap_or((String::new(), text));
+    // The decoders of hex values mark their errors with the prefix `BAD_ENCODING`.
     Err(match text.strip_prefix(BAD_ENCODING) {
         Some(text) => RpcError::new(ErrorKind::BadEncoding, format!("{field}{text}")),
         None => RpcError::new(ErrorKind::InvalidParams, format!("{field}{text}")),

@@ -84,7 +84,11 @@ pub const DEFAULTS: [&str; 2] = ["http://127.0.0.1:9100", "http://127.0.0.1:9401
 
 /// No endpoint was given, and none answers at the default ports.
 #[derive(Debug, thiserror::Error)]
-#[error("no node answers at {} or {}; set the node's URL with --rpc or SMT_RPC", DEFAULTS[0], DEFAULTS[1])]
+#[error(
+    "no node answers at {} or {}; set the node's URL with --rpc or SMT_RPC",
+    DEFAULTS[0],
+    DEFAULTS[1]
+)]
 pub struct NoNode;
 
 /// Returns the endpoint's URL, which is `named` if that is given. Otherwise this tries the default
@@ -199,6 +203,7 @@ impl Client {
         let login = || {
             let bytes = hex::decode(reply.get("challenge")?.as_str()?).ok()?;
             let challenge = Challenge::from_bytes(&bytes, CHALLENGE_BYTES).ok()?;
+            // The login names the host that we have dialled, so that other hosts reject it.
             let login = Login::new(
                 challenge,
                 key.public(),

@@ -74,11 +74,11 @@ pub fn hand_overs(reply: &crate::schema::HandOvers) -> Result<Vec<HandOver>, Dec
         .collect()
 }
 
-/// Checks the payment's network, amount and payee, in this order, without reading state or
+/// Checks the payment's network, amount, payee and memo, in this order, without reading state or
 /// verifying the signature. `payer` is the payer's address.
 ///
 /// # Errors
-/// `wrong_network`, `amount_zero` or `self_payment`.
+/// `wrong_network`, `amount_zero`, `self_payment` or `memo_too_long`.
 pub fn check_payment(
     signed: &SignedPayment,
     payer: &Address,
@@ -92,6 +92,7 @@ pub fn check_payment(
         );
         return Err(RpcError::new(ErrorKind::WrongNetwork, text).with("network", network));
     }
+    // `check_form` refuses an amount of zero, a payment to oneself, and a memo that is too long.
     Ok(payment.check_form(payer)?)
 }
 
@@ -121,6 +122,7 @@ pub fn address(text: &AddressText, hrp: Hrp) -> Result<Address, RpcError> {
     match Address::parse(&text.0) {
         Ok((found, address)) if found == hrp => Ok(address),
         Ok((found, _)) => Err(wrong_prefix(found.as_str())),
+        // The prefix is not that of any kind of network.
         Err(error @ AddressError::Prefix) => {
             Err(RpcError::new(ErrorKind::WrongPrefix, error.to_string())
                 .with("prefix", hrp.as_str()))

@@ -121,9 +121,11 @@ pub fn label(schema: &Value) -> String {
     }
     let name = match (schema.get("items"), text("format")) {
         (Some(item), _) => format!("array of {}", label(item)),
+        // A format such as `uint32` is shown as `u32`.
         (_, Some(format)) => format!("number ({})", format.replace("int", "")),
         _ => referenced(schema).or(text("title")).or(text("type")).unwrap_or_default().to_owned(),
     };
+    // A list of types is the derived schema of an `Option`.
     if schema.get("type").is_some_and(Value::is_array) { format!("{name} or null") } else { name }
 }
 
@@ -199,7 +201,7 @@ impl<'de> Deserializer<'de> for Names {
     }
 
     serde::forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit unit_struct newtype_struct seq
-        tuple tuple_struct map identifier ignored_any
+        bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit
+        unit_struct newtype_struct seq tuple tuple_struct map identifier ignored_any
     }
 }

@@ -18,7 +18,10 @@ use std::fmt;
 
 /// Generates `ErrorKind` from a table whose rows are `Variant = "name", code, retryable;`.
 macro_rules! kinds {
-    ($($(#[doc = $doc:literal])* $variant:ident = $word:literal, $code:literal, $retryable:literal;)*) => {
+    ($(
+        $(#[doc = $doc:literal])*
+        $variant:ident = $word:literal, $code:literal, $retryable:literal;
+    )*) => {
         /// What went wrong, as a stable name.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[non_exhaustive]
@@ -369,14 +372,20 @@ impl JsonSchema for RpcError {
             "description": "An error object, as in the `error` of a JSON-RPC reply.",
             "properties": {
                 "code": { "type": "integer" },
-                "message": { "type": "string", "description": "For people, with the relevant values." },
+                "message": {
+                    "type": "string",
+                    "description": "For people, with the relevant values."
+                },
                 "data": {
                     "type": "object",
                     "properties": {
                         "kind": { "type": "string", "enum": words },
                         "retryable": { "type": "boolean" },
                         "stage": generator.subschema_for::<Stage>(),
-                        "details": { "type": "object", "additionalProperties": { "type": "string" } },
+                        "details": {
+                            "type": "object",
+                            "additionalProperties": { "type": "string" }
+                        },
                     },
                     "required": ["kind", "retryable"],
                 },
@@ -413,7 +422,8 @@ mod tests {
         assert_eq!(
             json,
             json!({"code": -32002, "message": "waited 5000 ms for final",
-                   "data": {"kind": "timeout", "retryable": true, "stage": "certified", "details": {"id": "7"}}})
+                   "data": {"kind": "timeout", "retryable": true, "stage": "certified",
+                            "details": {"id": "7"}}})
         );
         assert_eq!(serde_json::from_value::<RpcError>(json).unwrap(), error);
     }

@@ -83,6 +83,8 @@ pub(crate) fn address() -> String {
 /// Returns a committee of three in the only shard of its network.
 #[must_use]
 pub fn committee() -> Committee {
+    // `prove` returns both public keys with their proofs of possession. `assume_possessed` then
+    // builds the committee without verifying those proofs.
     let keys = replicas().map(|(_, ed25519)| {
         ReplicaKeys::prove(&ed25519, &JubSecretKey::from_seed(*ed25519.seed()))
     });
@@ -124,6 +126,7 @@ pub fn receipt() -> Receipt {
             replica,
             bits: Bitmap::from_fn(2, |_| true),
             open_epoch,
+            // This is a placeholder, which the digest does not cover. It is replaced below.
             signature: payment.signature,
         };
         record.signature = key.sign(record.digest().as_bytes());
@@ -156,6 +159,7 @@ pub fn genesis() -> (Genesis, GenesisState) {
     accounts.sort_unstable_by_key(|(address, _)| *address);
     let genesis = Genesis {
         network: NETWORK,
+        // A network for real money, without recursive proofs.
         purpose: Purpose::Value,
         level: 1,
         epoch_ms: 1_000,
@@ -187,10 +191,12 @@ pub fn account_proofs() -> (StateParts, AccountProof, AccountProof) {
         value: Account { balance: Amount(balance), next_seq: Seq(next_seq) }.to_bytes(),
         sum: balance,
     };
+    // The trie's root is at depth 0, as in a network with only one shard.
     let mut trie = Trie::new(0);
     let accounts =
         [(payer, Some(leaf(5_000, 1))), (payee, Some(leaf(1_000, 0))), (third, Some(leaf(7, 0)))];
     let root = trie.update(&accounts).expect("three small balances fit a sum");
+    // Only the accounts are real. The other components have made-up or empty values.
     let parts = StateParts {
         accounts: Digest(root.hash),
         supply: Amount(root.sum),
@@ -211,17 +217,20 @@ pub fn account_proofs() -> (StateParts, AccountProof, AccountProof) {
 pub fn seq_proofs() -> (StateParts, SeqProof, SeqProof) {
     let paid = signed_payment().payment;
     let (first, second) = (paid.slot(), Slot { seq: Seq(1), ..paid.slot() });
+    // A *fate* records how a cut has used a slot.
     let fates = [
         Entry { slot: first, fate: Fate::Payment(paid.id()) },
         Entry { slot: second, fate: Fate::Void },
     ];
     let mut log = HistoryLog::new();
     let epochs = [&[][..], &fates, &[]].into_iter().zip(1..).map(|(entries, epoch)| {
+        // Build the trie of this epoch's fates, and append its digest to the history.
         let transactions = Transactions::new(Epoch(epoch), entries).expect("each slot comes once");
         log.append(&transactions.entry().0).expect("three entries fit a history");
         transactions
     });
     let transactions = epochs.collect::<Vec<_>>().swap_remove(1);
+    // `commitment` is the digest by which a shard's state commits to its history.
     let parts = StateParts { history: commitment(log.history()), ..account_proofs().0 };
     let proof = |slot: &Slot| SeqProof {
         parts,

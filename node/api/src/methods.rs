@@ -212,23 +212,31 @@ macro_rules! for_each_method {
     ($callback:path) => {
         $callback! {
             backend {
-                "smt_submitTransaction", SubmitTransaction, submit_transaction, Custom, Never, Nothing,
+                "smt_submitTransaction", SubmitTransaction, submit_transaction,
+                    Custom, Never, Nothing,
                     schema::SubmitTransaction => schema::Submitted,
                     Write, Anyone, 10, None, PAYMENT_ERRORS,
-                    "Submits a signed payment and answers when it has reached the wanted stage. Any endpoint accepts payments \
-             of all shards. Sending the same bytes again is always safe: the answer is the stage that the payment has reached.";
-                "smt_submitTransactions", SubmitTransactions, submit_transactions, Custom, Never, Nothing,
+                    "Submits a signed payment and answers when it has reached the wanted stage. \
+                     Any endpoint accepts payments of all shards. Sending the same bytes again is \
+                     always safe: the answer is the stage that the payment has reached.";
+                "smt_submitTransactions", SubmitTransactions, submit_transactions,
+                    Custom, Never, Nothing,
                     schema::SubmitTransactions => schema::SubmittedAll,
                     Write, Anyone, 10, Some("payments"), PAYMENT_ERRORS,
                     "Submits many signed payments and answers with one result for each.";
                 "smt_getAccount", GetAccount, get_account, Custom, Followers, Present,
                     schema::ByAddress => schema::Account,
                     Read, Anyone, 1, None, ACCOUNT_ERRORS,
-                    "An account: its spendable balance, next seq, incoming payments, and its state in the newest cut.";
-                "smt_getAccountHistory", GetAccountHistory, get_account_history, Custom, Followers, Present,
+                    "An account: its spendable balance, next seq, incoming payments, and its state \
+                     in the newest cut.";
+                "smt_getAccountHistory", GetAccountHistory, get_account_history,
+                    Custom, Followers, Present,
                     schema::AccountHistory => schema::History,
-                    Read, Anyone, 5, None, &[BadAddress, WrongPrefix, Pruned, NotAvailable, ShardUnavailable],
-                    "An account's payments that are in a cut, in pages: newest first, or oldest first to follow an account with `after`. A payment appears a second or two after it is final. Empty for an address that has never received a payment.";
+                    Read, Anyone, 5, None,
+                    &[BadAddress, WrongPrefix, Pruned, NotAvailable, ShardUnavailable],
+                    "An account's payments that are in a cut, in pages: newest first, or oldest \
+                     first to follow an account with `after`. A payment appears a second or two \
+                     after it is final. Empty for an address that has never received a payment.";
                 "smt_getTransaction", GetTransaction, get_transaction, Custom, Followers, Past,
                     schema::ById => schema::Transaction,
                     Read, Anyone, 1, None, &[UnknownTransaction, Pruned, ShardUnavailable],
@@ -236,163 +244,233 @@ macro_rules! for_each_method {
                 "smt_getTransactions", GetTransactions, get_transactions, Own, Never, Present,
                     schema::ByIds => schema::Transactions,
                     Read, Anyone, 1, Some("ids"), &[ShardUnavailable],
-                    "Many payments and the stages they have reached. The node answers only from its own shard, so query a replica \
-             of the payers' shard.";
+                    "Many payments and the stages they have reached. The node answers only from \
+                     its own shard, so query a replica of the payers' shard.";
                 "smt_getTiming", GetTiming, get_timing, Live(id), Followers, Past,
                     schema::ById => schema::Timing,
                     Read, Anyone, 5, None, &[UnknownTransaction, Pruned, ShardUnavailable],
-                    "When a payment was made, and its time to `final` as its gateway has measured it.";
+                    "When a payment was made, and its time to `final` as its gateway has measured \
+                     it.";
                 "smt_getReceipt", GetReceipt, get_receipt, Custom, Followers, Past,
                     schema::ById => schema::ReceiptReply,
-                    Read, Anyone, 2, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, ShardUnavailable],
-                    "The receipt of a final payment. It can be verified offline with the committee in the genesis. For a payment that only an \
-             archive has, it is a [history receipt](formats.md#history-receipt).";
-                "smt_getPayerReceipts", GetPayerReceipts, get_payer_receipts, Custom, Followers, Past,
+                    Read, Anyone, 2, None,
+                    &[UnknownTransaction, Pruned, NotYet, SlotVoid, ShardUnavailable],
+                    "The receipt of a final payment. It can be verified offline with the committee \
+                     in the genesis. For a payment that only an archive has, it is a [history \
+                     receipt](formats.md#history-receipt).";
+                "smt_getPayerReceipts", GetPayerReceipts, get_payer_receipts,
+                    Custom, Followers, Past,
                     schema::PayerReceiptsQuery => schema::PayerReceipts,
-                    Read, Anyone, 50, None, &[BadAddress, WrongPrefix, Pruned, NotYet, NotAvailable, ShardUnavailable],
-                    "Proves what became of a payer's seqs, newest first and in pages: each has a receipt, or a proof that it is void. A wallet \
-             searches them for an idempotency key that another device has used.";
+                    Read, Anyone, 50, None,
+                    &[BadAddress, WrongPrefix, Pruned, NotYet, NotAvailable, ShardUnavailable],
+                    "Proves what became of a payer's seqs, newest first and in pages: each has a \
+                     receipt, or a proof that it is void. A wallet searches them for an \
+                     idempotency key that another device has used.";
                 "smt_getProof", GetProof, get_proof, Cuts(address), Followers, Past,
                     schema::ByAddress => schema::Proof,
                     Read, Anyone, 5, None, &[BadAddress, WrongPrefix, NotYet, ShardUnavailable],
-                    "Proves an account's state with the newest certified header of its shard, or proves that an address has no account.";
+                    "Proves an account's state with the newest certified header of its shard, or \
+                     proves that an address has no account.";
                 "smt_submitOperation", SubmitOperation, submit_operation, Custom, Never, Past,
                     schema::SubmitOperation => schema::OperationResult,
-                    Write, Anyone, 10, None, &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, UnknownObject, SeqUsed, SeqConflict,
-                                       SeqTooHigh, ExpiresTooLate, OperationExpired, OutcomeUnknown, Refused, NoSuchMethod, InvalidArguments, OutOfFuel,
-                                       Panicked, Trapped, NoGas, RateUsedUp, Expired, ShardUnavailable],
-                    "Submits a signed operation on a shared object and answers when it has run. All replicas run the same operations in the \
-             same order. Sending the same bytes again is always safe: they run at most once. After the operation's expiry the node only \
-             looks its outcome up by id, in a confirmed read. It gives the same answer while it keeps that outcome, and `outcome_unknown` later.";
+                    Write, Anyone, 10, None,
+                    &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, UnknownObject, SeqUsed,
+                      SeqConflict, SeqTooHigh, ExpiresTooLate, OperationExpired, OutcomeUnknown,
+                      Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped, NoGas,
+                      RateUsedUp, Expired, ShardUnavailable],
+                    "Submits a signed operation on a shared object and answers when it has run. \
+                     All replicas run the same operations in the same order. Sending the same \
+                     bytes again is always safe: they run at most once. After the operation's \
+                     expiry the node only looks its outcome up by id, in a confirmed read. It \
+                     gives the same answer while it keeps that outcome, and `outcome_unknown` \
+                     later.";
                 "smt_getTime", GetTime, get_time, Cuts(object), Followers, Nothing,
                     schema::ObjectQuery => schema::ShardTime,
                     Read, Anyone, 1, None, &[BadAddress, WrongPrefix, ShardUnavailable],
-                    "The time of an object's shard. Compute an operation's expiry from it, and request it again every minute: your own clock may \
-             be wrong, and after an error of its clocks a shard's time is ahead and runs at half speed.";
+                    "The time of an object's shard. Compute an operation's expiry from it, and \
+                     request it again every minute: your own clock may be wrong, and after an \
+                     error of its clocks a shard's time is ahead and runs at half speed.";
                 "smt_getOperation", GetOperation, get_operation, Custom, Followers, Past,
                     schema::OperationQuery => schema::OperationRecord,
-                    Read, Redacted, 2, None, &[LoginRequired, BadAddress, WrongPrefix, UnknownObject, UnknownOperation, ShardUnavailable],
+                    Read, Redacted, 2, None,
+                    &[LoginRequired, BadAddress, WrongPrefix, UnknownObject, UnknownOperation,
+                      ShardUnavailable],
                     "An operation that has run, with its outcome.";
                 "smt_getOperationAt", GetOperationAt, get_operation_at, Custom, Followers, Past,
                     schema::OrdinalQuery => schema::OperationRecord,
-                    Read, Redacted, 10, None, &[LoginRequired, UnknownShard, UnknownOperation, ShardUnavailable],
+                    Read, Redacted, 10, None,
+                    &[LoginRequired, UnknownShard, UnknownOperation, ShardUnavailable],
                     "The operation that has run at an ordinal, with its outcome.";
-                "smt_getOperations", GetOperations, get_operations, Live(object), Followers, Present,
+                "smt_getOperations", GetOperations, get_operations,
+                    Live(object), Followers, Present,
                     schema::OperationsQuery => schema::Operations,
-                    Read, Owner, 10, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, Pruned, ShardUnavailable],
-                    "The operations of a shared object in order, in pages. A page may be short or empty although more follow, because the node scans \
-             a limited part of the log per call. The end is reached when `next` is the `from` of the call. With `before`, the newest come first, \
-             however busy other objects are.";
+                    Read, Owner, 10, None,
+                    &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, Pruned,
+                      ShardUnavailable],
+                    "The operations of a shared object in order, in pages. A page may be short or \
+                     empty although more follow, because the node scans a limited part of the log \
+                     per call. The end is reached when `next` is the `from` of the call. With \
+                     `before`, the newest come first, however busy other objects are.";
                 "smt_readObject", ReadObject, read_object, Live(object), Followers, Present,
                     schema::ReadObject => schema::ObjectAnswer,
-                    Read, Anyone, 5, None, &[LoginRequired, BadAddress, WrongPrefix, UnknownObject, Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped,
-                                     Expired, ShardUnavailable],
-                    "Calls a method of a shared object that only reads. It is not recorded in the log, and needs a login only if it asks for its caller.";
+                    Read, Anyone, 5, None,
+                    &[LoginRequired, BadAddress, WrongPrefix, UnknownObject, Refused, NoSuchMethod,
+                      InvalidArguments, OutOfFuel, Panicked, Trapped, Expired, ShardUnavailable],
+                    "Calls a method of a shared object that only reads. It is not recorded in the \
+                     log, and needs a login only if it asks for its caller.";
                 "smt_simulate", Simulate, simulate, Live(object), Followers, Present,
                     schema::SimulateQuery => schema::Simulation,
-                    Read, Anyone, 10, None, &[AccessDenied, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
-                    "Tells what a call would answer and cost if it ran now, whether or not anybody can pay for it. It changes nothing. The caller is \
-             the key that has logged in, or else an address that nobody has. A closed network refuses it.";
+                    Read, Anyone, 10, None,
+                    &[AccessDenied, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
+                    "Tells what a call would answer and cost if it ran now, whether or not anybody \
+                     can pay for it. It changes nothing. The caller is the key that has logged in, \
+                     or else an address that nobody has. A closed network refuses it.";
                 "smt_getObject", GetObject, get_object, Live(object), Followers, Present,
                     schema::ObjectQuery => schema::ObjectInfo,
-                    Read, Redacted, 2, None, &[BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
+                    Read, Redacted, 2, None,
+                    &[BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
                     "A shared object's interface and owner.";
                 "smt_getProgram", GetProgram, get_program, Live(object), Followers, Past,
                     schema::ProgramQuery => schema::ProgramReply,
-                    Read, Anyone, 10, None, &[BadAddress, WrongPrefix, UnknownProgram, ShardUnavailable],
+                    Read, Anyone, 10, None,
+                    &[BadAddress, WrongPrefix, UnknownProgram, ShardUnavailable],
                     "A program that was published in the node's shard, or in that of `object`.";
                 "smt_getQuota", GetQuota, get_quota, Custom, Followers, Present,
                     schema::ByAddress => schema::QuotaInfo,
                     Read, Anyone, 2, None, &[BadAddress, WrongPrefix, ShardUnavailable],
-                    "The storage of an object, or of a key in the node's shard: units, use, deposit, and the present price.";
+                    "The storage of an object, or of a key in the node's shard: units, use, \
+                     deposit, and the present price.";
                 "smt_getGas", GetGas, get_gas, Custom, Followers, Present,
                     schema::ByAddress => schema::GasInfo,
                     Read, Anyone, 2, None, &[BadAddress, WrongPrefix, ShardUnavailable],
-                    "The gas of an object, or of a key in the node's shard: the balance, and the rates at which an object pays for its callers.";
-                "smt_getObjectState", GetObjectState, get_object_state, Live(object), Followers, Present,
+                    "The gas of an object, or of a key in the node's shard: the balance, and the \
+                     rates at which an object pays for its callers.";
+                "smt_getObjectState", GetObjectState, get_object_state,
+                    Live(object), Followers, Present,
                     schema::ObjectStateQuery => schema::ObjectState,
-                    Read, Owner, 20, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
+                    Read, Owner, 20, None,
+                    &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject,
+                      ShardUnavailable],
                     "The state of a shared object, in pages. Operations may run between two pages.";
-                "smt_getScheduledCalls", GetScheduledCalls, get_scheduled_calls, Live(object), Followers, Present,
+                "smt_getScheduledCalls", GetScheduledCalls, get_scheduled_calls,
+                    Live(object), Followers, Present,
                     schema::ObjectQuery => schema::ScheduledCalls,
-                    Read, Owner, 20, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
+                    Read, Owner, 20, None,
+                    &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject,
+                      ShardUnavailable],
                     "The next calls that a shared object has scheduled.";
-                "smt_replayOperation", ReplayOperation, replay_operation, Live(object), Followers, Past,
+                "smt_replayOperation", ReplayOperation, replay_operation,
+                    Live(object), Followers, Past,
                     schema::ReplayQuery => schema::Replayed,
-                    Read, Owner, 50, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, UnknownOperation, Pruned, ShardUnavailable],
-                    "Replays an operation from the last few minutes, and returns the entries that it read and changed.";
-                "smt_getObjectProof", GetObjectProof, get_object_proof, Live(object), Followers, Past,
+                    Read, Owner, 50, None,
+                    &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject,
+                      UnknownOperation, Pruned, ShardUnavailable],
+                    "Replays an operation from the last few minutes, and returns the entries that \
+                     it read and changed.";
+                "smt_getObjectProof", GetObjectProof, get_object_proof,
+                    Live(object), Followers, Past,
                     schema::ObjectProofQuery => schema::Proof,
-                    Read, SoleOwner, 5, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, NotYet, ShardUnavailable],
-                    "Proves a value in a shared object's state with the newest certified header of its shard, or proves that there is none.";
+                    Read, SoleOwner, 5, None,
+                    &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, NotYet,
+                      ShardUnavailable],
+                    "Proves a value in a shared object's state with the newest certified header of \
+                     its shard, or proves that there is none.";
                 "smt_getPaymentProof", GetPaymentProof, get_payment_proof, Cuts(id), Replicas, Past,
                     schema::ById => schema::PaymentProof,
-                    Read, Anyone, 20, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, NotAvailable, ShardUnavailable],
-                    "Proves a payment with the newest proven state: the payer has signed it, and its shard has applied it. The proof can be \
-             verified offline with the genesis hash.";
+                    Read, Anyone, 20, None,
+                    &[UnknownTransaction, Pruned, NotYet, SlotVoid, NotAvailable, ShardUnavailable],
+                    "Proves a payment with the newest proven state: the payer has signed it, and \
+                     its shard has applied it. The proof can be verified offline with the genesis \
+                     hash.";
                 "smt_getSeqProof", GetSeqProof, get_seq_proof, Cuts(id), Replicas, Past,
                     schema::ById => schema::SeqProof,
                     Read, Anyone, 20, None, &[UnknownTransaction, Pruned, NotYet, ShardUnavailable],
-                    "Proves what consumed the seq of a payment (the payment itself, another one, or nothing) with the newest certified header \
-             of the payer's shard. A wallet signs a payment again only if this proves that the first one will never be applied.";
+                    "Proves what consumed the seq of a payment (the payment itself, another one, \
+                     or nothing) with the newest certified header of the payer's shard. A wallet \
+                     signs a payment again only if this proves that the first one will never be \
+                     applied.";
                 "smt_getOutcome", GetOutcome, get_outcome, Custom, Followers, Past,
                     schema::OutcomeQuery => schema::MessageOutcome,
-                    Read, Anyone, 20, None, &[BadAddress, WrongPrefix, Pruned, NotYet, ShardUnavailable],
-                    "Waits for the outcome of a payment to an object, which comes two or three epochs after the payment is final: the \
-             method's answer, or the refusal with which the money goes back. The node cannot tell an unknown id from one that is still on its way.";
-                "smt_getHistoryReceipt", GetHistoryReceipt, get_history_receipt, Cuts(address), Followers, Past,
+                    Read, Anyone, 20, None,
+                    &[BadAddress, WrongPrefix, Pruned, NotYet, ShardUnavailable],
+                    "Waits for the outcome of a payment to an object, which comes two or three \
+                     epochs after the payment is final: the method's answer, or the refusal with \
+                     which the money goes back. The node cannot tell an unknown id from one that \
+                     is still on its way.";
+                "smt_getHistoryReceipt", GetHistoryReceipt, get_history_receipt,
+                    Cuts(address), Followers, Past,
                     schema::RecordQuery => schema::ReceiptReply,
-                    Read, Anyone, 20, None, &[BadAddress, WrongPrefix, Pruned, NotYet, ShardUnavailable],
-                    "The [history receipt](formats.md#history-receipt) of an object's payment, of a reply, of a credit from another shard, of a \
-             cut's fees, or of an operation's outcome and events. It can be verified offline. A closed network gives none for operations.";
+                    Read, Anyone, 20, None,
+                    &[BadAddress, WrongPrefix, Pruned, NotYet, ShardUnavailable],
+                    "The [history receipt](formats.md#history-receipt) of an object's payment, of \
+                     a reply, of a credit from another shard, of a cut's fees, or of an \
+                     operation's outcome and events. It can be verified offline. A closed network \
+                     gives none for operations.";
                 "smt_getEpochs", GetEpochs, get_epochs, Custom, Followers, Past,
                     schema::EpochsQuery => schema::EpochRows,
-                    Read, Redacted, 20, None, &[UnknownShard, Pruned, AccessDenied, ShardUnavailable],
-                    "Everything that a shard has decided from an epoch on, without gaps: payments, credits, operations and events. It waits if \
-             there is nothing new, so an [indexer](../operate/archive.md#feed-an-indexer) calls it in a loop. A closed network refuses it.";
+                    Read, Redacted, 20, None,
+                    &[UnknownShard, Pruned, AccessDenied, ShardUnavailable],
+                    "Everything that a shard has decided from an epoch on, without gaps: payments, \
+                     credits, operations and events. It waits if there is nothing new, so an \
+                     [indexer](../operate/archive.md#feed-an-indexer) calls it in a loop. A closed \
+                     network refuses it.";
                 "smt_getLink", GetLink, get_link, Custom, Followers, Past,
                     schema::LinkQuery => schema::Link,
                     Read, Anyone, 20, None, &[UnknownShard, NotYet, Pruned, ShardUnavailable],
-                    "Proves that a shard's state of one epoch continues that of an earlier epoch: its history begins with the earlier history, \
-             and hand-overs lead from the earlier committee to its own.";
+                    "Proves that a shard's state of one epoch continues that of an earlier epoch: \
+                     its history begins with the earlier history, and hand-overs lead from the \
+                     earlier committee to its own.";
                 "smt_getSnapshot", GetSnapshot, get_snapshot, Custom, Followers, Past,
                     schema::SnapshotQuery => schema::Snapshot,
-                    Read, Anyone, 2, None, &[UnknownShard, NotYet, Pruned, NotAvailable, ShardUnavailable],
+                    Read, Anyone, 2, None,
+                    &[UnknownShard, NotYet, Pruned, NotAvailable, ShardUnavailable],
                     "A shard's certified snapshot header of one epoch.";
                 "smt_getHandOvers", GetHandOvers, get_hand_overs, Custom, Followers, Nothing,
                     schema::HandOversQuery => schema::HandOvers,
                     Read, Anyone, 2, None, &[UnknownShard],
-                    "The changes of a shard's committee since genesis. They can be verified offline, and establish the committee's current keys.";
+                    "The changes of a shard's committee since genesis. They can be verified \
+                     offline, and establish the committee's current keys.";
                 "smt_getGlobalCut", GetGlobalCut, get_global_cut, Custom, Followers, Present,
                     schema::GlobalCutQuery => schema::GlobalCut,
                     Read, Anyone, 5, None, &[NotYet, UnknownShard, InvalidParams, ShardUnavailable],
-                    "The state of the whole network, or of a triangle of shards, in one round of about a second: its root, its parts, and its \
-             totals, which confirm that no money has appeared or vanished.";
+                    "The state of the whole network, or of a triangle of shards, in one round of \
+                     about a second: its root, its parts, and its totals, which confirm that no \
+                     money has appeared or vanished.";
                 "smt_getGlobalProof", GetGlobalProof, get_global_proof, Own, Never, Nothing,
                     schema::Empty => schema::GlobalProof,
                     Read, Anyone, 1, None, &[NotYet, NotAvailable],
-                    "The newest recursive proof of the whole network's state. It can be verified offline with the genesis hash.";
-                "smt_getTriangleProof", GetTriangleProof, get_triangle_proof, Custom, Followers, Nothing,
+                    "The newest recursive proof of the whole network's state. It can be verified \
+                     offline with the genesis hash.";
+                "smt_getTriangleProof", GetTriangleProof, get_triangle_proof,
+                    Custom, Followers, Nothing,
                     schema::TriangleProofQuery => schema::TriangleProof,
                     Read, Anyone, 5, None, &[NotYet, NotAvailable, UnknownShard, ShardUnavailable],
-                    "A triangle's proof with the headers or proofs that it was made from. Provers continue from it.";
-                "smt_submitTriangleProof", SubmitTriangleProof, submit_triangle_proof, Custom, Followers, Nothing,
+                    "A triangle's proof with the headers or proofs that it was made from. Provers \
+                     continue from it.";
+                "smt_submitTriangleProof", SubmitTriangleProof, submit_triangle_proof,
+                    Custom, Followers, Nothing,
                     schema::TriangleProof => schema::SubmittedProof,
-                    Write, Anyone, 50, None, &[NotYet, NotAvailable, UnknownShard, ShardUnavailable],
-                    "Submits a triangle's proof, made by `smt-node prove`. Anybody may do so at any endpoint, because nodes verify it.";
-                "smt_getStateParts", GetStateParts, get_state_parts, Cuts(shard), Followers, Nothing,
+                    Write, Anyone, 50, None,
+                    &[NotYet, NotAvailable, UnknownShard, ShardUnavailable],
+                    "Submits a triangle's proof, made by `smt-node prove`. Anybody may do so at \
+                     any endpoint, because nodes verify it.";
+                "smt_getStateParts", GetStateParts, get_state_parts,
+                    Cuts(shard), Followers, Nothing,
                     schema::StatePartsQuery => schema::StatePartsReply,
                     Read, Anyone, 1, None, &[UnknownShard, ShardUnavailable],
-                    "The roots that make up a shard's state in a recent epoch. Provers compare them to skip shards that have not changed.";
+                    "The roots that make up a shard's state in a recent epoch. Provers compare \
+                     them to skip shards that have not changed.";
                 "smt_getProofStatus", GetProofStatus, get_proof_status, Own, Never, Nothing,
                     schema::Empty => schema::ProofStatus,
                     Read, Anyone, 1, None, &[],
-                    "The age of this node's newest proof or why it has none, and whether a prover works for it.";
+                    "The age of this node's newest proof or why it has none, and whether a prover \
+                     works for it.";
                 "smt_getActivity", GetActivity, get_activity, Custom, Followers, Nothing,
                     schema::ActivityQuery => schema::Activity,
                     Read, Redacted, 20, None, &[UnknownShard, ShardUnavailable],
-                    "The newest payments and operations, the busiest objects, and the rates and times to `final` of the last five minutes, of the \
-             network or of one shard. Replicas report them from memory, without proofs.";
+                    "The newest payments and operations, the busiest objects, and the rates and \
+                     times to `final` of the last five minutes, of the network or of one shard. \
+                     Replicas report them from memory, without proofs.";
                 "smt_getEvidence", GetEvidence, get_evidence, Own, Never, Nothing,
                     schema::Empty => schema::Evidence,
                     Read, Redacted, 5, None, &[],
@@ -400,7 +478,8 @@ macro_rules! for_each_method {
                 "smt_getSeats", GetSeats, get_seats, Own, Never, Nothing,
                     schema::Empty => schema::Seats,
                     Read, Anyone, 5, None, &[],
-                    "The seats, rules and budgets of this node's shard, and who approves which change of them.";
+                    "The seats, rules and budgets of this node's shard, and who approves which \
+                     change of them.";
                 "smt_getPeers", GetPeers, get_peers, Own, Never, Nothing,
                     schema::Empty => schema::Peers,
                     Read, Anyone, 1, None, &[],
@@ -408,13 +487,18 @@ macro_rules! for_each_method {
                 "smt_getBootnodes", GetBootnodes, get_bootnodes, Own, Never, Nothing,
                     schema::Empty => schema::Bootnodes,
                     Read, Anyone, 5, None, &[],
-                    "Addresses through which a new node can join. Each is signed by its replica, so the endpoint need not be trusted.";
+                    "Addresses through which a new node can join. Each is signed by its replica, \
+                     so the endpoint need not be trusted.";
                 "smt_faucet", CallFaucet, faucet, Custom, Replicas, Nothing,
                     schema::Faucet => schema::Submitted,
-                    Write, Anyone, 50, None, &[BadAddress, WrongPrefix, FaucetLimit, FaucetDrained, NotAvailable, AmountZero,
-                                       InsufficientFunds, SelfPayment, ShardUnavailable, Expired],
-                    "Pays an address from the faucet's account, on a development or test network. It creates no money. Each call is a new payment, \
-             so repeat it only after an error that is `retryable`: the faucet has then paid nothing.";
+                    Write, Anyone, 50, None,
+                    &[BadAddress, WrongPrefix, FaucetLimit, FaucetDrained, NotAvailable, AmountZero,
+                      InsufficientFunds, SelfPayment, ShardUnavailable, Expired],
+                    "Pays an address from the faucet's account, on a development or test network. \
+                     It creates no money. Each call is a new payment, so repeat it only after an \
+                     error that is `retryable`: the faucet has then paid nothing.";
+                // Keep the next line too long. That makes rustfmt leave this table alone, instead
+                // of moving the continuation lines of its strings further left on every run.
                 "smt_getDevelopmentAccounts", GetDevelopmentAccounts, get_development_accounts, Own, Never, Nothing,
                     schema::Empty => schema::DevelopmentAccounts,
                     Read, Anyone, 2, None, &[],
@@ -422,8 +506,9 @@ macro_rules! for_each_method {
                 "smt_getReplica", GetReplica, get_replica, Custom, Never, Nothing,
                     schema::ReplicaQuery => schema::NodeInfo,
                     Read, Anyone, 2, None, &[UnknownShard, ShardUnavailable],
-                    "Fetches `smt_nodeInfo` from another replica. A node of a network with more than 27 replicas reaches only its own committee \
-             and the replicas of its own index in other shards.";
+                    "Fetches `smt_nodeInfo` from another replica. A node of a network with more \
+                     than 27 replicas reaches only its own committee and the replicas of its own \
+                     index in other shards.";
                 "smt_nodeInfo", GetNodeInfo, node_info, Own, Followers, Nothing,
                     schema::Empty => schema::NodeInfo,
                     Read, Anyone, 1, None, &[],
@@ -435,12 +520,15 @@ macro_rules! for_each_method {
                 "smt_getGenesis", GetGenesis, get_genesis, Own, Never, Nothing,
                     schema::GenesisQuery => schema::GenesisReply,
                     Read, Anyone, 5, None, &[],
-                    "The network's initial state: committees with their keys, supply, and the genesis file.";
+                    "The network's initial state: committees with their keys, supply, and the \
+                     genesis file.";
             }
             server {
                 "smt_subscribe", CallSubscribe,
                     schema::Subscribe => schema::Subscribed,
-                    Read, Anyone, 5, true, &[LoginRequired, AccessDenied, NotAvailable, TooManySubscriptions, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
+                    Read, Anyone, 5, true,
+                    &[LoginRequired, AccessDenied, NotAvailable, TooManySubscriptions, BadAddress,
+                      WrongPrefix, UnknownObject, ShardUnavailable],
                     "Starts a stream of `smt_subscription` notifications. WebSocket only.";
                 "smt_unsubscribe", CallUnsubscribe,
                     schema::Unsubscribe => schema::Unsubscribed,
@@ -452,10 +540,11 @@ macro_rules! for_each_method {
                     "A challenge that a client signs to [log in](rpc.md#login) at this endpoint.";
                 "smt_setWill", SetWill,
                     schema::Will => schema::WillCount,
-                    Write, Anyone, 10, true, &[NotAvailable, TooManyWills, WrongNetwork, BadSignature, WeakKey, OperationTooLong,
-                                               OperationExpired, ExpiresTooLate],
-                    "Deposits, replaces or withdraws a [will](rpc.md#wills): a signed operation that the node submits when this connection ends. \
-             WebSocket only.";
+                    Write, Anyone, 10, true,
+                    &[NotAvailable, TooManyWills, WrongNetwork, BadSignature, WeakKey,
+                      OperationTooLong, OperationExpired, ExpiresTooLate],
+                    "Deposits, replaces or withdraws a [will](rpc.md#wills): a signed operation \
+                     that the node submits when this connection ends. WebSocket only.";
                 "admin_setLogLevel", SetLogLevel,
                     schema::LogFilter => schema::LogFilterSet,
                     Admin, Anyone, 1, false, &[Unauthorized],
@@ -473,12 +562,15 @@ macro_rules! for_each_method {
 macro_rules! define {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
-              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
+            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?,
+              $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr,
+              $summary:literal;)*
         }
         server {
             $($sname:literal, $sdef:ident, $sparams:ty => $sreply:ty,
-              $spermission:ident, Anyone, $scost:literal, $websocket:literal, $serrors:expr, $ssummary:literal;)*
+              $spermission:ident, Anyone, $scost:literal, $websocket:literal, $serrors:expr,
+              $ssummary:literal;)*
         }
     ) => {
         $(
@@ -541,8 +633,10 @@ macro_rules! define {
         #[must_use]
         pub fn decodes(name: &str, params: &Value, reply: &Value) -> bool {
             match name {
-                $($name => <$params>::deserialize(params).is_ok() && <$reply>::deserialize(reply).is_ok(),)*
-                $($sname => <$sparams>::deserialize(params).is_ok() && <$sreply>::deserialize(reply).is_ok(),)*
+                $($name => <$params>::deserialize(params).is_ok()
+                    && <$reply>::deserialize(reply).is_ok(),)*
+                $($sname => <$sparams>::deserialize(params).is_ok()
+                    && <$sreply>::deserialize(reply).is_ok(),)*
                 _ => false,
             }
         }

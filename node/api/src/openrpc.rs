@@ -18,6 +18,8 @@ pub fn document() -> Value {
     let methods: Vec<Value> = METHODS.iter().map(|row| method(row, &mut generator)).collect();
     // Add the schema of subscriptions' notifications explicitly, because no method refers to it.
     generator.subschema_for::<Notification>();
+    // The argument `false` skips the generator's own transforms. `tidy` converts each derived
+    // schema to the published form, in which, for example, optional fields are never null.
     let schemas: Value = generator
         .take_definitions(false)
         .into_iter()
@@ -27,7 +29,8 @@ pub fn document() -> Value {
         "openrpc": OPENRPC_VERSION,
         "info": {
             "title": "smt-node JSON-RPC",
-            "description": "Payments and queries of a sharded ledger. The chapter Byte formats of smt-node's book describes byte layouts and signing.",
+            "description": "Payments and queries of a sharded ledger. The chapter Byte formats of \
+                            smt-node's book describes byte layouts and signing.",
             "version": API_VERSION,
             "license": { "name": "MIT OR Apache-2.0" },
         },
@@ -46,6 +49,9 @@ pub fn text() -> &'static str {
 /// Describes the method in one `row` of the method table in OpenRPC form, and adds the named types
 /// that it uses to `generator`.
 fn method(row: &MethodRow, generator: &mut SchemaGenerator) -> Value {
+    // A request's schema is a `$ref` to a named type. Look that type up, because OpenRPC lists each
+    // of its fields as a separate parameter. `tidy` converts a derived schema to the published
+    // form.
     let (request, reply) =
         ((row.params.schema)(generator).to_value(), (row.reply.schema)(generator).to_value());
     let request = referenced(&request).and_then(|name| generator.definitions().get(name));
@@ -53,7 +59,12 @@ fn method(row: &MethodRow, generator: &mut SchemaGenerator) -> Value {
     let param = |name: &&str| {
         let schema = request.get("properties").and_then(|fields| fields.get(name));
         let description = schema.and_then(|schema| schema.get("description"));
-        json!({ "name": name, "description": description, "required": required(&request).contains(name), "schema": schema })
+        json!({
+            "name": name,
+            "description": description,
+            "required": required(&request).contains(name),
+            "schema": schema
+        })
     };
     let params: Vec<Value> = (row.params.fields)().iter().map(param).collect();
     let errors: Vec<Value> = row

@@ -179,6 +179,7 @@ macro_rules! display_as_in_json {
             /// Returns the name of this value in JSON.
             #[must_use]
             pub fn word(self) -> &'static str {
+                // `names` lists the variants' JSON names in the order of their declaration.
                 names::<Self>().get(self as usize).copied().unwrap_or_default()
             }
         }
@@ -1082,6 +1083,7 @@ impl Event {
     #[must_use]
     pub fn bytes(&self) -> usize {
         match self {
+            // This event is already encoded as JSON, so its size is known.
             Event::Stages(text) => text.bytes(),
             // Hex encoding doubles the length of the operation's byte strings.
             Event::Operation(operation) => {
@@ -1134,7 +1136,9 @@ pub const OPENRPC_VERSION: &str = "1.3.2";
 #[serde(transparent)]
 pub struct Document(pub Value);
 
-inline_schema!(Document, |_| { "title": "OpenRPC document", "type": "object", "examples": [{ "openrpc": OPENRPC_VERSION }] });
+inline_schema!(Document, |_| {
+    "title": "OpenRPC document", "type": "object", "examples": [{ "openrpc": OPENRPC_VERSION }]
+});
 
 #[cfg(test)]
 mod tests {

@@ -235,6 +235,7 @@ impl EventSource {
     pub fn take(&self, waker: &Waker) -> Option<Delivery> {
         let mut state = self.0.lock();
         if state.events.len() == self.0.capacity {
+            // The queue is about to have room again, so wake a producer in `send_in_turn`.
             self.0.senders.notify_waiters();
         }
         if let Some((event, charge)) = state.events.pop_front() {

@@ -74,6 +74,7 @@ pub fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<Vec<u8>,
 /// Converts one command-line argument of the type `of` to JSON.
 fn parse(of: &Type, text: &str) -> Result<Value, String> {
     match of {
+        // These are taken literally. A float stays text, because `Infinity` and `NaN` are not JSON.
         Type::Plain(Plain::String | Plain::Char | Plain::Address | Plain::F32 | Plain::F64) => {
             Ok(text.into())
         }
@@ -89,6 +90,7 @@ fn parse(of: &Type, text: &str) -> Result<Value, String> {
             } else {
                 String::new()
             };
+            // Hide the text if it may be a secret, and escape its control characters.
             format!(
                 "expected {of}{hint}, but `{}` is not JSON",
                 shortened(&one_line(unless_secret(text)))
@@ -101,6 +103,7 @@ fn parse(of: &Type, text: &str) -> Result<Value, String> {
 fn record_hint(fields: &[Named]) -> String {
     let field = |Named { name, of }: &Named| match of {
         Type::Option { .. } => None,
+        // `integers` returns the range of an integer type, and `None` for any other type.
         Type::Plain(plain) if plain.integers().is_some() => Some(format!(r#""{name}":20"#)),
         _ => Some(format!(r#""{name}":<{of}>"#)),
     };
@@ -188,6 +191,7 @@ fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), Str
         Type::Plain(of) => write_plain(*of, value, hrp, to).ok_or_else(wrong)?,
         Type::Option { .. } if value.is_null() => to.push(NULL),
         Type::Option { option } => write(option, value, hrp, to)?,
+        // A byte array of a fixed length.
         Type::Bytes { bytes: len } => write_string(
             BYTES,
             &parse_bytes(value).filter(|bytes| bytes.len() == *len).ok_or_else(wrong)?,
@@ -199,6 +203,7 @@ fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), Str
             write_items(set, items(None)?, hrp, to)?;
             check_distinct(set, items(None)?.iter(), hrp)?;
         }
+        // `map` is the type of the values. The JSON is an object, or a list of pairs.
         Type::Map { key, map } => {
             let pairs = match value {
                 Value::Object(entries) => entries.iter().map(|entry| json!(entry)).collect(),
@@ -344,6 +349,7 @@ fn write_plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<(
             // For an `f32`, refuse a finite number that would overflow to infinity.
             (of == Plain::F64 || to_f32(given).is_finite() == given.is_finite()).then_some(())
         }
+        // All remaining plain types are integers, given as a JSON number or a decimal string.
         _ => {
             write_integer(of, &value.as_str().map_or_else(|| value.to_string(), str::to_owned), to)
         }
@@ -416,6 +422,7 @@ fn to_json(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
         Type::List { list: of } | Type::Array { array: of, .. } | Type::Set { set: of } => {
             value.as_array()?.iter().map(|item| to_json(of, item, hrp)).collect()
         }
+        // `map` is the type of the values. The result is a list of pairs.
         Type::Map { key, map } => {
             to_json(&Type::List { list: entry_type(key, map).into() }, value, hrp)
         }
@@ -426,6 +433,7 @@ fn to_json(of: &Type, value: &Cbor, hrp: Hrp) -> Option<Value> {
         Type::Record { fields, .. } => {
             Some(by_name(fields, fields_to_json(fields, value.as_array()?, hrp)?))
         }
+        // See `write_variant` for the forms of a variant in CBOR and in JSON.
         Type::Choice { cases, .. } => {
             let (index, items) =
                 value.as_array().and_then(|items| items.split_first()).unwrap_or((value, &[]));

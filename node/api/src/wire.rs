@@ -44,8 +44,12 @@ impl<'de, T: FromStr> Deserialize<'de> for Decimal<T> {
 
 /// The regular expression for a `Decimal` in JSON schemas.
 const DECIMAL: &str = "^(0|[1-9][0-9]*)$";
-inline_schema!(Decimal<u64>, |_| { "title": "decimal string (u64)", "type": "string", "pattern": DECIMAL, "examples": ["1000"] });
-inline_schema!(Decimal<u128>, |_| { "title": "decimal string (u128)", "type": "string", "pattern": DECIMAL, "examples": ["1000"] });
+inline_schema!(Decimal<u64>, |_| {
+    "title": "decimal string (u64)", "type": "string", "pattern": DECIMAL, "examples": ["1000"]
+});
+inline_schema!(Decimal<u128>, |_| {
+    "title": "decimal string (u128)", "type": "string", "pattern": DECIMAL, "examples": ["1000"]
+});
 
 /// Bytes as lower-case hex without prefix.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -108,7 +112,9 @@ impl<'de> Deserialize<'de> for HexBytes {
     }
 }
 
-inline_schema!(HexBytes, |_| { "title": "hex string", "type": "string", "pattern": "^([0-9a-f]{2})*$", "examples": ["00ff"] });
+inline_schema!(HexBytes, |_| {
+    "title": "hex string", "type": "string", "pattern": "^([0-9a-f]{2})*$", "examples": ["00ff"]
+});
 
 /// 32 bytes as 64 hex characters: an id, a digest, a root or a key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -149,7 +155,8 @@ impl<'de> Deserialize<'de> for Hex32 {
 }
 
 inline_schema!(Hex32, |_| {
-    "title": "hex string (32 bytes)", "type": "string", "pattern": "^[0-9a-f]{64}$", "examples": ["8f".repeat(32)],
+    "title": "hex string (32 bytes)", "type": "string", "pattern": "^[0-9a-f]{64}$",
+    "examples": ["8f".repeat(32)],
 });
 
 /// Defines a wrapper around a string that is not validated during decoding. `$label` and `$example`

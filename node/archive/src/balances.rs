@@ -79,6 +79,7 @@ pub fn postings(decided: &Decided, fee: Amount) -> Vec<Posting> {
     // Separate that credit from the ordinary ones.
     let (fees, credits): (Vec<&Credit>, Vec<&Credit>) =
         decided.body.credits.iter().partition(|credit| credit.is_fees_of(shard));
+    // `Credit::fee` is 0 for a reply or a message without money, and `fee` for any other credit.
     let credits = credits
         .into_iter()
         .map(|credit| (credit.payment, credit.payer, credit.payee, credit.amount, credit.fee(fee)));
@@ -138,6 +139,7 @@ impl Balances {
     ) -> Result<Balances, ArchiveError> {
         let base = folder.listing().checkpoints.range(..=epoch).next_back().copied().unwrap_or(0);
         let span = Span { first: base.saturating_add(1), last: epoch };
+        // Fail early if any epoch since the checkpoint is missing from the archive.
         folder.require(span)?;
         let (mut balances, invalid) = (Balances::load(folder, base)?, folder.invalid());
         for decided in folder.read(span) {
@@ -258,6 +260,8 @@ impl Balances {
             self.accounts.iter().map(|(address, account)| (*address, *account)).collect();
         let built =
             CutAccounts { shard: self.cut.header.shard, parts: self.cut.parts, accounts }.build();
+        // `parts` are the components of the state to which the cut's header commits. The trie's
+        // root must match them.
         built.ok().filter(CutTrie::matches_parts).ok_or(Flaw::Accounts(self.cut.epoch()))
     }
 }

@@ -138,7 +138,8 @@ impl Decided {
 }
 
 /// Returns whether the body's lists are in canonical order. This needs its own check, because the
-/// transaction trie commits to the set of records, but not to their order.
+/// transaction trie commits to the set of records, but not to their order. Payments and voids are
+/// ordered by slot, and credits by payer, seq and id (`history_order`).
 fn is_ordered(body: &Body) -> bool {
     let slots: Vec<_> = body.payments.iter().map(|signed| signed.payment.slot()).collect();
     ascends(&slots, |slot| *slot)

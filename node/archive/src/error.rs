@@ -89,7 +89,10 @@ pub enum ArchiveError {
         source: io::Error,
     },
     /// Data does not verify.
-    #[error("{origin} {}: {flaw}", if matches!(flaw, Flaw::Newer(_)) { "cannot be read" } else { "is damaged or forged" })]
+    #[error(
+        "{origin} {}: {flaw}",
+        if matches!(flaw, Flaw::Newer(_)) { "cannot be read" } else { "is damaged or forged" }
+    )]
     Invalid {
         /// The file, the URL or the peer.
         origin: String,

@@ -285,7 +285,10 @@ impl Folder {
         let (invalid, unwritable) = (ArchiveError::invalid(origin), ArchiveError::file(&self.dir));
         head.verify(&self.trust).and_then(|()| self.check_neighbours(head)).map_err(&invalid)?;
         let mut output = ChecksumWriter::new(self.create_temporary().map_err(&unwritable)?);
+        // The file begins with the line that names its format, and the head.
         output.write(&segment::beginning(head)).map_err(&unwritable)?;
+        // Each non-empty epoch has an `Expected`: the hashes in the head that its frame must match.
+        // `open` decodes the frame and checks it against them.
         for expected in Expected::all(head) {
             if !should_continue(expected.epoch()) {
                 return Err(ArchiveError::Interrupted);
@@ -300,6 +303,7 @@ impl Folder {
         let file = output.finish().map_err(&unwritable)?;
         self.update_and_publish(|listing| {
             self.persist(file, &self.path(&segment_name(head.span)))?;
+            // List the new segment as existing, and delete the pieces that lie wholly within it.
             listing.set(head.span, true);
             let is_replaced =
                 |piece: &&Span| **piece != head.span && piece.within(head.span) == **piece;
@@ -435,6 +439,8 @@ impl Folder {
         // A web server runs as another user, so the files are readable by all, unless the network
         // is closed (it keeps objects' data private).
         let mode = if self.genesis.is_closed() { 0o700 } else { 0o755 };
+        // Refuse to write as root into another user's archive, because that user could not use the
+        // files.
         durable::check_owner(&self.root)?;
         DirBuilder::new().recursive(true).mode(mode).create(&self.dir)?;
         let create = || {

@@ -120,6 +120,9 @@ impl Head {
             cut(Epoch(epoch)).and_then(|(cut, root)| Some(Summary { cut, transactions: root? }))
         };
         let epoch_before = Epoch(span.first.checked_sub(1)?);
+        // Find the first certified header from the span's last epoch on. `stored::header` returns
+        // only certified headers, whereas `own_header` above returns any that this replica has
+        // computed.
         let mut later = span.last..span.last.saturating_add(WINDOW_EPOCHS);
         let certified =
             later.find_map(|epoch| stored::header(reader, trust.shard(), Epoch(epoch)))?;
@@ -129,6 +132,7 @@ impl Head {
         Some(Head {
             span,
             before: cut(epoch_before)?.0,
+            // The frontier is the few hashes of the history that suffice to append to it.
             history: StoredHistory::new(reader, epoch_before).frontier()?,
             summaries: Bounded::new(
                 (span.first..=certified_epoch.0).map(summary).collect::<Option<_>>()?,
@@ -166,6 +170,7 @@ impl Head {
             }
             before = &summary.cut;
         }
+        // `before` is now the last cut. A quorum of its epoch's committee must have signed it.
         trust.check(&before.header, &self.signatures, &self.hand_overs)
     }
 

@@ -135,6 +135,8 @@ impl RowBuilder<'_> {
     /// object's reply has no memo, so its `memo` column holds the method's result or the kind of
     /// refusal.
     fn payment(&self, credit: &Credit) -> PaymentRow {
+        // `Declared` is a call without money, which also states its gas. `Answer` and `Refusal` are
+        // the two kinds of reply.
         let (kind, memo): (_, &[u8]) = match &credit.content {
             Content::Memo(memo) | Content::Declared(_, memo) if credit.payer.is_object() => {
                 (PaymentKind::Object, memo)

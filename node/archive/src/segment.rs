@@ -152,6 +152,8 @@ impl Segment {
     /// # Errors
     /// [`ArchiveError`], which is `Missing` for an epoch of another segment.
     pub fn read(&self, epoch: u64) -> Result<Decided, ArchiveError> {
+        // `expected` has the hashes in the head that the body must match. `open` decodes a frame
+        // and checks it against them. An epoch without a frame must match the empty body.
         let expected = Expected::of(&self.head, epoch).ok_or(ArchiveError::missing(epoch))?;
         let decided = self
             .frame(epoch)?

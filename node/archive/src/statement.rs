@@ -259,6 +259,8 @@ impl Statement {
         let invalid = folder.invalid();
         let mut balances = Balances::at(folder, span.first.saturating_sub(1), should_continue)?;
         let opening = Boundary::of(folder, &balances, &account)?;
+        // `paths` extends the shard's history cut by cut, and collects a Merkle path for each
+        // movement. `finish` completes the paths up to the closing cut.
         let mut paths = Paths::new(
             opening.head.history_at(opening.epoch).ok_or(ArchiveError::missing(opening.epoch))?,
         );
@@ -288,6 +290,7 @@ impl Statement {
             .zip(paths)
             .map(|(movement, path)| Line { movement, path })
             .collect();
+        // To prove an epoch's date, take the head of its archive file, narrowed to that epoch.
         let head_of = |epoch| {
             folder
                 .segment_of(epoch)?

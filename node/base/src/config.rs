@@ -90,7 +90,11 @@ pub enum ConfigError {
         detail: String,
     },
     /// An unknown key, probably a typo.
-    #[error("unknown key `{key}` in {origin}; known keys: {}{}", known.join(", "), meant.as_ref().map(|meant| format!(". Did you mean {meant}?")).unwrap_or_default())]
+    #[error(
+        "unknown key `{key}` in {origin}; known keys: {}{}",
+        known.join(", "),
+        meant.as_ref().map(|meant| format!(". Did you mean {meant}?")).unwrap_or_default()
+    )]
     UnknownKey {
         /// The key.
         key: String,
@@ -115,7 +119,7 @@ pub enum ConfigError {
     },
 }
 
-/// One source of settings: its values by key path, and its name in messages.
+/// One source of settings: its values as nested tables, and its name in messages.
 struct Layer {
     origin: String,
     values: Dict,
@@ -259,12 +263,14 @@ const ENDPOINT_LISTS: [(&str, ItemValidator, &str); 4] = [
     (
         "rpc.allowed_hosts",
         is_host,
-        "expected host names without scheme or port, such as node.example.com; every port is allowed",
+        "expected host names without scheme or port, such as node.example.com; \
+         every port is allowed",
     ),
     (
         "rpc.allowed_origins",
         |text| text == "*" || is_origin(text),
-        "expected origins as browsers send them, without a path or a default port, such as https://wallet.example.com, or * for all",
+        "expected origins as browsers send them, without a path or a default port, such as \
+         https://wallet.example.com, or * for all",
     ),
     (
         "rpc.proxies",

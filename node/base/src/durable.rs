@@ -7,8 +7,8 @@
 //! That fails if the name exists, so two processes never overwrite each other's file. [`replace`]
 //! uses a rename. A crash leaves at most a temporary file, which [`sweep`] removes.
 //!
-//! The calls of `step` mark the points at which tests can simulate a crash. They have no effect
-//! otherwise.
+//! The calls of `step` mark the points at which tests can simulate a crash. Outside tests they have
+//! no effect.
 
 use crash::step;
 use std::fs::{self, DirBuilder, File, OpenOptions};

@@ -22,6 +22,7 @@ pub fn is_origin(text: &str) -> bool {
     let forbidden_suffix = match scheme {
         "http" => ":80",
         "https" => ":443",
+        // No default port is known for other schemes, so only a trailing slash is refused.
         _ => "/",
     };
     let name = without_port(host);

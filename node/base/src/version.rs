@@ -7,7 +7,11 @@ use std::path::{Path, PathBuf};
 
 /// A file has a version that this release cannot read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{} has format version {found}, but this release reads version {known}{}", path.display(), self.advice())]
+#[error(
+    "{} has format version {found}, but this release reads version {known}{}",
+    path.display(),
+    self.advice()
+)]
 pub struct Unsupported {
     /// The file or directory.
     pub path: PathBuf,

@@ -67,6 +67,7 @@ pub fn module(
 ) -> Result<(Vec<u8>, Description), Failure> {
     let module = compile(folder, trace, say)
         .map_err(|error| Failure { kind: "build".into(), text: format!("{error:#}") })?;
+    // `describe` checks the module as a network would, and reads its interface.
     let description = describe(&module).map_err(|refusal| Failure {
         kind: refusal.kind.to_string(),
         text: advice::refused(&module, &refusal.text),
@@ -107,8 +108,10 @@ fn compile(folder: &Path, Trace { inputs, errors }: &mut Trace, say: fn(&str)) -
             .iter()
             .flat_map(|package| ["Cargo.toml", "build.rs", "src"].map(|name| package.join(name))),
     );
+    // Store the hashes of the sources, by which the next build detects stale units.
     record.save(&run, &cargo.settings)?;
 
+    // If the messages report a missing linker, fail with advice on what to install.
     toolchain::check_linker(&run.messages)?;
     // Print the compiler's messages unfiltered, including their colour codes. They can be trusted,
     // because they come from the user's own sources.

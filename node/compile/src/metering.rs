@@ -252,8 +252,11 @@ mod tests {
         let more = format!(
             "(global $path (mut i32) (i32.const 1)) (func $f (param i32) (result i32) {body})"
         );
-        let work = "(loop (drop (call $f (local.get $i))) (br_if 0 (i32.ne (local.tee $i (i32.add (local.get $i) (i32.const 1))) (i32.const 100))))
-            (i32.store (i32.const 0) (global.get $path)) (call $answer (i32.const 0) (i32.const 4))";
+        let work = "(loop (drop (call $f (local.get $i))) \
+             (br_if 0 (i32.ne \
+             (local.tee $i (i32.add (local.get $i) (i32.const 1))) (i32.const 100))))
+            (i32.store (i32.const 0) (global.get $path)) \
+             (call $answer (i32.const 0) (i32.const 4))";
         let module = Source { more, ..Source::new(&[(1, work)]) }.module();
         [module.clone(), refine(&module).unwrap()].map(|module| {
             let mut trial = Trial::default();

@@ -76,6 +76,7 @@ function View({
     case "wallet":
       return <WalletPage name={subject} info={info} />;
     case "object":
+      // The workbench is the view in which the user reads an object's state and calls its methods.
       return <Workbench address={subject} operation={rest[0]} node={info} />;
     default:
       return <NotFound />;
@@ -84,7 +85,10 @@ function View({
 
 /**
  * Renders the whole page. It polls the node's info, and provides all components with the network's
- * parameters from the genesis file, such as the currency.
+ * parameters from the genesis file, such as the currency. `Shell` is the header and footer, and
+ * `Boundary` shows an error page if the view crashes. `ProofChip` shows whether the newest
+ * recursive proof is verified, and `TrustAlerts` warns of an unusual endpoint, a wrong genesis or
+ * an invalid proof.
  */
 function App() {
   const route = useRoute();

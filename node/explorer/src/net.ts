@@ -142,6 +142,8 @@ export function useAsked<T>(
       // polling interval is long. `not_yet` only means that the data does not exist yet.
       const isMissing =
         lastReply === undefined && found.error?.retryable && found.error.kind !== "not_yet";
+      // Schedule the next refresh. `atNextBeat` aligns it with the page's other timers, and delays
+      // it while the user is idle.
       cancel = atNextBeat(Math.min(everyMs ?? 1000, isMissing ? 2000 : Infinity), refresh);
       if (refreshCount > 1) queueMicrotask(refresh);
       refreshCount = 0;

@@ -257,6 +257,7 @@ impl AddressBook {
         let text = smt_base::text::decode(&bytes).map_err(|error| malformed(error.to_string()))?;
         let table: toml::Table =
             toml::from_str(text).map_err(|error| malformed(error.to_string()))?;
+        // Check the version before the fields, so that another format is reported as such.
         smt_base::version::check_toml(file, &bytes, VERSION)?;
         let parsed: File =
             table.try_into().map_err(|error: toml::de::Error| malformed(error.to_string()))?;
@@ -279,6 +280,7 @@ impl AddressBook {
             let peer: PeerId = peer_id
                 .parse()
                 .map_err(|_| wrong("peer_id", peer_id, "must be a libp2p peer id"))?;
+            // `is_place` requires an IP address or a DNS name, with a TCP port other than 0.
             let addr =
                 Some(multiaddr).filter(|text| is_place(text)).and_then(|text| text.parse().ok());
             let rule =

@@ -163,6 +163,8 @@ impl Description {
         let (step, join) = (key(file.verifying_key)?, key(file.join_verifying_key)?);
         description.verifying_keys = step.map(|step| Box::new(VerifyingKeys { step, join }));
         if let Some(name) = file.pool_key {
+            // Test the pool's proving key with a trial proof, check that its setup is strong enough
+            // for this kind of network, and derive the pool's entry in the genesis.
             let named = smt_pool::name_pool(&path.with_file_name(name), description.kind);
             description.pool =
                 Some(Box::new(named.map_err(|error| invalid(format!("pool_key: {error}")))?));
@@ -227,6 +229,7 @@ impl File {
         if self.faucet.is_some() && kind != NetworkKind::Test {
             return Err("only a test network can have a faucet".to_owned());
         }
+        // The `Shape` only converts the number of shards to a level, so its seed can be 0.
         let level = Shape::new(self.shards, replicas, 0, epoch_ms).level();
         Ok(Description {
             name: self.name.clone(),
@@ -344,6 +347,7 @@ impl Restart {
             .transpose()?;
         Ok((
             digest("continues", &self.continues)?,
+            // `is_copy` is for a development copy of a network, which may lose final payments.
             Choices { headers, adjustments, is_copy: false },
         ))
     }
@@ -364,6 +368,7 @@ impl Limits {
             return Err("limits.free cannot be combined with fee, unit_price or units".to_owned());
         }
         Ok(Wanted {
+            // A public network has prices, and its own default limits.
             is_public: !free,
             fuel_per_second,
             bytes_per_second,
@@ -401,8 +406,8 @@ pub fn key_address(text: &str, kind: NetworkKind) -> Result<Address, String> {
 }
 
 /// Parses an address like `key_address`, and prefixes an error with `key`, the name of the TOML
-/// field. The error quotes `text` only if it looks like an address, because it could otherwise be a
-/// secret.
+/// field. The error quotes `text` only if it looks like an address, because any other text could be
+/// a secret.
 fn address(key: &str, text: &str, kind: NetworkKind) -> Result<Address, String> {
     key_address(text, kind).map_err(|why| {
         let is_shown = text.starts_with("smt")

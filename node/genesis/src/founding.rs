@@ -88,6 +88,7 @@ pub fn found_after(
     check_distinct(operators)?;
     let offered: Vec<usize> =
         operators.iter().map(|(operator, _)| operator.offers().len()).collect();
+    // For each seat, `deal` picks an operator and one of that operator's replicas, both by index.
     let dealt =
         seating::deal(*level, *replicas, &offered).ok_or_else(|| FoundingError::TooFew {
             seats: ShardAddress::all(*level).count().saturating_mul(usize::from(*replicas)),
@@ -117,6 +118,7 @@ pub fn found_after(
     let supply = old.map_or(&bare, LastCut::old_genesis).supply().unwrap_or(Amount(u64::MAX));
     let genesis = with_settings(bare, description, supply);
     let (mut genesis, starts) = match old {
+        // Mark the genesis as the old network's successor, and compute each shard's initial state.
         Some(old) => old.continue_in(genesis)?,
         None => (genesis, Vec::new()),
     };
@@ -132,14 +134,18 @@ pub fn found_after(
 /// Copies the description's remaining settings into a genesis that so far has only committees and
 /// balances. `supply` is the sum of all balances, from which default prices are derived.
 fn with_settings(genesis: Genesis, description: &Description, supply: Amount) -> Genesis {
+    // `false` means that this is no development network. If there are prices, `with_limits` also
+    // adds fee accounts whose keys nobody has. They stay unless the description names others.
     let genesis = genesis.with_limits(description.limits.limits(supply, false));
     Genesis {
         purpose: match (description.kind, description.verifying_keys.clone()) {
             (NetworkKind::Test, key) => Purpose::Test(key),
+            // The other two purposes have real money, with and without recursive proofs.
             (_, Some(key)) => Purpose::Proven(key),
             (_, None) => Purpose::Value,
         },
         epoch_ms: description.epoch_ms,
+        // These are the first rules, which the operators can raise later.
         rules: Rules::OBJECTS,
         access: description.access,
         currency: description.currency,
@@ -164,6 +170,7 @@ fn derive_network_id(description: &Description, unnumbered: &Genesis) -> Network
         description.operators.iter().map(|(operator, _)| operator.digest()).collect();
     let all = ("network number", description.name.to_string(), operators, unnumbered.file_digest());
     let [a, b, c, d, ..] = hash::hash_of(Domain::GenesisFile, &all).0;
+    // Each kind of network has its own range of numbers, into which `number_from` maps the hash.
     let mut numbers = (0..=u32::MAX).map(|step| {
         description.kind.number_from(u32::from_le_bytes([a, b, c, d]).wrapping_add(step))
     });

@@ -61,7 +61,11 @@ pub enum KeyFileError {
         source: io::Error,
     },
     /// Other users can read the file.
-    #[error("others can read the key file {0}; run: chmod 600 {0}. If it is mounted read-only, set {MOUNTED_SECRETS}=true", file.display())]
+    #[error(
+        "others can read the key file {0}; run: chmod 600 {0}. If it is mounted read-only, set \
+         {MOUNTED_SECRETS}=true",
+        file.display()
+    )]
     TooOpen {
         /// The file.
         file: PathBuf,
@@ -171,6 +175,8 @@ impl KeyFile {
     pub fn read(file: &Path) -> Result<KeyFile, KeyFileError> {
         let failed =
             |source| KeyFileError::Io { operation: "reading", file: file.to_owned(), source };
+        // `foreign_mode` returns the permission bits for users other than the owner. It ignores
+        // their read permission if the environment variable named by `MOUNTED_SECRETS` is `true`.
         if durable::foreign_mode(file).map_err(failed)? != 0 {
             return Err(KeyFileError::TooOpen { file: file.to_owned() });
         }

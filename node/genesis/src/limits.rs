@@ -74,6 +74,7 @@ impl Wanted {
     #[must_use]
     pub fn limits(&self, supply: Amount, is_development: bool) -> Limits {
         let usual = if self.is_public { Limits::PUBLIC } else { Limits::DEVELOPMENT };
+        // Only `Limits::PUBLIC` has prices.
         let prices = usual.prices.map(|usual| {
             let units_max = self.units_max.unwrap_or(usual.units_max);
             let exceeds = |price: &u64| {
@@ -120,6 +121,7 @@ impl Bounds {
     /// without prices, where anybody can create any number of accounts and objects.
     #[must_use]
     pub fn of(genesis: &Genesis) -> Option<Bounds> {
+        // `arrivals_max` limits the payments and messages that await delivery to a shard's objects.
         let Limits { bytes_per_second, arrivals_max, prices, .. } = genesis.limits;
         let shards = genesis
             .accounts

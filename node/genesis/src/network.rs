@@ -44,6 +44,7 @@ pub fn network_of(genesis: &Genesis) -> Result<(Network, Digest), NetworkError> 
     let network = Network {
         id: genesis.network,
         level: genesis.level,
+        // Credits travel as in every real network, with districts of 27 shards.
         routes: Routes::STANDARD,
         committees: committees.into_iter().map(Arc::new).collect(),
         supply,

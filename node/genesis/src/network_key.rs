@@ -274,6 +274,7 @@ impl NetworkKey {
     /// `Step`, and otherwise `Step`.
     #[must_use]
     pub fn circuit(&self, triangle: ShardAddress) -> CircuitKey {
+        // Levels start at 0 for the whole network, so a lower level is a larger triangle.
         self.join
             .filter(|_| triangle.level() < self.keys.tiling().step_level())
             .unwrap_or(self.step)
@@ -357,6 +358,7 @@ impl Circuits {
     /// proof of the whole network is a `Join` proof, because light clients use the `Join` key
     /// whenever the genesis has one.
     fn own(self, bytes: &VerifyingKeys) -> Result<LightKey, NetworkKeyError> {
+        // One `Step` has room for 3^span shards.
         let shards_of_step = ShardAddress::count(self.tiling.span());
         match (self.tiling.has_joins(), bytes.join.is_some()) {
             (true, false) => Err(NetworkKeyError::NoJoin(shards_of_step)),

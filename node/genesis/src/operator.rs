@@ -63,8 +63,8 @@ pub enum OperatorError {
     Malformed(PathBuf, String),
     /// A signature does not match the content.
     #[error(
-        "{} has been changed since its operator made it: its signatures do not fit its name, addresses and keys. Ask the operator for \
-         the file again",
+        "{} has been changed since its operator made it: its signatures do not fit its name, \
+         addresses and keys. Ask the operator for the file again",
         .0.display()
     )]
     Changed(PathBuf),

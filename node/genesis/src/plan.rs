@@ -139,6 +139,7 @@ impl Plan {
         let mut money: Vec<(Address, Amount)> =
             self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
         money.extend(faucets.iter().map(|address| (*address, Amount(crate::shape::FAUCET_AMOUNT))));
+        // `accounts::addresses` counts its progress in indices, each with one account per shard.
         let per_number = u64::from(self.shards);
         let total = u64::from(self.accounts).saturating_mul(per_number);
         let report = |done: u32| {
@@ -158,6 +159,7 @@ impl Plan {
             keys.chunks(self.replicas.max(1).into()).map(|keys| Bounded::truncated(keys.to_vec()));
         // If the supply overflows, `network_of` refuses the genesis below.
         let supply = Amount(money.iter().fold(0, |sum, (_, amount)| amount.0.saturating_add(sum)));
+        // `true` selects the defaults of a development network, which cap the price of storage.
         let limits = self.limits.limits(supply, true);
         let priced = limits.prices.iter().flat_map(|_| shape.fee_accounts());
         let fee_seeds: BTreeMap<_, _> =
@@ -187,6 +189,7 @@ impl Plan {
     /// Derives the key seeds and the faucet account of every replica, in parallel.
     fn members(&self) -> BTreeMap<NodeId, MemberKeys> {
         let with_index = |replica: ReplicaIndex| {
+            // `faucets` returns one account per shard, for that shard's replica with this index.
             self.shape().faucets(replica).into_iter().map(move |account| {
                 let node = NodeId { shard: account.shard, replica };
                 let seeds = ReplicaSeeds::development(self.seed, node);

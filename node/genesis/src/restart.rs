@@ -152,6 +152,8 @@ pub fn read_start(
             format!("is not the start state that the genesis names for shard {shard}"),
         )
     };
+    // `start` is the genesis's commitment to the shard's initial state, with the position at which
+    // the shard's log continues. The ledger that is built from the file must reproduce it.
     let (contents, start) =
         unpack(START, path, &read(path)?)?.zip(genesis.start_of(shard)).ok_or_else(foreign)?;
     let ledger = ShardLedger::from_contents(genesis, shard, contents, start.position).ok();
@@ -225,6 +227,7 @@ impl Remains {
             network,
             exports,
             receipts,
+            // Verify signatures with real cryptography, unlike the simulator.
             checker: &RealChecker,
         };
         LastCut::execute(inputs, choices)

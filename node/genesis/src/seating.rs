@@ -11,7 +11,7 @@
 //! | 9 | 2 | 3 | 5 |
 //! | 27 | 8 | 9 | 11 |
 //!
-//! Such an operator is reported, but the network is not refused. Otherwise triads would be
+//! Such an operator is reported, but the network is not refused. Refusing it would make triads
 //! impossible, because any single seat of a triad could fork its shard.
 
 use crate::Name;

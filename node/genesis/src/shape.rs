@@ -299,6 +299,7 @@ impl Shape {
             accounts: Bounded::truncated(accounts),
             faucets: Bounded::truncated(faucets),
             rules: Rules::NEWEST,
+            // `true` selects the defaults of a development network, which cap the price of storage.
             limits: Wanted { is_public: self.public_limits, ..Wanted::default() }
                 .limits(supply, true),
             access: Access::closed_if(self.closed),

@@ -319,6 +319,7 @@ impl Journal {
 struct Closing(Journal, Vec<Payment>);
 
 impl Reported for Closing {
+    /// Closes the payments. The command calls this once it has printed their outcomes.
     fn note(&self) -> Result<(), Failure> {
         self.1.iter().try_for_each(|payment| self.0.close(payment))
     }

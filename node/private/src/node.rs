@@ -177,8 +177,10 @@ impl Node {
             network: self.network.id(),
             object: pool,
             caller: key.public(),
+            // The key is new, so all its lanes are unused.
             lane: 0,
             seq: Seq(0),
+            // `CALL_US` is the usual lifetime of a call. The call must not outlive its transfer.
             expires_us: time_us
                 .saturating_add(CALL_US)
                 .min(transfer.spend.expires_ms().saturating_mul(1_000)),
@@ -206,6 +208,7 @@ fn pool_dir(network: &Network) -> PathBuf {
 /// directory of the network that founded the pool. In contrast, each network has its own cached
 /// copy of the pool's log, because a restart can lose the log's last entries.
 pub(crate) fn journals_dir(network: &Network) -> PathBuf {
+    // This is the id of the network on which the pool was founded, which also names its directory.
     let founder = network.genesis().pool_origin(network.hash()).network.network;
     if founder == network.id() {
         pool_dir(network)

@@ -120,12 +120,16 @@ impl<'a> Payer<'a> {
             earlier.unwrap_or(Payment { id: random()?, request, ..Payment::default() });
         match self.complete(&mut payment, IfExpired::Renew) {
             Ok(()) => {
+                // After a request to pay everything, report what is still left in the account.
                 let account = || self.reader.log.scan(&self.key.viewing_key());
                 let left = payment.request.amount.is_none().then(|| account().balance());
                 let report = report::paid(self.node, &self.pool, (&payment, is_resumed), left);
+                // The `reported` handle closes the payment in the journal once the report is
+                // printed.
                 Ok(Report { reported: Some(self.journal.closing(vec![payment])), ..report })
             }
             Err(mut failure) => {
+                // A final error closes the payment too. After any other it stays open.
                 failure.reported =
                     (failure.exit != Exit::Unfinished).then(|| self.journal.closing(vec![payment]));
                 Err(failure)
@@ -163,6 +167,8 @@ impl<'a> Payer<'a> {
     /// none of its transfers can still run; otherwise it is marked as unfinished.
     fn complete(&mut self, payment: &mut Payment, if_expired: IfExpired) -> Result<(), Failure> {
         self.make_transfers(payment, if_expired).map_err(|mut failure| {
+            // `can_be_void` holds if the payment is incomplete, has paid nothing, and has no
+            // pending transfer.
             if !payment.can_be_void() {
                 failure.exit = Exit::Unfinished;
                 // The error kind may come from the untrusted endpoint. Replace the two kinds that
@@ -248,9 +254,12 @@ impl<'a> Payer<'a> {
     /// Builds and proves the payment's next transfer. Returns `None` if the payment has already
     /// withdrawn all notes.
     fn prove_next(&mut self, payment: &mut Payment) -> Result<Option<Pending>, Failure> {
+        // Find this key's unspent notes in the pool's log.
         let account = self.reader.log.scan(&self.key.viewing_key());
         let order = self.order(payment, &account)?;
         let time_ms = self.reader.state.time_us / 1_000;
+        // A `Draft` is a transfer without its proof. If two notes do not cover the order, it is a
+        // merge, which joins two notes and pays the payee nothing.
         let draft =
             match Draft::new(&self.pool, &self.reader.log, &self.key, &account, &order, time_ms) {
                 Err(DraftError::Insufficient { .. } | DraftError::ZeroAmount)
@@ -265,6 +274,7 @@ impl<'a> Payer<'a> {
         let transfer = self.prover.insert(prover).prove(&draft);
         let transfer =
             transfer.map_err(|error| Failure::new(Exit::Failed, "prover", &error))?.to_bytes();
+        // An exit withdraws at most two notes, so exits repeat until nothing is left to withdraw.
         let is_last = !draft.is_merge && !matches!(order, Order::Exit { .. });
         Ok(Some(Pending { transfer, amount: draft.amount, fees: draft.fees, is_last }))
     }
@@ -275,6 +285,7 @@ impl<'a> Payer<'a> {
     fn order(&self, payment: &mut Payment, account: &Account) -> Result<Order, Failure> {
         let Request { payee, amount, memo, .. } = payment.request.clone();
         if let Ok((_, payee)) = PrivateAddress::parse(&payee) {
+            // No amount means everything. `payment.all` fixes that amount at the first transfer.
             let amount = amount.unwrap_or_else(|| {
                 *payment.all.get_or_insert_with(|| self.max_private_amount(account))
             });
@@ -309,6 +320,8 @@ impl<'a> Payer<'a> {
     /// that an empty account gets the usual error about insufficient funds.
     fn max_private_amount(&self, account: &Account) -> Amount {
         let fee = self.pool.transfer_fee();
+        // `spendable` is the notes' value after the fees for merging them. The transfer to the
+        // payee then costs one more fee.
         account.spendable(fee).checked_sub(fee).unwrap_or_default().max(Amount(1))
     }
 
@@ -321,6 +334,9 @@ impl<'a> Payer<'a> {
             .as_ref()
             .map_or(Ok(Status::Done(None)), |pending| self.deliver(pending))?;
         if let Status::Done(withdrawal) = status {
+            // Add the transfer to the payment's totals, and complete the payment if it was the
+            // last. `withdrawal` is the seq of the pool's public payment, if the transfer caused
+            // one.
             payment.advance(withdrawal)?;
         }
         payment.pending = None;
@@ -337,6 +353,7 @@ impl<'a> Payer<'a> {
         self.node.retry(|| {
             self.reader.refresh()?;
             let status = self.reader.status(&transfer);
+            // `Open` means that the transfer has not run, but still can.
             if status != Status::Open {
                 return Ok(status);
             }
@@ -346,6 +363,7 @@ impl<'a> Payer<'a> {
                     .or_else(explain_submit_error)?;
                 acknowledged = Some(Instant::now());
             }
+            // This error makes `retry` pause and run the closure again, until the timeout.
             Err(not_shown("the transfer"))
         })
     }
@@ -369,6 +387,7 @@ fn explain_submit_error(failure: Failure) -> Result<(), Failure> {
         // The call expires no later than its transfer, and signed state will soon show whether the
         // transfer has run.
         "operation_expired" | "outcome_unknown" => return Ok(()),
+        // This field marks an error that comes from the pool's program.
         _ if failure.fields.contains_key("refused") => return explain_refusal(&failure),
         _ => return Err(failure),
     };

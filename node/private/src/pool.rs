@@ -54,8 +54,11 @@ impl NetworkPool {
             return Err(Failure::text(Exit::Failed, "other_program", text));
         }
         let terms = smt_pool::terms(genesis, &node.network.hash());
+        // The all-zero address lies in the first shard. The level is that of the network on which
+        // the pool was founded, which after a restart is an earlier network.
         let shard = Address::default().shard(genesis.pool_origin(node.network.hash()).level);
         let pool = NetworkPool {
+            // `GUESTS_RATE`, the gas per second that the pool sponsors, also affects the address.
             address: founded_address(shard, &program, &terms.to_arguments(), GUESTS_RATE),
             terms,
         };
@@ -71,6 +74,7 @@ impl NetworkPool {
         let query = ObjectQuery { object: node.network.show(&self.address).into() };
         match node.retry(|| node.remote.call::<methods::GetObject>(&query)) {
             Err(failure) if failure.kind == ErrorKind::UnknownObject.word() => Ok(false),
+            // `before_payment` marks an error as not final, since an earlier command may have paid.
             found => found.map(|_| true).map_err(before_payment),
         }
     }
@@ -81,6 +85,7 @@ impl NetworkPool {
     pub(crate) fn head(&self, node: &Node) -> Result<(Head, u64), Failure> {
         let signed = node.signed(&self.address, HEAD_KEY)?;
         let head = signed.value.and_then(|value| Head::from_bytes(&value).ok());
+        // `missing_key` is the hash of the parts that the pool still lacks, or zeros if it has all.
         let head = head.filter(|head| head.missing_key == [0; 32]);
         Ok((head.ok_or_else(|| not_shown("the pool with its proving key"))?, signed.time_us))
     }
@@ -90,6 +95,7 @@ impl NetworkPool {
     pub(crate) fn priced(&self, node: &Node) -> Result<Pool, Failure> {
         let mut doublings = 0;
         if let Some(prices) = node.network.genesis().limits.prices {
+            // Read from signed state how many units of storage the pool's shard has sold.
             let in_use: u32 = node.retry(|| node.shard_counter(UNITS_KEY))?;
             let ahead = in_use.saturating_add(UNITS_AHEAD).min(prices.units_max.saturating_sub(1));
             // The pool's storage fee is based on the unit price in its terms, doubled `doublings`
@@ -133,6 +139,8 @@ impl NetworkPool {
         say("fetching the pool's proving key, which has about 5 MB; that happens once");
         let mut file = KeyFile::default();
         for number in 0..u32::MAX {
+            // Call the pool's getter `KEY_PART`. `None` leaves the state's freshness at the
+            // default.
             let part = Vec::<u8>::from_bytes(&node.read(&self.address, KEY_PART, number, None)?)
                 .unwrap_or_default();
             let is_whole = part.len() == smt_pool::KEY_PART_BYTES;

@@ -33,6 +33,7 @@ pub(crate) fn open_for_payment<'a>(
     pool: &'a NetworkPool,
 ) -> Result<(Pool, Reader<'a>), Failure> {
     let opened = Reader::open(node, pool).and_then(|reader| Ok((pool.priced(node)?, reader)));
+    // Mark any error as not final, because an earlier command may have sent the same payment.
     opened.map_err(before_payment)
 }
 
@@ -79,6 +80,7 @@ impl<'a> Reader<'a> {
         let stored = files::read(&source.path())?;
         let mut stored =
             stored.and_then(|bytes| Vec::<Entry>::from_bytes(&bytes).ok()).unwrap_or_default();
+        // Passing 0 accepts a head of any length for now. The end of this function explains why.
         let (seen, state) = (stored.len(), node.retry(|| source.state(0))?);
         stored.truncate(first_to_fetch(seen, state.head.entries as usize));
         let log = match source.extend(&stored, &state.head, seen) {
@@ -107,9 +109,9 @@ impl<'a> Reader<'a> {
             })?;
         }
         // Refuse a head that is older than the wallet's copy of the log, but only here at the end,
-        // and without a retry. Otherwise an endpoint could offer one old head after another and
-        // watch which of them the wallet refuses. That would reveal where the copy ends, and so
-        // identify the user.
+        // and without a retry. If the wallet refused at once or retried, an endpoint could offer
+        // one old head after another and watch which of them the wallet refuses. That would reveal
+        // where the copy ends, and so identify the user.
         if reader.log.entries().len() < seen { Err(stale(OLDER)) } else { Ok(reader) }
     }
 
@@ -145,8 +147,8 @@ impl Source<'_> {
     /// Reads the pool's head and the time from signed state. Fails if the head covers fewer entries
     /// than the `seen` entries that the wallet already knows.
     fn state(&self, seen: usize) -> Result<State, Failure> {
-        // Read the time before the head. Otherwise a transfer could run between the two reads and
-        // be mistaken for an expired one.
+        // Read the time before the head. In the opposite order, a transfer could run between the
+        // two reads and be mistaken for an expired one.
         let log_time_us = self.node.shard_counter(TIME_KEY)?;
         let (head, time_us) = self.pool.head(self.node)?;
         if (head.entries as usize) < seen {
@@ -168,11 +170,13 @@ impl Source<'_> {
             let text =
                 "the node does not send all entries of the pool; use another node (--rpc URL)";
             let withheld = || Failure::text(Exit::Unfinished, "incomplete_log", text);
+            // `retry` repeats this until the timeout while it fails with `Exit::Unfinished`.
             let fetch = || {
                 Some(self.page(from, None)?).filter(|page| !page.is_empty()).ok_or_else(withheld)
             };
             entries.extend(self.node.retry(fetch)?);
         }
+        // `Log::new` verifies the entries against the head's length and digest.
         let log = Log::new(entries, head).map_err(|_| false_log())?;
         if log.entries().len() > stored {
             files::write(&self.path(), &log.entries().to_vec().to_bytes())?;

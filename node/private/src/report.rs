@@ -49,8 +49,14 @@ pub fn pool(node: &Node, named: &NetworkPool) -> Result<Report, Failure> {
         head.shielded, head.entries
     );
     let json = json!({
-        "pool": address, "program": program.to_string(), "key": word, "shielded": head.shielded.to_string(), "entries": head.entries,
-        "storage_fee": fee.to_string(), "gas_fee": gas_fee.to_string(), "least_deposit": least.to_string(),
+        "pool": address,
+        "program": program.to_string(),
+        "key": word,
+        "shielded": head.shielded.to_string(),
+        "entries": head.entries,
+        "storage_fee": fee.to_string(),
+        "gas_fee": gas_fee.to_string(),
+        "least_deposit": least.to_string(),
     });
     Ok(Report::new(human, json))
 }
@@ -66,6 +72,7 @@ pub fn balance(
     key: &ViewingKey,
     owner: Option<&Seeds>,
 ) -> Result<Report, Failure> {
+    // Fetch and verify the pool's log, in which `scan` then finds the notes of this viewing key.
     let reader = Reader::open(node, pool)?;
     let (account, pool, time_us) =
         (reader.log.scan(key), node.network.show(&pool.address), reader.state.time_us);
@@ -89,8 +96,12 @@ pub fn balance(
         format!("pool {pool}"),
     ]);
     let json = json!({
-        "address": key.address().to_bech32(node.network.hrp()), "balance": balance.to_string(), "notes": notes, "pool": pool,
-        "time_us": time_us.to_string(), "open": open,
+        "address": key.address().to_bech32(node.network.hrp()),
+        "balance": balance.to_string(),
+        "notes": notes,
+        "pool": pool,
+        "time_us": time_us.to_string(),
+        "open": open,
     });
     Ok(Report::new(lines(all), json))
 }
@@ -115,8 +126,11 @@ fn open_payment(payment: &Payment) -> (String, Value) {
     let until =
         expiry.as_ref().map(|time| format!(", with the deadline {time}")).unwrap_or_default();
     let json = json!({
-        "payee": payee, "amount": amount.or(payment.all).map(|amount| amount.to_string()), "memo": hex::encode(memo),
-        "idempotency_key": idempotency_key, "expires": expiry,
+        "payee": payee,
+        "amount": amount.or(payment.all).map(|amount| amount.to_string()),
+        "memo": hex::encode(memo),
+        "idempotency_key": idempotency_key,
+        "expires": expiry,
     });
     (format!("a private payment of {}{until}", describe_request(&payment.request)), json)
 }
@@ -154,6 +168,7 @@ fn format_event(
         EventKind::Withdrawn { payee, memo, .. } => {
             ("unshielded", "-", Some(node.network.show(payee)), memo.as_str())
         }
+        // The account has paid only itself, to join two notes into one.
         EventKind::Merged => ("merged", "", None, ""),
     };
     let id = match kind {
@@ -168,8 +183,14 @@ fn format_event(
     text.extend((!memo.is_empty()).then(|| format!("  {memo:?}")));
     text.extend(id.as_ref().map(|id| format!("  payment {id}")));
     let json = json!({
-        "entry": entry, "time_us": time_ms.saturating_mul(1_000).to_string(), "kind": word, "amount": amount.to_string(),
-        "fee": fees.to_string(), "payee": payee, "memo": hex::encode(memo), "id": id,
+        "entry": entry,
+        "time_us": time_ms.saturating_mul(1_000).to_string(),
+        "kind": word,
+        "amount": amount.to_string(),
+        "fee": fees.to_string(),
+        "payee": payee,
+        "memo": hex::encode(memo),
+        "id": id,
     });
     (text, json)
 }
@@ -203,11 +224,20 @@ pub(crate) fn shielded(node: &Node, pool: &Pool, sent: &Sent, note: Amount) -> R
     human.extend(
         (fee.0 > 0 || storage_fee > 0).then(|| format!("\nfee {fee}, storage fee {storage_fee}")),
     );
+    // `resumed` adds a line if an earlier command has made the payment. `key` is the idempotency
+    // key.
     human.push_str(&format!("\npayment {id}{}", resumed(sent.resumed, sent.entry.key.is_some())));
     let json = json!({
-        "id": id.to_string(), "stage": "final", "paid": true, "pool": node.network.show(&pool.address),
-        "amount": sent.entry.signed.payment.amount.to_string(), "shielded": note.to_string(), "fee": fee.to_string(),
-        "storage_fee": storage_fee.to_string(), "resumed": sent.resumed, "idempotency_key": sent.entry.key,
+        "id": id.to_string(),
+        "stage": "final",
+        "paid": true,
+        "pool": node.network.show(&pool.address),
+        "amount": sent.entry.signed.payment.amount.to_string(),
+        "shielded": note.to_string(),
+        "fee": fee.to_string(),
+        "storage_fee": storage_fee.to_string(),
+        "resumed": sent.resumed,
+        "idempotency_key": sent.entry.key,
     });
     Report::new(human, json)
 }
@@ -254,11 +284,21 @@ pub(crate) fn paid(
              or if the payment has not reached it"
         )
     }));
+    // Add a line of explanation if an earlier command has made the payment.
     human.push_str(resumed(is_resumed, idempotency_key.is_some()));
     let json = json!({
-        "stage": "final", "paid": true, "pool": node.network.show(&pool.address), "payee": payee, "amount": paid.to_string(),
-        "fee": fees.to_string(), "memo": hex::encode(memo), "transfers": transfers, "resumed": is_resumed,
-        "idempotency_key": idempotency_key, "ids": ids, "left": left.map(|left| left.to_string()),
+        "stage": "final",
+        "paid": true,
+        "pool": node.network.show(&pool.address),
+        "payee": payee,
+        "amount": paid.to_string(),
+        "fee": fees.to_string(),
+        "memo": hex::encode(memo),
+        "transfers": transfers,
+        "resumed": is_resumed,
+        "idempotency_key": idempotency_key,
+        "ids": ids,
+        "left": left.map(|left| left.to_string()),
     });
     Report::new(human, json)
 }
@@ -282,8 +322,12 @@ pub(crate) fn finished(
         let Request { payee, amount, memo, idempotency_key } = &payment.request;
         texts.push(format!("{}\n  {text}", describe_request(&payment.request)));
         payments.push(json!({
-            "payee": payee, "amount": amount.unwrap_or(payment.paid).to_string(), "memo": hex::encode(memo),
-            "idempotency_key": idempotency_key, "outcome": word, "ids": ids(pool, &payment),
+            "payee": payee,
+            "amount": amount.unwrap_or(payment.paid).to_string(),
+            "memo": hex::encode(memo),
+            "idempotency_key": idempotency_key,
+            "outcome": word,
+            "ids": ids(pool, &payment),
         }));
         ended.extend((!is_open).then_some(payment));
     }

@@ -54,14 +54,16 @@ pub fn shield(
     let lock =
         node.retry(|| Journal::try_lock(&crate::node::journals_dir(node.network()), seeds))?;
     // Look for the idempotency key in the private journal only if the public journal does not have
-    // it, which means that the deposit is new. Otherwise an unreadable private journal would make
-    // an unfinished deposit look as if it had failed.
+    // it, which means that the deposit is new. If we always looked, an unreadable private journal
+    // would make an unfinished deposit look as if it had failed.
     let public = node.network.journal(smt_wallet::address_of(&seeds.public));
     if let Some(key) = &deposit.idempotency_key
         && public.by_key(key).map_err(IntoFailure::into_failure)?.is_none()
     {
         lock.check_unused(key)?;
     }
+    // `head` proves that the pool is ready, and `priced` fetches its current fees. `before_payment`
+    // marks an error as not final, because an earlier command may have sent this deposit.
     let pool =
         node.retry(|| named.head(node)).and_then(|_| named.priced(node)).map_err(before_payment)?;
     let key = SecretKey::from_seed(*seeds.public.as_bytes());
@@ -92,12 +94,15 @@ pub fn shield(
             _lock: lock,
         }) as _
     };
+    // For a payment to an object, waiting for `Credited` means waiting for the object's reply.
     match sender.send(&key, &request, Patience::new(Progress::Credited, node.timeout)) {
         Ok(sent) => Ok(Report {
             reported: Some(shown(sent.entry.seq())),
             ..report::shielded(node, &pool, &sent, note)
         }),
         Err(error) => {
+            // `settled` returns the payment's seq if the error is its final outcome. Only then is
+            // the payment marked as reported.
             let (reported, mut failure) = (error.settled().map(shown), error.into_failure());
             failure.reported = reported;
             Err(failure)
@@ -128,6 +133,7 @@ impl Deposit {
         };
         let memo = match earlier {
             Some(payment) => payment.memo.to_vec(),
+            // The memo hides the new note's owner, and records the storage fee as `doublings`.
             None => key.viewing_key().deposit_memo(&payer, &random()?, pool.doublings).into_bytes(),
         };
         let (idempotency_key, idempotency_period) =

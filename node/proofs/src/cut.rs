@@ -91,6 +91,8 @@ impl Cut {
         let old = previous.map_or(self.genesis.as_slice(), RoundProof::headers);
         let (mut closings, mut newest) = (Vec::new(), Vec::new());
         for (old, new) in self.newer_than(old) {
+            // `succession` lists the shard's committees. Find the hand-over, if any, that has
+            // closed the committee which served in the epoch after the proven header.
             let succession = source.succession(old.shard)?;
             let hand_over = old.epoch.next().and_then(|next| succession.hand_over_after(next));
             match hand_over.filter(|closing| closing.header.epoch < new.header.epoch) {
@@ -140,6 +142,8 @@ impl Cut {
         for (old, CertifiedHeader { header: new, .. }) in self.newer_than(held.headers()) {
             let is_due =
                 Duration::from_micros(new.dense.time_us.saturating_sub(old.dense.time_us)) >= rest;
+            // A header's `committee` has signed it, and its `next` is the committee that follows
+            // it.
             if is_due || (old.committee, old.rules) != (new.next, new.rules) {
                 return Ok(true);
             }
@@ -170,6 +174,8 @@ fn comparable_state(
 /// Returns whether a shard's supply equals its supply at genesis, plus what it has received, minus
 /// what it has sent. Nodes refuse a proof over a header that breaks this equation.
 fn conserves(genesis: &SnapshotHeader, header: &SnapshotHeader) -> bool {
+    // At each level of the hierarchy, a header has the totals that the shard has sent to and
+    // received from each of its two sibling shards or triangles.
     let flows = || header.levels.levels.iter().flatten();
     let accounted =
         flows().try_fold(u128::from(header.supply.0), |sum, flow| sum.checked_add(flow.sent));

@@ -117,6 +117,8 @@ impl Held {
                 Triangle { origin: tree.root(triangle)?, supply, proofs: BTreeMap::new() },
             ))
         };
+        // Level 0 is the whole network, and `step_level` is that of the triangles that `Step`s
+        // prove.
         let triangles = (0..=tiling.step_level()).map(at_level).collect::<Option<_>>()?;
         Some(Held { shard, tiling, rounds, triangles, top: None })
     }
@@ -227,6 +229,7 @@ impl Held {
             .up_to(triangle, round)
             .filter(|old| old.root() == offered.root())
             .map_or(round, |old| old.round);
+        // `back_from` lists the proof rounds from `round` backwards.
         let rounds =
             self.rounds.back_from(round).take_while(|earlier| *earlier >= since).take(ROUNDS_MAX);
         let first_round = self.first_round();
@@ -276,6 +279,7 @@ impl Held {
     /// after the round's end. A header that is far ahead of the node's clock is exempt.
     fn check_round(&self, offered: &RoundProof, now_us: u64) -> Result<(), Refusal> {
         let (round, end_us) = (offered.round, self.rounds.end_us(offered.round));
+        // `Rounds::up_to` returns the latest proof round that is not after `round`.
         if self.rounds.up_to(round) != round {
             return Err(Refusal::Round(round));
         }
@@ -319,6 +323,7 @@ impl Top {
         let step = upwards.next()?;
         let (index, header) =
             (0..).zip(step.headers()).find(|(_, header)| header.shard == shard)?;
+        // This is the shard's address relative to the `Step`'s triangle.
         let within = ShardAddress::new(shard.level().checked_sub(step.triangle().level())?, index)?;
         let leaves: Vec<Field> = step.headers().iter().map(SnapshotHeader::poseidon).collect();
         let mut siblings = GlobalPath::of(&leaves, within)?.siblings.into_inner();

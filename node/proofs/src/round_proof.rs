@@ -82,6 +82,7 @@ impl RoundProof {
     pub(crate) fn is_newer_than(&self, old: &RoundProof) -> bool {
         let mut headers = self.headers().iter().zip(old.headers());
         if self.triangle() == ShardAddress::ROOT && self.parts().is_empty() {
+            // A shard whose epoch is the same in both proofs must also have the same header.
             return self.recency() > old.recency()
                 && headers.all(|(new, old)| new.epoch != old.epoch || new == old);
         }

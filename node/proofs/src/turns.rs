@@ -33,6 +33,8 @@ pub(crate) fn before_taking_over(tiling: Tiling, home: ShardAddress, part: Shard
     // Count the waves from the last worker in `part`, so that the first worker after `part` is the
     // first to take over. Positions are relative to the parent triangle of `part`.
     let last = (part.index() % 3).saturating_add(1).saturating_mul(inside).saturating_sub(1);
+    // Levels count down from the whole network, and `step_level` is that of the triangles that
+    // `Step`s prove. So this is the number of levels of `Join`s in `part`.
     let levels = u32::from(tiling.step_level().saturating_sub(part.level()));
     wave(home, last, inside.saturating_mul(3))
         .saturating_add(levels.saturating_mul(TURNS_PER_LEVEL))

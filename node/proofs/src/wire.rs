@@ -71,6 +71,7 @@ impl RoundProof {
                 return Err(Malformed::Headers(triangle));
             }
             (
+                // `true` makes the claim balanced, because workers submit only balanced proofs.
                 Claim::of_headers(tiling, origin.ok_or(Malformed::Origin)?, &headers, true)?,
                 Below::Headers(headers.into()),
             )

@@ -119,11 +119,13 @@ impl Worker {
     /// [`WorkError`]. Try again after a pause.
     pub fn next(&mut self, source: &dyn Source, now: Duration) -> Result<Action, WorkError> {
         let turn = self.settings.patience.max(self.last_proof_time.saturating_mul(2));
+        // There are `step_level` levels of `Join`s, and one level of `Step`s.
         let limit =
             turn.saturating_mul(u32::from(self.settings.tiling.step_level()).saturating_add(1));
         if !self.round.is_open
             || self.round.stuck_since.is_some_and(|since| now.saturating_sub(since) > limit)
         {
+            // This is the newest proof round whose global cut is complete.
             let newest = source.round()?;
             if newest < self.round.number {
                 // The node's clock was set back, so this worker's round may lie hours in the
@@ -137,11 +139,13 @@ impl Worker {
         }
         let mut search =
             Search { settings: self.settings, round: &mut self.round, source, now, turn };
+        // Search for the global proof, without waiting any turns first.
         let found = search.proof(ShardAddress::ROOT, 0);
         let is_stuck = matches!(found, Err(Stop::Fail(_) | Stop::Do(Action::Submit(_))));
         self.round.stuck_since = is_stuck.then(|| self.round.stuck_since.unwrap_or(now));
         match found {
             Ok(_) => {
+                // The nodes have the global proof, so the round is finished.
                 self.abandon();
                 Ok(Action::Rest)
             }
@@ -212,7 +216,9 @@ impl Worker {
     fn follow(&mut self, source: &dyn Source, awaited: ShardAddress) -> Result<(), WorkError> {
         let neighbours = awaited.siblings().into_iter().flatten().chain([awaited]);
         // Only a new proof counts, because an attacker can resubmit an old one for a later round at
-        // no cost.
+        // no cost. For a given round, nodes return their latest proof up to that round or, if they
+        // have none, their earliest later proof. So `newest` is new if they have no proof up to our
+        // round, or one with another root.
         let rounds = neighbours.filter_map(|triangle| {
             let newest = source
                 .proof(triangle, u64::MAX)
@@ -256,6 +262,8 @@ impl Search<'_> {
             }
             self.wait(triangle, turns)?;
         }
+        // If the triangle contains the home and is larger, its `Join` may be another worker's job.
+        // `before_joining` then gives the turns to wait for that worker.
         let is_above =
             triangle.level() < home.level() && home.prefix(triangle.level()) == Some(triangle);
         let parts = self.parts(triangle, is_above)?;
@@ -324,6 +332,8 @@ impl Search<'_> {
         let is_useful = |made: &RoundProof| {
             !made.proof.claim.balanced || held.iter().all(|held| made.is_newer_than(held))
         };
+        // Submit our proof if it is balanced and recent enough for the cut. If it is not, plan the
+        // next `Step`, which starts from our proof, or else from the nodes' proof or from genesis.
         Err(Stop::Do(match made.filter(is_useful) {
             Some(made) if cut.is_covered_by(&made) => Action::Submit(Box::new(made)),
             made => Action::Prove(Box::new(cut.job(source, tiling, made.or(held).as_ref())?)),
@@ -331,7 +341,8 @@ impl Search<'_> {
     }
 
     /// Returns the `Join` of `triangle` if the nodes hold one that is at least as new as
-    /// `children`. Otherwise the worker waits for `turns` turns, and then proves or submits it.
+    /// `children`. Otherwise the worker waits for `turns` turns, and then proves or submits it. Of
+    /// two claims, the one with the higher `epochs`, the sum of its headers' epochs, is newer.
     fn join(
         &mut self,
         triangle: ShardAddress,
@@ -395,7 +406,8 @@ impl Search<'_> {
         }
     }
 
-    /// Returns the headers of `triangle` in this round, which are fetched once and then cached.
+    /// Returns the headers of `triangle` in this round, which are fetched once and then cached. The
+    /// fetch also notes whether any shard has changed since `held`, the proof that the nodes hold.
     fn cut(
         &mut self,
         triangle: ShardAddress,

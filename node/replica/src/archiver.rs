@@ -32,8 +32,8 @@ pub use seal::{first_needed, seal_the_rest};
 pub struct ArchiveSettings {
     /// The archive's directory.
     pub dir: PathBuf,
-    /// Whether epochs are sealed within seconds. Otherwise they are sealed much later, but still
-    /// before the store prunes their headers.
+    /// Whether epochs are sealed within seconds. If this is not set, they are sealed much later,
+    /// but still before the store prunes their headers.
     pub is_prompt: bool,
     /// Web servers with a copy of the archive, which are a source of missing epochs besides peers.
     pub mirrors: Vec<Mirror>,

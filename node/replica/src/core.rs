@@ -133,7 +133,11 @@ impl Core {
         let reason = match outcome {
             Ok(()) => self.failure.take().unwrap_or_else(|| "stopped".to_owned()),
             Err(failure) => {
-                error!(node = %self.replica.me(), error = %failure, "the store failed; this replica stops");
+                error!(
+                    node = %self.replica.me(),
+                    error = %failure,
+                    "the store failed; this replica stops"
+                );
                 failure.to_string()
             }
         };
@@ -215,7 +219,7 @@ impl Core {
                     self.process_job(job, effects);
                 }
                 // The replica was effectively offline, so treat every other member as newly
-                // connected. The state machine then requests what it has missed from them.
+                // connected. The state machine then asks each for its time and for our own records.
                 let committee = self.replica.committee().clone();
                 for replica in committee.indices().filter(|replica| *replica != node.replica) {
                     self.apply_input(Input::Met(NodeId { replica, ..node }), effects);
@@ -243,6 +247,7 @@ impl Core {
                 self.deferred_results.push(job);
                 None
             }
+            // No sender waits for an answer to these jobs. `process_job` explains each kind.
             Job::Evidence(..) | Job::Met(_) | Job::Await(_) | Job::Approve(_) => None,
             // Dropping the reply channels tells the clients that this replica is unavailable.
             Job::Operate(_) | Job::Confirm(_) => None,
@@ -251,11 +256,13 @@ impl Core {
                 None
             }
             Job::Adopt(adoption) => {
+                // Refuse the fetched state, and tell the state machine to stop waiting for it.
                 self.replica.expect_state(false);
-                // The receiver may be gone.
+                // The task that fetched the state may be gone.
                 adoption.done.send(false).ok();
                 None
             }
+            // Queries, notices about state sync and orders to stop voting or exit write nothing.
             Job::Ask(_)
             | Job::Sync(..)
             | Job::Expect(_)
@@ -280,6 +287,8 @@ impl Core {
                 self.replica
                     .ledger()
                     .prefetch(&calls.iter().flat_map(Checked::payers).collect::<Vec<_>>());
+                // The state machine answers each payment under its token, by which `replies` finds
+                // the waiting client. `waiting` does the same in the next two arms.
                 for call in calls {
                     for (token, payment) in self.replies.open(call) {
                         self.apply_input(Input::Submit(token, payment), effects);
@@ -292,13 +301,20 @@ impl Core {
                     self.apply_input(Input::Operate(token, operation), effects);
                 }
             }
+            // A client wants a read that is not stale. It is answered once this replica has run
+            // every operation whose result any client has received so far.
             Job::Confirm(reply) => {
                 let token = self.waiting.open(reply);
                 self.apply_input(Input::Confirm(token), effects)
             }
+            // The operator now approves these changes of seats, rules or budgets, and no others.
             Job::Approve(changes) => self.apply_input(Input::Approve(changes), effects),
+            // A client waits for this position of the log, so request the entries up to it from
+            // peers.
             Job::Await(position) => self.apply_input(Input::Await(position), effects),
+            // The programs thread has finished running final log entries.
             Job::Ran(results) => self.apply_input(Input::Ran(results), effects),
+            // The ingress task has found that this gateway signed an invalid payment.
             Job::Evidence(evidence, replica) => {
                 let mut step = Effects::default();
                 self.replica.report_evidence(*evidence, replica, &self.disk, &mut step);
@@ -307,19 +323,25 @@ impl Core {
             Job::Ask(question) => {
                 self.questions.push(question);
             }
+            // A connection to `node` has been established. If it is in our shard, the state machine
+            // asks it for its time and for our own records.
             Job::Met(node) => self.apply_input(Input::Met(node), effects),
             Job::Sync(ask, reply) => {
                 self.sync_requests.push((ask, reply));
             }
+            // State sync has begun or ended. While the replica expects a fetched state, it signs
+            // nothing and requests no cuts.
             Job::Expect(is_expected) => {
                 self.replica.expect_state(is_expected);
             }
             Job::Adopt(adoption) => {
                 self.adoption = Some(adoption);
             }
+            // Another running node has this replica's key, so stop voting until the next restart.
             Job::StepBack(reason) => {
                 self.replica.step_back(reason, effects);
             }
+            // Another thread of the replica has failed.
             Job::Fail(reason) => {
                 error!(node = %self.replica.me(), %reason, "this replica stops");
                 self.failure = Some(reason);
@@ -341,8 +363,11 @@ impl Core {
         let is_newer = ledger.epoch() > self.replica.decided();
         if is_newer {
             self.indexer.flush()?;
+            // The first writes make the new ledger the store's current one. The others add the
+            // cut's header and decision, the outboxes and the hand-overs.
             self.disk.push(ledger.replacing());
             self.disk.push(writes);
+            // `failure` reports any read from the store that has failed since the last check.
             if let Some(failure) = self.disk.failure() {
                 return Err(failure);
             }
@@ -374,7 +399,8 @@ impl Core {
             });
         }
         self.replica.expect_state(false);
-        // The receiver may be gone.
+        // The replica now waits for no state. Tell the fetching task, unless it is gone, whether
+        // its state was used.
         done.send(is_newer).ok();
         Ok(())
     }
@@ -395,6 +421,8 @@ impl Core {
             Input::Message(from, message) => Some((*from, message.kind())),
             _ => None,
         };
+        // `step` also runs the timers that are due, while `receive` leaves them to the group's
+        // tick.
         match input {
             Input::Tick => self.replica.step(now, input, &self.disk, &mut step),
             _ => self.replica.receive(now, input, &self.disk, &mut step),
@@ -402,6 +430,8 @@ impl Core {
         if let (Some((from, kind)), Some(reason)) = (received, step.ignored) {
             debug!(node = %self.replica.me(), %from, kind, %reason, "message ignored");
         }
+        // If a cut that a syncing peer has asked for is now decided, keep its state for download.
+        // Release a kept state that is no longer needed.
         self.state_server.update_hold(&mut self.replica, now);
         self.add_step(step, effects);
     }
@@ -421,7 +451,8 @@ impl Core {
     }
 
     /// Commits the group's writes, and then delivers its messages, replies and events. Finally
-    /// updates the status and the metrics that other threads read.
+    /// updates the status and the metrics that other threads read. If a read from the store has
+    /// failed during the group, returns that error and commits nothing.
     fn commit_and_send(&mut self, effects: Effects) -> Result<(), StoreError> {
         if let Some(failure) = self.disk.failure() {
             return Err(failure);
@@ -431,6 +462,7 @@ impl Core {
         // its reply can then read the effect of its operation.
         let objects = self.replica.ledger().live_objects();
         self.objects.send_if_modified(|known| {
+            // `ran` is the position of the last log entry that has run.
             let is_new = known.ran() != objects.ran();
             if is_new {
                 *known = objects.clone();
@@ -443,6 +475,8 @@ impl Core {
         for effect in effects.out {
             match effect {
                 Effect::Send(..) | Effect::Broadcast(_) | Effect::Publish(_) => {}
+                // Answer a submitted payment. If the mempool has taken it, start measuring its time
+                // from arrival to `final`.
                 Effect::Reply(token, id, answer) => {
                     let is_queued = answer == Ok(smt_consensus::Stage::Received);
                     if let Some(arrived) = self.replies.answer(token, answer).filter(|_| is_queued)
@@ -450,6 +484,7 @@ impl Core {
                         self.events.recent.payments().start(&id, arrived);
                     }
                 }
+                // Answer an operation, or a request for a read that is not stale.
                 Effect::Done(token, answer) => self.waiting.answer(token, answer),
                 Effect::Event(event) => self.handle_event(&event),
             }
@@ -472,6 +507,7 @@ impl Core {
             }
         });
         self.room.set(self.replica.room());
+        // Record this thread's heartbeat, and the memory and cuts that are kept for syncing peers.
         self.gauges.beat(self.clock.now(), self.replica.behind(), self.replica.cut_time_us());
         self.gauges.set_serving(self.state_server.held_bytes(), self.state_server.needed_from());
         Ok(())
@@ -489,6 +525,7 @@ impl Core {
         let is_off = |clock: ClockStatus| {
             clock.ahead_us.is_some_and(|ahead| ahead.unsigned_abs() > CLOCK_WARNED_US)
         };
+        // `is_wrong` means that the peers disagree with our clock so much that we sign nothing.
         let is_worse = (is_off(now) && !is_off(before)) || (now.is_wrong() && !before.is_wrong());
         if is_worse && let Some(text) = now.difference() {
             let node = self.replica.me();
@@ -497,7 +534,11 @@ impl Core {
             } else {
                 ""
             };
-            warn!(%node, "{text}{effect}; compare the system clock with NTP, because the peers may be the ones that are wrong");
+            warn!(
+                %node,
+                "{text}{effect}; compare the system clock with NTP, because the peers may be the \
+                 ones that are wrong"
+            );
         }
     }
 
@@ -547,7 +588,9 @@ impl Core {
     fn is_left_to_stream(&self, ask: &message::Ask) -> bool {
         use message::Ask::{Batch, Chain, Cut, Log};
         match ask {
+            // A follower always gets its cuts from the stream.
             Cut(_) if self.queries.is_some() => true,
+            // These request a cut or its parts: a batch, log entries, or credits (`Chain`).
             Cut(_) | Batch(_) | Log(..) | Chain { .. } => {
                 self.gauges.is_streaming(self.clock.now())
             }
@@ -562,6 +605,8 @@ impl Core {
         match event {
             Event::Decided(epoch) => {
                 debug!(%node, epoch = epoch.0, "cut decided");
+                // Record the time of the cut, and count a changed root of the accounts as activity
+                // for subscribers.
                 self.gauges.executed();
                 self.events.executed(self.replica.ledger().parts().accounts);
                 self.with_status(|status| status.epoch = epoch.0);
@@ -582,15 +627,27 @@ impl Core {
                 self.with_status(|status| status.forked = Some(reason.clone()));
             }
             Event::OtherForked(shard, epoch) => {
-                error!(%node, %shard, epoch = epoch.0, "a shard has forked: two headers of one epoch are certified");
+                error!(
+                    %node,
+                    %shard,
+                    epoch = epoch.0,
+                    "a shard has forked: two headers of one epoch are certified"
+                );
                 let text =
                     format!("shard {shard} has forked: two headers of epoch {epoch} are certified");
                 self.with_status(|status| status.broken = Some(text));
             }
             Event::Evidence(evidence, replica) => {
-                warn!(%node, kind = evidence.kind(), replica = replica.0, "evidence against a replica");
+                warn!(
+                    %node,
+                    kind = evidence.kind(),
+                    replica = replica.0,
+                    "evidence against a replica"
+                );
             }
             Event::HandOver(hand_over) => self.handed_over(hand_over),
+            // Payments of one batch have reached a stage. Count them for the metrics, and stop
+            // their timers if they are final.
             Event::Stages { stage, payments, batch, .. } => {
                 self.gauges.reached(core_stage(*stage), payments.len());
                 if *stage == smt_consensus::Stage::Final {
@@ -602,10 +659,13 @@ impl Core {
                     );
                 }
             }
+            // This replica has stopped retrying a client's payment. Count it as rejected, void or
+            // expired, depending on the reason, and drop its timer.
             Event::GaveUp { id, reject, .. } => {
                 self.gauges.reached(end_stage(reject), 1);
                 self.events.recent.payments().cancel(id);
             }
+            // A credit from another shard has entered a balance.
             Event::Credited { .. } => self.gauges.reached(Stage::Credited, 1),
             _ => {}
         }

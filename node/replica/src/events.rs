@@ -173,6 +173,7 @@ impl Events {
             {
                 self.flush();
                 let (stage, epoch) = (core_stage(*stage), epoch_of(*stage, *epoch));
+                // For a final payment, waiting calls also learn its batch and its index there.
                 let at = |index| Reached {
                     stage,
                     epoch,
@@ -182,13 +183,16 @@ impl Events {
                 self.notify(stage, epoch, &payments.iter().map(|(id, _)| *id).collect::<Vec<_>>());
             }
             Event::Credited { id, epoch, .. } => self.collect(Stage::Credited, Some(*epoch), *id),
+            // Another shard has proven a payment to one of our accounts, which no cut here has
+            // credited yet.
             Event::Incoming { id, .. } => self.collect(Stage::Incoming, None, *id),
             Event::GaveUp { id, payment, reject } => {
                 self.flush();
                 lock(&self.given_up).record(*id, payment.as_ref().clone(), reject.clone());
                 self.watches.gave_up(*id, reject);
-                // If the payment was abandoned because its slot is void, do not notify subscribers
-                // here. They are told when the cut that voids the slot is published.
+                // The reason determines the last stage: rejected, expired or void. If the payment
+                // was abandoned because its slot is void, do not notify subscribers here. They are
+                // told when the cut that voids the slot is published.
                 let stage = end_stage(reject);
                 if stage != Stage::Void {
                     self.notify(stage, None, &[*id]);

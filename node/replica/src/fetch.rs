@@ -129,7 +129,11 @@ impl Fetch {
         let own = Epoch(self.handle.status().epoch);
         let report = |step| match step {
             Step::Needed => {
-                info!(%node, epoch = own.0, "too far behind to catch up cut by cut: fetching the state");
+                info!(
+                    %node,
+                    epoch = own.0,
+                    "too far behind to catch up cut by cut: fetching the state"
+                );
                 self.set_sync_status("fetching the shard's state".to_owned(), 0);
                 // Tell the core to expect a new state. Use a blocking send, so that this job
                 // reaches the core before the state does. An error means that the core thread has
@@ -144,7 +148,12 @@ impl Fetch {
                 );
             }
             Step::Credits(shard, missing) => {
-                info!(%node, %shard, missing, "fetching the credits that another shard has not consumed");
+                info!(
+                    %node,
+                    %shard,
+                    missing,
+                    "fetching the credits that another shard has not consumed"
+                );
                 self.set_sync_status(
                     format!("fetching the last {missing} credits to shard {shard}"),
                     100,
@@ -154,6 +163,8 @@ impl Fetch {
         let found = tokio::select! {
             biased;
             () = self.until_paused() => return Err(FetchError::Paused),
+            // With `Need::Yes`, the search fetches a state even if the peers are only slightly
+            // ahead.
             found = search.run(own, need == Need::Yes, &file, &report) => found?,
         };
         let mut cut = None;
@@ -191,6 +202,7 @@ impl Fetch {
         .await?;
         let header = &state.head.opening.certified.header;
         let (done, taken) = oneshot::channel();
+        // These are the cut's header and decision, the outboxes and the hand-overs.
         let writes = state.writes(node.replica, own);
         self.push(Job::Adopt(Box::new(Adoption { ledger: state.ledger, writes, done }))).await?;
         let is_taken = taken.await.map_err(|_| FetchError::Stopped)?;
@@ -277,6 +289,7 @@ fn store_beside(
     should_continue: &dyn Fn() -> bool,
 ) -> Result<ShardState, FetchError> {
     clear_spare_side(store, state.ledger.shard(), should_continue)?;
+    // Direct all of the new ledger's writes to the spare side.
     state.ledger.move_beside(&Disk::new(store.clone()))?;
     let is_stored = state.store_bulk(store, should_continue).map_err(Box::new)?;
     if is_stored { Ok(state) } else { Err(FetchError::Paused) }

@@ -67,6 +67,7 @@ impl Follower {
             }
             let (to, ask) = tokio::select! {
                 next = self.asks.recv() => match next {
+                    // `Ask::Follow` wraps a query of the protocol in a request.
                     Some((to, ask)) => (to, Ask::Follow(ask)),
                     None => return,
                 },

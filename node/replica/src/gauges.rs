@@ -150,8 +150,8 @@ impl Gauges {
     #[must_use]
     pub fn read(&self) -> Pulse {
         let read = |gauge: &AtomicU64| gauge.load(Ordering::Relaxed);
-        // Read `executed_us` before the uptime. Otherwise a cut between the two reads would seem to
-        // lie in the future.
+        // Read `executed_us` before the uptime. In the opposite order, a cut between the two reads
+        // would seem to lie in the future.
         let (executed_us, uptime_us) = (read(&self.executed_us), self.uptime_us());
         Pulse {
             uptime_us,

@@ -5,8 +5,8 @@
 //! is published on the gossip topic of the parent triangle.
 //!
 //! Whether a snapshot is relayed depends only on the message and the clock, and not on this
-//! replica's progress. Otherwise a replica that is behind would fail to relay valid messages that
-//! its peers need.
+//! replica's progress. If it depended on that progress, a replica that is behind would fail to
+//! relay valid messages that its peers need.
 
 use crate::handle::ReplicaHandle;
 use crate::hierarchy::{BYTES_MAX, topic};
@@ -66,6 +66,7 @@ impl Gossip {
                 if known.is_some_and(|known| known.contains(&(header.epoch, header.digest()))) {
                     return Verdict::Ignore;
                 }
+                // A header has no single author, so its shard's first seat stands in as the sender.
                 (header.shard, NodeId { shard: header.shard, replica: smt_types::ReplicaIndex(0) })
             }
             hierarchy::Message::Summary(signed) => {
@@ -81,6 +82,7 @@ impl Gossip {
                 }
                 (summary.triangle, signed.by)
             }
+            // The hierarchy's other messages are never gossiped.
             _ => return Verdict::Reject,
         };
         let sender = from.unwrap_or(sender);
@@ -91,12 +93,17 @@ impl Gossip {
         if !triangle.parent().is_some_and(is_our_topic) {
             return Verdict::Ignore;
         }
-        let is_slow = matches!(&message, hierarchy::Message::Header(header) if header.signatures.len() >= MANY_SIGNERS);
+        let is_slow = matches!(
+            &message,
+            hierarchy::Message::Header(header) if header.signatures.len() >= MANY_SIGNERS
+        );
         let check = || smt_hierarchy::verify(&handle.gate, message);
         let checked = match if is_slow { tokio::task::block_in_place(check) } else { check() } {
             Ok(checked) => checked,
             Err(refused) => {
                 debug!(%refused, "gossiped snapshot refused");
+                // The sender is at fault unless the snapshot names a replaced or unknown committee.
+                // For an unknown one, `refused` also has the sender asked for hand-overs.
                 return if handle.refused(sender, &refused) == Taken::Refused {
                     Verdict::Reject
                 } else {
@@ -124,6 +131,7 @@ impl Gossip {
                 }
             }
             hierarchy::Message::Summary(signed) => {
+                // Forget the rounds that are too old to relay, and remember this summary.
                 let (round, signed) = (signed.summary.round, signed.as_ref().clone());
                 let oldest = handle.folded.round_at(clock.now()).saturating_sub(ROUNDS.0);
                 self.summaries = self.summaries.split_off(&(oldest, ShardAddress::ROOT));

@@ -73,7 +73,9 @@ impl HandOvers {
                 contact = self.contacts.recv() => match contact {
                     Ok(Contact::Met(peer)) if self.can_skip(&peer) => continue,
                     Ok(Contact::Met(peer)) => vec![peer],
+                    // A failed handshake or a seat's new keys bring no peer to ask.
                     Ok(Contact::Refused(..) | Contact::Replaced(_)) => continue,
+                    // Some events were missed, so ask every connected peer.
                     Err(RecvError::Lagged(_)) => self.handle.swarm().connected(),
                     Err(RecvError::Closed) => return,
                 },
@@ -102,6 +104,7 @@ impl HandOvers {
 async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> PeerId {
     let mut tries = 0..RETRIES;
     loop {
+        // Build the request, which names the newest committee that we know of each shard.
         let known = handle.gate.roster().ask();
         let Some(hand_overs) = ask(handle.swarm(), peer, known.clone()).await else {
             debug!(%peer, "no hand-overs");
@@ -111,12 +114,14 @@ async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> Pee
         // A hand-over carries its own proof, so its sender does not matter.
         let from = NodeId::follower(handle.node().shard);
         for hand_over in hand_overs {
+            // Stop at the first hand-over that was not verified and passed to the core.
             if ingress::deliver(&handle, from, Message::HandOver(Box::new(hand_over))).await
                 != Taken::Handed
             {
                 break;
             }
         }
+        // An unchanged request means that the roster has learnt nothing new.
         if handle.gate.roster().ask() == known {
             break;
         }
@@ -135,6 +140,7 @@ async fn pull(handle: Arc<ReplicaHandle>, peer: PeerId, is_replica: bool) -> Pee
 /// the newest committee that we know of each shard. Returns the hand-overs unverified, or `None` if
 /// the request fails.
 pub async fn ask(swarm: &SwarmHandle, peer: PeerId, known: message::Ask) -> Option<Vec<HandOver>> {
+    // `Ask::Follow` wraps a query of the protocol in a request.
     let body = Ask::Follow(known).encode();
     let answer = match swarm.request(peer, body.clone(), REQUEST_TIMEOUT).await {
         Ok(answer) => answer,

@@ -194,6 +194,8 @@ impl ReplicaHandle {
         wanted: Stage,
         deadline: Instant,
     ) -> Result<Vec<Progress>, Unavailable> {
+        // The queue reports through `ticket` whether each payment was accepted, and `watch` then
+        // follows the payments' later stages.
         let (watch, ticket) = self.events.watches.open(payments.iter().map(Submission::id), wanted);
         self.payments.submit(payments, ticket);
         watch.wait(deadline).await.ok_or(Unavailable::Stopped)
@@ -209,6 +211,7 @@ impl ReplicaHandle {
     /// replica stops, or is paused for lack of disk space.
     pub async fn operate(&self, operation: SignedOperation) -> Option<Outcome> {
         let (reply, answer) = oneshot::channel();
+        // The 1 is the number of signatures to verify.
         self.operations.push((operation, reply), 1);
         answer.await.ok()
     }
@@ -269,8 +272,8 @@ impl ReplicaHandle {
         }
     }
 
-    /// Spawns `task`, and cancels it when the core thread exits. Otherwise a task that waits for a
-    /// payment would keep the store open until the task's deadline.
+    /// Spawns `task`, and cancels it when the core thread exits. If it were not cancelled, a task
+    /// that waits for a payment would keep the store open until the task's deadline.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut ended = self.ended.clone();
         tokio::spawn(async move {

@@ -46,7 +46,8 @@ pub(super) fn unmarked(body: &[u8]) -> Option<&[u8]> {
 
 /// Decodes and verifies a direct message from the replica `from`, and queues it for the hierarchy
 /// task. Returns `Handed` for a valid message, even if the queue is full and the message is lost,
-/// and `Refused` if the sender is at fault.
+/// and `Refused` if the sender is at fault. Returns `Dropped` if the message names a replaced or
+/// unknown committee, as an honest sender's can.
 pub(super) fn deliver(handle: &ReplicaHandle, from: NodeId, bytes: &[u8]) -> Taken {
     let message = Message::from_bytes(bytes, MAX_MESSAGE_BYTES).ok();
     match message.map(|message| smt_hierarchy::verify(&handle.gate, message)) {
@@ -169,13 +170,27 @@ impl HierarchyTask {
             }
             Effect::Folded(folded) => {
                 let (summary, parts) = *folded;
-                debug!(%node, triangle = %summary.triangle, round = summary.round, open = summary.open, "folded");
+                debug!(
+                    %node,
+                    triangle = %summary.triangle,
+                    round = summary.round,
+                    open = summary.open,
+                    "folded"
+                );
                 self.handle.folded.keep(summary, parts);
             }
             Effect::Checked(round, sum) => {
                 let false_sum = sum.err().map(|total| {
-                    error!(%node, round, total, "balances and money in flight do not add up to the genesis supply");
-                    format!("the global cut of round {round} has {total} base units in all, not the genesis supply")
+                    error!(
+                        %node,
+                        round,
+                        total,
+                        "balances and money in flight do not add up to the genesis supply"
+                    );
+                    format!(
+                        "the global cut of round {round} has {total} base units in all, not the \
+                         genesis supply"
+                    )
                 });
                 self.handle.with_status(|status| status.false_sum = false_sum);
             }

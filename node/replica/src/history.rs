@@ -57,8 +57,10 @@ impl<'a> HistoryReader<'a> {
 
     /// Resolves a history row into an entry. Returns `None` if the row or its payment is damaged.
     pub fn entry(&mut self, key: &[u8], value: &[u8]) -> Option<HistoryEntry> {
+        // `out` tells whether the account is the payer.
         let (epoch, out, _) = stored::read_history_key(key)?;
         match HistoryRow::from_bytes(value, MAX_ROW_BYTES).ok()? {
+            // A payment of this shard, given by its batch and its index there.
             HistoryRow::Payment(digest, index) => {
                 let reader = self.reader;
                 let read = || stored::batch(reader, &digest).map(|(batch, _)| batch);
@@ -66,9 +68,11 @@ impl<'a> HistoryReader<'a> {
                 let payment = &batch.payments.get(usize::from(index))?.payment;
                 Some(entry_for(&Credit::of_payment(payment), out, epoch))
             }
+            // A credit from another shard, given by that shard and the credit's number.
             HistoryRow::Credit(source, number) => {
                 Some(entry_for(&stored::credit(self.reader, source, number)?, out, epoch))
             }
+            // A payment by an object of this shard. No batch contains it, so the row does.
             HistoryRow::Paid(credit) => Some(entry_for(&credit, out, epoch)),
             HistoryRow::Fees(account, amount) => Some(HistoryEntry {
                 collected: true,
@@ -119,6 +123,7 @@ pub fn archived(
     for (credit, number) in
         arrived.into_iter().filter(|credit| credit.has_money()).zip(&mut received)
     {
+        // The payer is in another shard, so the number for an outgoing key (0) is not used.
         list(credit, 0, number);
     }
     for ((credit, paid), number) in sent.into_iter().zip(0..).zip(received) {

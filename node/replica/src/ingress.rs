@@ -99,6 +99,7 @@ pub(crate) async fn run(
             Some(SwarmEvent::Gossip { from, topic, id, body }) => {
                 let sender = peer_book.unbanned_node(&from);
                 let verdict = gossip.validate(&handle, &clock, sender, &topic, &body).await;
+                // The swarm relays the message only if the verdict accepts it.
                 handle.swarm.report(id, verdict);
                 if let (Verdict::Reject, Some(sender)) = (verdict, sender) {
                     blame(&handle, &peer_book, sender, from);
@@ -119,11 +120,13 @@ pub(crate) async fn run(
             {
                 answer(Forwarded { from, body, reply, is_guest: true, origin })
             }
+            // A peer has failed the handshake.
             Some(SwarmEvent::Refused { peer, refusal }) => {
                 warn!(%peer, %refusal, "disconnected from a peer");
                 // There may be no subscribers.
                 drop(handle.contacts.send(Contact::Refused(peer, refusal)));
             }
+            // Tell the core if the new peer is a replica, and the other tasks in any case.
             Some(SwarmEvent::Connected(peer)) => {
                 if let Some(node) = peer_book.node(&peer)
                     && handle.push(Job::Met(node)).await == Err(Unavailable::Stopped)
@@ -151,6 +154,7 @@ fn decode_and_route(
         debug!(from = %peer, "message of an unknown or disconnected peer");
         return None;
     };
+    // A message for the hierarchy task begins with a marker byte, which `unmarked` strips.
     let is_refused = match hierarchy::unmarked(body) {
         Some(bytes) => hierarchy::deliver(handle, sender, bytes) == Taken::Refused,
         None => match Message::from_bytes(body, MAX_MESSAGE_BYTES) {
@@ -171,7 +175,11 @@ fn decode_and_route(
 /// sender is disconnected and banned for a while.
 pub(crate) fn blame(handle: &ReplicaHandle, peer_book: &PeerBook, sender: NodeId, peer: PeerId) {
     if peer_book.blame(sender) {
-        warn!(node = %sender, %peer, "sent invalid messages: disconnected and refused for a minute");
+        warn!(
+            node = %sender,
+            %peer,
+            "sent invalid messages: disconnected and refused for a minute"
+        );
         handle.swarm.hang_up(peer);
     }
 }
@@ -242,6 +250,8 @@ pub(crate) async fn check_all(
             }
             Err(refused) => {
                 debug!(%from, kind, %refused, "message refused");
+                // This gives `Dropped` if the message names a replaced or unknown committee, as an
+                // honest sender's can. Any other fault gives `Refused`, which blames the sender.
                 handle.refused(from, &refused)
             }
         });

@@ -50,6 +50,7 @@ fn tag_of_address(address: &Address) -> Tag {
 /// Returns the tags under which the index lists a cut: the accounts whose balances it has changed,
 /// and the ids of its payments, credits and operations.
 pub(crate) fn tags(decided: &Decided, trust: &Trust) -> Vec<Tag> {
+    // A posting is one change of one account's balance.
     let postings = balances::postings(decided, trust.fee);
     let of_money = postings
         .iter()
@@ -135,6 +136,7 @@ impl Past {
     /// shortened so that it ends with a certified header.
     pub fn in_store(&self) -> Epochs {
         let reader = self.reader();
+        // `Column::Parts` is keyed by epoch, so its last key gives the newest executed cut.
         let newest = self
             .store
             .scan(Column::Parts, &KeyRange::all(), Order::Descending, 1)
@@ -143,6 +145,7 @@ impl Past {
         // `thinned` is the first epoch that pruning has left complete. Start one epoch later,
         // because a segment also needs the header before its first epoch.
         let kept = Span { first: stored::thinned(&reader).0.saturating_add(1), last: decided };
+        // Each state sync has skipped the epochs after `before`, up to that of the fetched state.
         let gaps = stored::gaps(&reader)
             .map(|(before, fetched)| Span { first: before.0.saturating_add(1), last: fetched.0 });
         let lacking = union(gaps.chain(lock(&self.unreadable).iter().map(Span::from)));
@@ -181,6 +184,8 @@ impl Past {
     pub fn missing(&self) -> Vec<Span> {
         let Some(folder) = &self.folder else { return Vec::new() };
         let (listing, stored) = (folder.listing(), self.in_store());
+        // The archive should reach from the first epoch that it keeps to the store's newest epoch,
+        // and at least cover all epochs before `first_kept`, which the store has pruned or skipped.
         let last = stored
             .last()
             .map_or(0, |run| *run.end())
@@ -239,8 +244,8 @@ impl Past {
     }
 
     /// Stops using a damaged copy of `epoch`, so that the epoch is fetched again. If a segment
-    /// contains the epoch, that file is renamed to `NAME.damaged`. Otherwise the store's copy is
-    /// marked as unreadable.
+    /// contains the epoch, that file is renamed to `NAME.damaged`. If no segment does, the store's
+    /// copy is marked as unreadable.
     pub(crate) fn discard(&self, epoch: u64, damage: &ArchiveError) {
         error!(epoch, "{damage}; the node fetches it again");
         match self
@@ -259,6 +264,8 @@ impl Past {
     /// from an archive file if possible, and otherwise from the store.
     pub(crate) fn head(&self, span: Span) -> Result<Head, ArchiveError> {
         let files = self.in_files();
+        // Returns the headers from `first` on that one source has: the store if no file has
+        // `first`, or else the segment that contains it.
         let part = |first: u64| {
             let rest = Span { first, last: span.last };
             match rest.without(&files).into_iter().next().filter(|run| run.first == first) {
@@ -354,6 +361,7 @@ impl Past {
         let from_store = || {
             let head =
                 Head::stored(Span { first: epoch, last: epoch }, &self.reader(), &self.trust)?;
+            // Verify the body against the commitments in the epoch's header.
             Expected::of(&head, epoch)?.verify(Body::stored(Epoch(epoch), &self.reader())?).ok()
         };
         let decided = Arc::new(match from_store() {

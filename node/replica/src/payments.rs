@@ -162,6 +162,7 @@ impl Answers {
     /// Releases the call's permits and delivers the results to the waiting client.
     fn send(self) {
         drop(self.permits);
+        // These are the payments' initial stages, which `core_stage` converts to the RPC's type.
         self.ticket.start(
             self.outcomes.into_iter().flatten().map(|outcome| Ok(core_stage(outcome?).into())),
         );

@@ -52,6 +52,7 @@ impl Programs {
         Programs::spawn(&format!("programs {node}"), move |job: executor::Job| {
             let begin = Instant::now();
             let outcome = catch_unwind(AssertUnwindSafe(|| job.run()));
+            // Add up the gas that the items of all entries have used.
             let used = outcome
                 .iter()
                 .flat_map(executor::Results::entries)

@@ -74,7 +74,11 @@ pub enum StartError {
         source: StoreError,
     },
     /// The stored state does not match the stored header.
-    #[error("store {dir} is damaged: the state of replica {node} has root {got} instead of {want}, the root in its header of epoch {epoch}", dir = dir.display())]
+    #[error(
+        "store {dir} is damaged: the state of replica {node} has root {got} instead of {want}, the \
+         root in its header of epoch {epoch}",
+        dir = dir.display()
+    )]
     Root {
         /// The replica.
         node: NodeId,
@@ -242,6 +246,7 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     }
     let store = Arc::new(Store::open(&from.dir, context, &identity).map_err(store_error)?);
     let mut disk = Disk::new(store.clone());
+    // Add the stored hand-overs. If they have given the seat to the replacement keys, use those.
     from.roster.restore(&disk);
     let newest = from.roster.newest(node.shard).ok_or(StartError::NoSuchReplica(node))?;
     if let Some(next) = from.next_secrets.take_if(|next| newest.seats(node.replica, &next.key())) {
@@ -267,11 +272,14 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     readable(&disk)?;
     let ledger = match opened {
         Ok(ledger) => ledger,
+        // The store is new.
         Err(smt_ledger::LedgerError::Empty) => {
             let ledger = match start_state(&from)? {
                 Some(ledger) => ledger,
                 None => ShardLedger::genesis(&from.genesis, node.shard).map_err(ledger_error)?.0,
             };
+            // Write the accounts and objects in several commits, which `|| true` never cancels.
+            // They count only once the small write set of `replacing` makes them the store's state.
             store.commit_in_parts(&mut ledger.bulk(), &|| true).map_err(store_error)?;
             disk.push(ledger.replacing());
             disk.commit(Durability::Synced).map_err(store_error)?;
@@ -322,7 +330,8 @@ fn start_state(from: &StartReplica) -> Result<Option<ShardLedger>, StartError> {
     Ok(is_wanted.then(|| restart::read_start(&path, genesis, node.shard)).transpose()?)
 }
 
-/// Returns whether `ledger` is only a placeholder for a start state that this node does not have.
+/// Returns whether `ledger` is only a placeholder for a start state that this node does not have. A
+/// restart skips positions of the log, so a real start state never has the position 0.
 fn lacks_state(genesis: &Genesis, ledger: &ShardLedger) -> bool {
     smt_consensus::Ledger::epoch(ledger) == Epoch(0)
         && genesis.predecessor.is_some()
@@ -366,6 +375,7 @@ fn open_past(
     };
     let folder = Folder::open(dir, from.genesis.clone(), trust.clone())?;
     let listing = folder.listing();
+    // `start` is the first epoch that the archive keeps, so up to 1 nothing has been pruned.
     if listing.start <= 1 && listing.checkpoints.is_empty() {
         // The archive proves balances starting from a *checkpoint*, a copy of all balances at one
         // epoch. Save the start state as the checkpoint of epoch 0, or no balance could be proven
@@ -453,9 +463,11 @@ pub async fn start(
     let is_follower = node.is_follower();
     // Peers outside the committees take no part in gossip.
     let topics = topics.get(..if is_follower { 0 } else { topics.len() }).unwrap_or_default();
+    // Begin with the defaults for a single machine, and then set the real address.
     let mut config = SwarmConfig::loopback(keypair, network, Arc::new(authenticator), topics);
     config.listen = from.listen.clone();
     config.loopback = from.loopback;
+    // A follower can only send requests, and keeps to the limit that replicas set for non-members.
     config.ask_only = is_follower;
     if is_follower {
         config.limits.requests_per_peer_max = smt_gossip::OTHER_PEER_REQUESTS_MAX;
@@ -465,6 +477,7 @@ pub async fn start(
     let mut secret = [0; 32];
     getrandom::fill(&mut secret).map_err(StartError::Random)?;
     let checker = SignatureCache::new(CachedChecker::default(), secret);
+    // The gate verifies peers' messages and clients' requests before they reach the core.
     let gate = Gate::new(node, from.network.clone(), Arc::new(checker))
         .ok_or(StartError::NoSuchReplica(node))?;
     let gate = gate.sharing(from.roster.clone());
@@ -492,9 +505,12 @@ pub async fn start(
     };
     let status = Arc::new(Mutex::new(status));
     let gauges = Arc::new(Gauges::start());
+    // Record a first heartbeat on behalf of the core thread.
     gauges.beat(from.clock.now(), replica.behind(), replica.cut_time_us());
     let (objects, live_objects) =
         tokio::sync::watch::channel(replica.ledger().live_objects().clone());
+    // Start the queues that verify clients' payments and operations. `hold_max` is the capacity of
+    // the mempool.
     let payments =
         Payments::start(node, gate.clone(), from.params.hold_max, jobs.clone(), Job::Submit)
             .map_err(|source| StartError::Thread { node, source })?;
@@ -503,6 +519,7 @@ pub async fn start(
     let operations = Batcher::start(format!("objects {node}"), jobs.clone(), verify)
         .map_err(|source| StartError::Thread { node, source })?;
     let (hierarchy_inbox, to_fold) = mpsc::channel(hierarchy::WAITING_MAX);
+    // This channel names the replicas to ask for hand-overs. The next closes when the core exits.
     let (ahead, to_ask) = mpsc::channel(hand_overs::WAITING_MAX);
     let (alive, ended) = tokio::sync::watch::channel(());
     let handle = Arc::new(ReplicaHandle {
@@ -584,7 +601,8 @@ pub async fn start(
         .name(format!("core {node}"))
         .spawn(move || core.run())
         .map_err(|source| StartError::Thread { node, source })?;
-    // Subscribe before the ingress task starts, so that no connection event is missed.
+    // The first task requests hand-overs from each peer that connects. Subscribe before the ingress
+    // task starts, so that no connection event is missed.
     let contacts = handle.contacts();
     let mut tasks = vec![tokio::spawn(
         HandOvers {
@@ -595,6 +613,7 @@ pub async fn start(
         }
         .run(),
     )];
+    // This task looks after the temporary connections to distant shards.
     tasks.push(tokio::spawn(handle.visits.clone().run()));
     let answerer = answer(&handle);
     tokio::spawn(ingress::run(
@@ -607,9 +626,11 @@ pub async fn start(
     ));
     if is_follower {
         tokio::spawn(
+            // This task sends the core's queries to replicas.
             Follower { handle: handle.clone(), peer_book: from.peer_book.clone(), asks }.run(),
         );
     }
+    // The stream fetches decided cuts while this node is a follower or is behind.
     let (clock, epoch_us) = (from.clock, from.params.epoch_us);
     tasks.push(tokio::spawn(
         Stream { handle: handle.clone(), peer_book: from.peer_book.clone(), clock, epoch_us }.run(),
@@ -627,6 +648,7 @@ pub async fn start(
             HierarchyTask { handle, peer_book, hierarchy, clock, inbox: to_fold }.run(),
         ));
     }
+    // This task fetches a whole state if the replica is too far behind to catch up cut by cut.
     let fetch = Fetch {
         handle: handle.clone(),
         peer_book: from.peer_book,

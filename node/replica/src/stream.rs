@@ -69,6 +69,7 @@ pub fn answer(
 ) -> Answer {
     let (mut parts, mut bytes, mut skip) = (Vec::new(), 0usize, skip);
     for epoch in (first.0..=decided.0).map(Epoch).take(CUTS_MAX) {
+        // Read the cut's messages. Stop at a cut that this replica has pruned or never executed.
         let Some(mut all) = follow::cut(reader, here, epoch, skip as usize).map(Iterator::peekable)
         else {
             break;
@@ -85,6 +86,7 @@ pub fn answer(
         }
     }
     let has_more = first.0.saturating_add(parts.len() as u64) <= decided.0;
+    // Try the last two epochs, because the newest header may still lack its quorum.
     let newest = (0..=decided.0)
         .rev()
         .take(2)
@@ -127,6 +129,7 @@ impl Stream {
         let (mut source, mut position) = (self.handle.node(), None);
         loop {
             if !self.is_needed() {
+                // Let the core request cuts itself again.
                 self.handle.gauges.quiet_until(0);
                 tokio::time::sleep(IDLE_PAUSE).await;
                 continue;
@@ -150,6 +153,7 @@ impl Stream {
     /// It does not run while the node downloads a whole state, or is paused for lack of disk space.
     fn is_needed(&self) -> bool {
         let status = self.handle.status();
+        // `syncing` alone is also set at startup, while the node only asks how far its shard is.
         let fetches_state = status.syncing.is_some() && status.fetched_percent.is_some();
         !fetches_state
             && status.paused.is_none()
@@ -178,6 +182,7 @@ impl Stream {
     fn request(&self, source: (NodeId, PeerId), from: Position) -> Request {
         let swarm = self.handle.swarm().clone();
         let answer = tokio::spawn(async move {
+            // If too many requests to the source are in flight, wait up to `IDLE_PAUSE` for room.
             let answer = swarm
                 .request_when_free(source.1, Ask::Cuts(from).encode(), IDLE_PAUSE, TIMEOUT)
                 .await;
@@ -250,7 +255,12 @@ impl Stream {
             // it before then.
             let header = messages.pop_if(|message| matches!(message, Message::Header(_)));
             if epoch > self.decided() {
-                let is_decision = |message: &Message| matches!(message, Message::Decision(decision) if decision.value.epoch.0 == epoch);
+                let is_decision = |message: &Message| {
+                    matches!(
+                        message,
+                        Message::Decision(decision) if decision.value.epoch.0 == epoch
+                    )
+                };
                 if skip == 0 && !messages.first().is_some_and(is_decision) {
                     return None;
                 }
@@ -283,8 +293,8 @@ impl Stream {
     /// Verifies messages and passes them to the core. Returns `None` if a message is invalid or
     /// refers to an unknown committee.
     ///
-    /// All messages are queued for the core as one input. Otherwise the core would handle the first
-    /// messages, notice that the others are missing, and request them needlessly.
+    /// All messages are queued for the core as one input. With separate inputs, the core would
+    /// handle the first messages, notice that the others are missing, and request them needlessly.
     async fn pass_to_core(
         &self,
         (node, peer): (NodeId, PeerId),
@@ -295,6 +305,8 @@ impl Stream {
         while messages.peek().is_some() {
             let group = messages.by_ref().take(ingress::GROUP_MAX).collect();
             let (taken, checked) = ingress::check_all(&self.handle, group).await?;
+            // `Refused` marks an invalid message, which counts towards a ban of the source, and
+            // `Handed` a valid one.
             if taken.contains(&Taken::Refused) {
                 ingress::blame(&self.handle, &self.peer_book, node, peer);
             }

@@ -26,8 +26,10 @@ pub(crate) struct Services {
 macro_rules! routed {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
-              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
+            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?,
+              $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+              $permission:ident, $audience:ident, $cost:literal, $per_item:expr,
+              $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }
     ) => {$(

@@ -43,7 +43,9 @@ pub(crate) fn reject(reject: &Reject) -> RpcError {
         Reject::WrongNetwork { want, .. } => {
             RpcError::new(ErrorKind::WrongNetwork, text).with("network", want)
         }
+        // The server routes each payment to its payer's shard, so this is not the client's fault.
         Reject::WrongShard { .. } => RpcError::new(ErrorKind::Internal, text),
+        // The payment is malformed, for example because its amount is zero.
         Reject::Form(error) => (*error).into(),
         Reject::UnknownAccount => RpcError::new(ErrorKind::UnknownAccount, text),
         // The seq is already used, but we do not know by which payment. It could have been this
@@ -66,6 +68,7 @@ pub(crate) fn reject(reject: &Reject) -> RpcError {
                 .with("amount", amount)
                 .with("fee", fee)
         }
+        // This replica has stopped retrying, but the payment may still go through.
         Reject::Expired { waiting_for } => {
             RpcError::new(ErrorKind::Expired, text).with("waiting_for", waiting_for)
         }

@@ -125,6 +125,7 @@ impl Purse {
             Err(error) => Err(error),
         };
         let mut book: Book = read.map_err(|source| OpenError { file: file.clone(), source })?;
+        // If the faucet's key has changed, drop the old account's seqs and pending payments.
         book.use_account(key.public().address());
         Ok(Purse { key, allowance, file: Some(file), book: Mutex::new(book) })
     }
@@ -145,9 +146,11 @@ impl Purse {
         amount: Amount,
     ) -> Result<SignedPayment, RpcError> {
         let mut book = lock(&self.book);
+        // Drop the pending payments whose seqs have been used.
         book.settle(account.next_seq);
         let payment =
             Payment::new(genesis.network, self.key.public(), book.next_seq(), payee, amount);
+        // Refuse an amount of zero, and a payment to the faucet itself.
         payment.check_form(&self.address())?;
         let funds = Funds { balance: account.balance, fee: genesis.limits.fee() };
         let request = PayoutRequest { client, amount, time_us: account.time_us };
@@ -158,6 +161,7 @@ impl Purse {
         book.check(&self.allowance, funds, request)?;
         // Change a copy, so that the book in memory stays as it was if the write fails.
         let mut next = book.clone();
+        // Count the payment against the client's daily limits.
         next.count(request);
         let signed = next.add_pending(payment.sign(&self.key));
         let bytes = serde_json::to_vec(&next).map_err(io::Error::other);

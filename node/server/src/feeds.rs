@@ -75,8 +75,8 @@ impl Feeds {
                 self.node.handle.spawn(self.clone().fetch_changes(shard, wakeups.clone()))
             });
         }
-        // Process the journal's newest changes before adding the waiter. Otherwise changes from
-        // before `since` would wake the waiter needlessly.
+        // Process the journal's newest changes before adding the waiter. In the opposite order,
+        // changes from before `since` would wake the waiter needlessly.
         if let Ok(journal) = self.journal() {
             wakeups.advance(&journal);
         }
@@ -92,6 +92,8 @@ impl Feeds {
     /// Passes the changed keys of this replica's own shard to `wakeups`, for as long as `wakeups`
     /// has waiters.
     async fn relay_changes(self: Arc<Self>, wakeups: Wakeups) {
+        // `wanted` returns the journal known so far. `advance` wakes the waiters whose keys have
+        // changed since.
         while let Some(known) = wakeups.wanted() {
             self.until_beyond(known.end()).await;
             match self.journal() {
@@ -111,6 +113,7 @@ impl Feeds {
     /// long as `wakeups` has waiters.
     async fn fetch_changes(self: Arc<Self>, shard: ShardAddress, wakeups: Wakeups) {
         while let Some(mut journal) = wakeups.wanted() {
+            // `expecting` keeps the forwarder from treating the long poll as a slow replica.
             let request = Request::query(CHANGES, &journal.end()).expecting(HEARTBEAT);
             match self.forwarder.ask_honest_majority(shard, &request).await.map(combine) {
                 Ok(Changes { end, keys: Some(keys) }) => {
@@ -120,6 +123,7 @@ impl Feeds {
                 // Without a usable list of keys, any key may have changed. An empty journal that
                 // begins at `end` wakes all waiters.
                 Ok(Changes { end, .. }) => wakeups.advance(&Journal::after(end)),
+                // Keep the waiters, and poll again after the pause.
                 Err(error) if error.kind == ErrorKind::Overloaded => {}
                 Err(error) => wakeups.fail(error),
             }
@@ -132,6 +136,7 @@ impl Feeds {
     /// back to `known`.
     pub(crate) async fn serve_changes(&self, known: u64) -> Result<Changes, RpcError> {
         self.node.check_fresh()?;
+        // Fail unless this replica reaches the other node's position within a second.
         self.objects.until_ran(known).await?;
         timeout(HEARTBEAT, self.until_beyond(known)).await.unwrap_or_default();
         let journal = self.journal()?;
@@ -161,6 +166,7 @@ impl Feeds {
     async fn fetch_activity(self: Arc<Self>, shard: ShardAddress) {
         let mut known = None::<Activity>;
         loop {
+            // `expecting` keeps the forwarder from treating the long poll as a slow replica.
             let request = Request::query(ACTIVITY, &known).expecting(HEARTBEAT);
             let found = self.forwarder.ask_shard::<Activity>(shard, &request).await.ok();
             {
@@ -174,6 +180,7 @@ impl Feeds {
                 let (payments, headers) = known.zip(found).map_or((true, true), |(old, new)| {
                     (old.payments != new.payments, old.headers != new.headers)
                 });
+                // Increment our own counter for each kind of change, and notify if there was any.
                 feed.send_if_modified(|activity| activity.count(payments, headers));
             }
             known = found;

@@ -142,7 +142,9 @@ impl Request {
         self.holders.load(Ordering::Relaxed)
     }
 
-    /// Classifies an answer to this call that the client will get.
+    /// Classifies an answer to this call that the client will get. The verdict decides where later
+    /// calls go. Unless it is `Believed`, a repetition of this call goes to the next replica first.
+    /// After `Refused`, all calls to the shard do.
     fn verdict(&self, answer: &Answer) -> Verdict {
         // Test for success, because a Byzantine replica could disguise an error with white space.
         match (answer.outcome.starts_with(br#"{"Ok""#), self.is_query) {
@@ -208,7 +210,10 @@ impl Forwarder {
         request: &Request,
         missed: impl Fn(&R) -> u64,
     ) -> Result<R, RpcError> {
-        let is_not_kept = |outcome: &Result<R, RpcError>| matches!(outcome, Err(error) if error.kind == ErrorKind::NotAvailable);
+        let is_not_kept = |outcome: &Result<R, RpcError>| {
+            matches!(outcome, Err(error)
+                if error.kind == ErrorKind::NotAvailable)
+        };
         // The lowest rank is best. A reply beats the error `pruned`, which beats `not_available`
         // (the replica keeps no such history). Any other error ends the search.
         let rank = |outcome: &Result<R, RpcError>| match outcome {
@@ -260,6 +265,7 @@ impl Forwarder {
         params: &M::Params,
         check: impl Fn(M::Reply) -> Option<T>,
     ) -> Result<T, RpcError> {
+        // Any one valid answer is enough, so all answers get the same rank.
         self.quorum_read(shard, &Request::of::<M>(params), Enough::Any, check).await?.best(|_| 0)
     }
 
@@ -273,6 +279,7 @@ impl Forwarder {
         check: impl Fn(R) -> Option<T>,
     ) -> Result<QuorumRead<T>, RpcError> {
         let mut read = QuorumRead::new(enough, self.committee(shard)?.1);
+        // `add` returns whether the read is complete.
         let accept = |answer: &Answer| read.add(answer.decode().map(&check)).then_some(());
         // No single replica decides this read, so a repeated one need not begin elsewhere.
         if let Err(unanswered) = self.ask_in_turn(shard, request, None, accept).await {
@@ -293,6 +300,7 @@ impl Forwarder {
         if size <= TRIAD {
             return self.ask_shard(shard, request).await.map(|reply| vec![reply]);
         }
+        // `visits` dials shards and replicas to which this node has no permanent connection.
         let visits = &self.node.handle.visits;
         visits.reach(shard).await;
         let mut attempts = FuturesUnordered::new();
@@ -357,6 +365,7 @@ impl Forwarder {
                 // for unreachable shards would use up the request's time.
                 self.reach_all(&shards).await;
             }
+            // Ask one more shard after each failure or delay, with no limit on open attempts.
             let mut attempts =
                 Hedged::new(shards.into_iter().map(&ask).collect(), self.hedge_delay(), usize::MAX);
             while let Some(answer) = attempts.next().await {
@@ -389,7 +398,8 @@ impl Forwarder {
 
     /// Asks the replicas of `shard`, and passes each answer to `accept` until `accept` returns
     /// `Some`. Answers from replicas that lag behind their shard are passed last, because those
-    /// answers may be outdated. `call` is the hash under which the call is remembered, if it is.
+    /// answers may be outdated. If `call` is given, the request is remembered under that hash, so
+    /// that a retry can begin elsewhere.
     async fn ask_in_turn<T>(
         &self,
         shard: ShardAddress,
@@ -398,11 +408,14 @@ impl Forwarder {
         mut accept: impl FnMut(&Answer) -> Option<T>,
     ) -> Result<T, RpcError> {
         let (size, one_honest) = self.committee(shard)?;
+        // Dial the shard if it is outside our district.
         self.node.handle.visits.reach(shard).await;
         let first = lock(&self.preference).first(shard, call).unwrap_or(self.node.id().replica);
         let attempt = |replica| {
             self.send(NodeId { shard, replica }, request, GRACE).map(move |sent| (replica, sent))
         };
+        // `Hedged` starts one more attempt after each result or delay, with at most `one_honest`
+        // running at once.
         let attempts = asking_order(first, size).map(|replica| attempt(replica).boxed()).collect();
         let mut attempts =
             Hedged::new(attempts, self.hedge_delay().saturating_add(request.expected), one_honest);
@@ -415,6 +428,7 @@ impl Forwarder {
                         lock(&self.preference).prefer(shard, replica);
                     }
                     if let Some(taken) = accept(&answer) {
+                        // Remember which replica to ask first if the client repeats the call.
                         if let Some((call, next)) = call.zip(asking_order(replica, size).nth(1)) {
                             let verdict = request.verdict(&answer);
                             lock(&self.preference).record(shard, call, [replica, next], verdict);
@@ -439,6 +453,7 @@ impl Forwarder {
     ) -> Result<Answer, RpcError> {
         let silent =
             |why| RpcError::new(ErrorKind::ShardUnavailable, format!("replica {node} {why}"));
+        // Dial the replica, unless this node has a permanent connection to it.
         self.node.handle.visits.reach_another(node).await;
         let peer = self
             .node
@@ -449,6 +464,7 @@ impl Forwarder {
         let limit = request.deadline.checked_add(grace).filter(|limit| *limit > Instant::now());
         let limit = limit.ok_or_else(|| silent("was not asked, because the time is over"))?;
         let link = self.link(peer);
+        // A *turn* is one of the client's few permits to run a query at this replica.
         let turn = if request.is_query { link.await_turn(request.deadline).await? } else { None };
         let answer =
             link.enqueue(request.method, request.params.clone(), request.deadline, turn)?;
@@ -468,6 +484,7 @@ impl Forwarder {
     fn link(&self, peer: PeerId) -> Arc<Link> {
         let mut links = lock(&self.links);
         if !links.contains_key(&peer) {
+            // Only a connected peer has a wire version.
             links.retain(|peer, _| self.node.handle.swarm().version(peer).is_some());
         }
         links.entry(peer).or_insert_with(|| Arc::new(Link::open(&self.node.handle, peer))).clone()

@@ -44,7 +44,8 @@ impl Behind {
     ///
     /// `pulse` has the core thread's measurements: `cut_us` is the newest cut's timestamp,
     /// `idle_us` the time since that cut was executed, and `behind` the number of later certified
-    /// epochs. `now_us` is the current time by the peers' clocks, as far as they are known.
+    /// epochs. `since_cut_us` is `None` if no cut has been executed since the start. `now_us` is
+    /// the current time by the peers' clocks, as far as they are known.
     pub(crate) fn judge(pulse: &Pulse, now_us: u64, epoch_us: u64) -> Option<Behind> {
         let age_max_us = age_max_us(epoch_us);
         let stamp_age_us = now_us.saturating_sub(pulse.cut_us);

@@ -107,8 +107,9 @@ impl Queue {
     /// Takes the next call from the line with the lowest virtual time. Lines that already run
     /// `running_max` calls are skipped.
     fn pop(&mut self, running_max: usize) -> Option<(LineId, Job)> {
-        // Remove idle lines, but keep those whose virtual time is still above `now`. Otherwise a
-        // line could erase the time that it has used by pausing briefly.
+        // Remove idle lines, but keep those whose virtual time is still above `now`. If those were
+        // removed too, a line could erase the time that it has used by pausing briefly. They are
+        // removed only if there are too many lines.
         let (now, is_crowded) = (self.now, self.lines.len() > WAITING_MAX.saturating_mul(2));
         self.lines.retain(|_, line| {
             !line.jobs.is_empty() || line.running > 0 || (line.virtual_time > now && !is_crowded)
@@ -210,6 +211,8 @@ pub(crate) async fn run<T: Send + 'static>(
             return Duration::ZERO;
         }
         let began = Instant::now();
+        // `check` refuses the work if the client has exceeded its rate limit while it waited. A
+        // panic is caught here, and resumed in the caller's task.
         drop(
             reply.send(payer.check().map(|()| payer.run(|| catch_unwind(AssertUnwindSafe(work))))),
         );

@@ -128,11 +128,15 @@ impl Member {
             unreachable!("a replica that has started has been given its answerer")
         };
         let subscriptions = Arc::new(Subscriptions::new(router.clone()));
+        // Load and verify the recursive proofs that were stored before the last restart.
         tokio::task::block_in_place(|| router.proofs.restore_proof());
         tasks.extend([
+            // Poll other replicas for newer proofs.
             tokio::spawn(router.proof_exchange.clone().keep_up()),
             tokio::spawn(router.faucet.clone().resubmit()),
+            // End the subscriptions that read this node's state whenever that state is outdated.
             tokio::spawn(subscriptions.clone().end_while_behind()),
+            // Monitor the free disk space, log changes of the node's status, and prune old epochs.
             tokio::spawn(disk::run(router.status.disk.clone(), handle.store().dir().to_owned())),
             tokio::spawn(changes::log(router.status.clone())),
             tokio::spawn(prune::run(handle.clone(), retention)),

@@ -1,6 +1,7 @@
 //! Gives the RPC services access to the local replica or follower: its core thread, store, archive
-//! and clock. The *store* has the recent epochs, and the optional *archive* keeps older epochs in
-//! files.
+//! and clock. The *store* has the recent epochs, and the optional *archive* (`Past`) keeps older
+//! epochs in files. The *pulse* has the core thread's measurements, such as the newest cut's
+//! timestamp `cut_us`.
 //!
 //! A node is *behind* if its newest cut is too old. It then refuses to serve the current state.
 //!
@@ -204,6 +205,7 @@ impl Node {
             return Ok(None);
         }
         let handle = self.handle.clone();
+        // All queries of the archive wait in one queue, so that they do not hold up getters.
         getters::run(LineId::Archive, move || search(&handle.past)).await
     }
 

@@ -3,7 +3,9 @@
 //!
 //! An entry of the shard's log has a *position*, and each operation in it has an *ordinal*, from
 //! which the position can be derived. The *live* objects are the state after the newest entry that
-//! has run here.
+//! has run here. `getters::run` moves slow reads to a getter thread, and its `LineId` names the
+//! queue in which they wait. `unordered` turns a reason for refusing an operation into an RPC
+//! error.
 //!
 //! The live objects may lag behind those of other replicas. To rule this out, a replica can
 //! *confirm* its state, which takes a round of the log with a quorum. Afterwards the replica has
@@ -123,6 +125,8 @@ impl Objects {
         };
         match tokio::time::timeout_at(context::deadline(), outcome).await {
             Ok(Ok((done, is_guest))) => self.result(done, is_guest),
+            // The core has stopped retrying, or the deadline has passed. `late` tells the client
+            // whether the operation still waits for earlier seqs of its lane.
             Ok(Err(Rejected::Core(Unordered::Expired))) | Err(_) => {
                 let state = self.node.handle.live_objects()?.lane(&lane);
                 Err(late(seq, state.map_or(seq, |state| state.next)))
@@ -165,6 +169,7 @@ impl Objects {
         let caller = context::viewer()
             .unwrap_or_else(|| Address(smt_types::hash::hash(Domain::Address, b"nobody").0));
         let run = move || {
+            // The default is the registry's fuel limit, the highest that any program has.
             let (live, fuel) =
                 (node.handle.live_objects()?, params.fuel.map_or(MAX_REGISTRY_FUEL, |fuel| fuel.0));
             let attempt = Attempt {
@@ -173,6 +178,7 @@ impl Objects {
                 method: params.method,
                 arguments: &params.arguments.0,
                 fuel,
+                // There is no signed operation, and so no expiry.
                 expires_us: 0,
             };
             let tried = live.simulate(attempt, node.time_for_calls_us(&live));
@@ -233,6 +239,7 @@ impl Objects {
             usize::try_from(params.page_size()).unwrap_or(usize::MAX),
             ordinal(ran.saturating_add(1), 0),
         );
+        // `ordinal(p, 0)` is the first ordinal of the entry at position p. The log begins at 1.
         let from = params.from.map_or(0, |from| from.0).max(ordinal(1, 0));
         if let Some(before) = params.before {
             // After a state sync, this node lacks the log entries up to the position of the fetched
@@ -282,6 +289,7 @@ impl Objects {
             (Err(unknown), Some(from)) if unknown.kind == ErrorKind::UnknownObject => {
                 let ran = self.node.handle.live_objects()?.ran();
                 let rest = from.0..ordinal(ran.saturating_add(1), 0);
+                // Look for at least one log entry in `rest` that has an operation of the object.
                 if self.newest_log().await?.positions(object, &rest, 1)?.is_empty() {
                     Err(unknown)
                 } else {
@@ -446,10 +454,13 @@ impl Objects {
             (live.description(&object).ok_or_else(unknown)?, live.instance(&object));
         let hrp = self.node.view.hrp();
         let (mut program, mut owner, mut upgrade, mut upgrade_error) = (None, None, None, None);
+        // `instance` is the registry's record. A built-in object has none, and counts as sealed
+        // (closed to upgrades).
         let sealed = instance.as_ref().is_none_or(|instance| instance.is_sealed);
         if let Some(instance) = instance {
             program = Some(instance.program.into());
             owner = Some(smt_api::convert::address_text(&instance.owner, hrp));
+            // Leave out an upgrade that is only cleaning up, and no longer blocks operations.
             upgrade = instance
                 .upgrade
                 .filter(|upgrade| !upgrade.is_open())
@@ -457,6 +468,7 @@ impl Objects {
             upgrade_error = Some(instance.error).filter(|error| !error.is_empty());
         }
         let (balance, scheduled) = (Decimal(live.balance(&object).0), live.scheduled(&object));
+        // Report the scheduled call that has failed most recently, with its next run.
         let schedule_error = live.failing(&object).map(|(last, next_us)| schema::ScheduleError {
             method: last.method,
             failures: last.failures,
@@ -469,6 +481,8 @@ impl Objects {
             description,
             balance,
             scheduled,
+            // Pending messages are those whose replies the object has not processed yet. If there
+            // are many, `reading` keeps the scan from blocking other tasks.
             pending: live.pending(&object),
             failed_replies: Some(node::reading(live.pending(&object) as usize, || {
                 failed_replies(&live, &object, hrp)
@@ -595,6 +609,7 @@ impl Objects {
         if live.borrow().ran() >= position {
             return Ok(());
         }
+        // Make the core request the log up to `position` from its peers.
         self.node.handle.push(Job::Await(position)).await?;
         if let Ok(Ok(_)) =
             tokio::time::timeout(CATCH_UP_TIMEOUT, live.wait_for(|live| live.ran() >= position))
@@ -654,6 +669,8 @@ impl Objects {
                 "no quorum has confirmed this replica's state in time",
             )
         };
+        // The handle returns `None` if the replica has stopped, or is paused for lack of disk
+        // space. `Outcome::Core` has the core's answer.
         match tokio::time::timeout(CONFIRM_TIMEOUT, self.node.handle.confirm())
             .await
             .map_err(late)?
@@ -711,10 +728,12 @@ impl Objects {
             address: params.address,
             sponsor: smt_api::convert::address_text(&sponsor, self.node.view.hrp()),
             balance: Decimal(gas.balance),
+            // This is the part of the balance that guests cannot use.
             kept: of_object(gas.kept),
             member_rate: of_object(gas.rates.member),
             guests_rate: of_object(gas.rates.guests),
             guests_allowance: of_object(guests.map_or(0, |funds| funds.allowance)),
+            // This tells whether scheduled calls are waiting for a refill.
             waits_for_gas: live.waits_for_gas(&address),
         })
     }

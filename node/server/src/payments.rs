@@ -79,6 +79,7 @@ impl Payments {
                 }
             };
             let home = payment.slot().payer.shard(self.node.level());
+            // Remember the home for later queries by id, because an id does not reveal its shard.
             self.forwarder.homes.note(&payment.id().0.0, home);
             if wait == WaitFor::Credited {
                 // Only payments to another shard need to wait for their credit. Within one shard,
@@ -89,6 +90,7 @@ impl Payments {
             }
             homes.entry(home).or_default().push((index, payment));
         }
+        // Only the payee's shard knows of the credit, so wait at the home just for finality.
         let first = if wait == WaitFor::Credited { WaitFor::Final } else { wait };
         let submitted = homes.into_iter().map(|(home, payments)| async move {
             let (indices, payments): (Vec<_>, _) = payments.into_iter().unzip();
@@ -189,6 +191,7 @@ impl Payments {
                 let Ok(submitted) = outcome else { continue };
                 match credited.as_ref().map(|epochs| epochs.get(position).copied().flatten()) {
                     Ok(Some(_)) => submitted.stage = Stage::Credited,
+                    // The deadline has passed. Report a timeout with the stage reached so far.
                     Ok(None) => *outcome = Err(submit::too_late().at_stage(submitted.stage)),
                     // Do not pass the error on as it is. An error such as `overloaded` would tell
                     // the client that the payment was not accepted, but it is already final.

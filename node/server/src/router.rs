@@ -155,6 +155,7 @@ impl Router {
             }
             Ok(reply)
         };
+        // `guard` makes the check of whether this node is too far behind.
         self.node.guard::<M>(answer).await
     }
 
@@ -198,6 +199,7 @@ impl Router {
         answer: Result<M::Reply, RpcError>,
     ) -> Result<M::Reply, RpcError> {
         match answer {
+            // `|_| 0` means that no reply leaves out epochs, so the first successful one is used.
             Err(pruned) if pruned.kind == ErrorKind::Pruned => self
                 .forwarder
                 .ask_for_longest_past(shard, &Request::of::<M>(params), |_| 0)
@@ -224,6 +226,7 @@ impl Router {
         let answer = match self.node.is_in(shard) {
             true => self.answer_here::<methods::GetEpochs>(params.clone()).await,
             false => {
+                // A `waiting` request may wait at the replica until the client's deadline.
                 self.forwarder
                     .ask_shard(shard, &Request::waiting(methods::GetEpochs::NAME, &params))
                     .await
@@ -259,6 +262,7 @@ impl Router {
         let signed = signed_operation(&operation, MAX_OPERATION_BYTES)?;
         match signed.operation.object.shard(self.node.level()) {
             shard if self.node.is_replica_of(shard) => {
+                // `operate` submits the operation here. `guard` reports if this node is behind.
                 self.node.guard::<methods::SubmitOperation>(self.objects.operate(signed)).await
             }
             shard => {
@@ -326,6 +330,7 @@ impl Router {
             .answer_from_histories::<methods::GetAccountHistory>(shard, CUTS, params, missed)
             .await?;
         for entry in &history.entries {
+            // A payment is found in its payer's shard, so an incoming one in the counterparty's.
             let payer = self
                 .node
                 .home(&entry.counterparty)
@@ -360,6 +365,7 @@ impl Router {
             if self.node.is_replica_of(shard) {
                 return self.answer_here::<methods::GetActivity>(params).await;
             }
+            // The replica may wait `GATEWAY_TIMEOUT` for its peers, so ask no other before then.
             self.forwarder
                 .ask_shard(
                     shard,
@@ -382,6 +388,7 @@ impl Router {
         params: M::Params,
     ) -> Result<M::Reply, RpcError> {
         let ask = |shard| self.answer_in::<M>(shard, LIVE, params.clone()).boxed();
+        // The caveat is a warning for the error message, if the search covers only some shards.
         let (found, caveat) = match home {
             Some(home) => (ask(home).await.map_err(|error| vec![error]), String::new()),
             None => (self.forwarder.search(None, ask).await, self.forwarder.homes.caveat()),
@@ -434,10 +441,12 @@ impl Router {
     /// Answers a call that only nodes make, and that is therefore not in the method table.
     async fn serve_internal(&self, method: &str, params: &[u8]) -> Result<Vec<u8>, RpcError> {
         match method {
+            // Submit payments of the calling node's clients, with this replica as their gateway.
             forwarded::SUBMIT => {
                 let params = Submit::from_bytes(params, REQUEST_BYTES_MAX).map_err(malformed)?;
                 success(&self.gateway.submit_forwarded(params).await?)
             }
+            // Submit an operation and wait for its result. `guard` reports if this node is behind.
             forwarded::OPERATE => {
                 let signed = signed_operation(&HexBytes(params.to_vec()), MAX_OPERATION_BYTES)?;
                 success(
@@ -447,16 +456,28 @@ impl Router {
                         .await?,
                 )
             }
+            // Run a watched getter, and also return which keys it has read.
             forwarded::EVALUATE => success(&self.objects.evaluate(decode(text(params)?)?).await?),
+            // Run several getters on one state.
             forwarded::EVALUATE_ALL => success(&self.objects.evaluate_all(parse(params)?).await?),
+            // Wait for new log entries, and return the keys that they have changed.
             forwarded::CHANGES => success(&self.feeds.serve_changes(parse(params)?).await?),
+            // Wait until this replica's counters of activity differ from those that the caller
+            // knows.
             forwarded::ACTIVITY => success(&self.feeds.serve_activity(parse(params)?).await?),
+            // List the recent payments for which this replica was the gateway, with their
+            // latencies.
             forwarded::TIMED => success(&self.monitor.gateway_activity().await),
+            // Return the latency of one such payment.
             forwarded::TIME_TO_FINAL => success(&self.monitor.time_to_final(&parse(params)?)),
+            // List this node's recursive proofs of a triangle.
             forwarded::PROVEN => success(&self.proof_exchange.list_proofs(&parse(params)?)?),
+            // Return payments' receipts from this replica's own records.
             forwarded::RECEIPTS => {
                 success(&self.receipts.for_replica(decode(text(params)?)?).await)
             }
+            // Return the epoch in which a payment from another shard was credited here. A node that
+            // is behind cannot tell that it was not credited, and fails instead.
             forwarded::CREDITED => {
                 let epoch = self.accounts.credited_epoch(&parse::<Hex32>(params)?.into()).await;
                 if epoch.is_none() {
@@ -464,6 +485,8 @@ impl Router {
                 }
                 success(&epoch.map(|epoch| epoch.0))
             }
+            // Wait until such payments are credited or the deadline passes, and return their
+            // epochs.
             forwarded::WAIT_CREDITED => {
                 self.node.check_fresh()?;
                 let ids = decode::<schema::ByIds>(text(params)?)?.ids;
@@ -506,9 +529,15 @@ pub(crate) trait Routed: MethodDef {
 
 /// Implements a function of [`Local`] or of [`Routed`] for some methods.
 macro_rules! implement {
-    ($trait:ident::$function:ident($router:ident, $params:ident) { $($def:ident => $body:expr,)* }) => {$(
+    (
+        $trait:ident::$function:ident($router:ident, $params:ident)
+        { $($def:ident => $body:expr,)* }
+    ) => {$(
         impl $trait for methods::$def {
-            async fn $function($router: &Router, $params: Self::Params) -> Result<Self::Reply, RpcError> {
+            async fn $function(
+                $router: &Router,
+                $params: Self::Params
+            ) -> Result<Self::Reply, RpcError> {
                 $body.await
             }
         }
@@ -565,7 +594,10 @@ implement!(Local::answer(router, params) {
 });
 
 implement!(Routed::call(router, params) {
-    SubmitTransaction => context::within(params.timeout(), router.payments.submit(params.payment.clone(), params.wait_for())),
+    SubmitTransaction => context::within(
+        params.timeout(),
+        router.payments.submit(params.payment.clone(), params.wait_for())
+    ),
     SubmitTransactions => router.submit_transactions(params),
     SubmitOperation => context::within(params.timeout(), router.submit_operation(params.operation)),
     CallFaucet => context::within(params.timeout(), router.faucet.call(params)),
@@ -574,7 +606,8 @@ implement!(Routed::call(router, params) {
     GetEpochs => context::within(params.timeout(), router.get_epochs(params)),
     GetAccount => router.get_account(params),
     GetAccountHistory => router.get_account_history(params),
-    GetPayerReceipts => router.answer_from_histories::<Self>(router.node.home(&params.address)?, LIVE, params, |_| 0),
+    GetPayerReceipts => router
+        .answer_from_histories::<Self>(router.node.home(&params.address)?, LIVE, params, |_| 0),
     GetTransaction => router.lookup.find_with_credit(params.id, Search::EveryReplica),
     GetOperation => {
         let home = params.object.as_ref().map(|object| router.node.home(object)).transpose()?;
@@ -628,7 +661,8 @@ impl Home for Hex32 {
 }
 
 /// Implements the routing of a method. The second argument is the column of the method table that
-/// says how a request names its shard.
+/// says how a request names its shard. With `Own`, the called node answers. With `Live` and `Cuts`,
+/// the given field of the request determines the shard.
 macro_rules! route {
     ($def:ident, Custom) => {};
     ($def:ident, Own) => {
@@ -638,7 +672,8 @@ macro_rules! route {
     ($def:ident, Cuts($field:ident)) => { route!($def, $field, CUTS); };
     ($def:ident, $field:ident, $can_answer:ident) => {
         implement!(Routed::call(router, params) {
-            $def => router.answer_in::<Self>(params.$field.shard(router).await?, $can_answer, params),
+            $def => router
+                .answer_in::<Self>(params.$field.shard(router).await?, $can_answer, params),
         });
     };
 }
@@ -650,7 +685,10 @@ macro_rules! serve {
         std::future::ready(Err(not_served(methods::$def::NAME))).boxed()
     };
     ($def:ident, $forwarding:ident, $router:ident, $params:ident) => {
-        async move { success(&$router.answer_here::<methods::$def>(decode(text($params)?)?).await?) }.boxed()
+        async move {
+                    success(&$router.answer_here::<methods::$def>(decode(text($params)?)?).await?)
+                }
+                .boxed()
     };
 }
 
@@ -659,14 +697,20 @@ macro_rules! serve {
 macro_rules! routes {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
-              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
+            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?,
+              $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr,
+              $summary:literal;)*
         }
         server { $($ignored:tt)* }
     ) => {
         $(route!($def, $home $(($field))?);)*
 
-        fn serve_method<'a>(router: &'a Router, method: &str, params: &'a [u8]) -> BoxFuture<'a, Result<Vec<u8>, RpcError>> {
+        fn serve_method<'a>(
+            router: &'a Router,
+            method: &str,
+            params: &'a [u8]
+        ) -> BoxFuture<'a, Result<Vec<u8>, RpcError>> {
             match method {
                 $($name => serve!($def, $forwarding, router, params),)*
                 other => std::future::ready(Err(not_served(other))).boxed(),

@@ -86,6 +86,7 @@ impl Status {
             limits: self.limits_info(budgets),
             faucet: self.faucet.clone(),
             faucet_url: self.faucet_url.clone(),
+            // This is the address of the shard's built-in key-value table.
             object: text(built_in(node.shard)),
             registry: text(registry_of(node.shard)),
         })
@@ -108,6 +109,7 @@ impl Status {
             genesis_hash: self.node.view.genesis_hash,
             is_closed: self.node.view.genesis.is_closed(),
             node: blake3::hash(&self.node.handle.swarm().local_peer().to_bytes()).into(),
+            // This is our clock, corrected by its offset from the peers' clocks.
             time_us: self.node.peers_time_us(),
             shard: self.node.id().shard,
             shard_time_us: self.node.shard_time_us(),
@@ -201,6 +203,7 @@ impl Status {
         &self,
         _: schema::Empty,
     ) -> Result<schema::Bootnodes, RpcError> {
+        // `None` selects the first page of records.
         let records = self.node.view.records.page(district(self.node.id().shard), None);
         Ok(schema::Bootnodes { records: records.into_iter().map(HexBytes).collect() })
     }

@@ -134,6 +134,8 @@ impl Subscriptions {
                 )
             }
             Topic::Stages => {
+                // The replica itself sends an event for each payment of this shard that reaches one
+                // of these stages. So the task only waits for the subscription to end.
                 self.node.handle.events.subscribe(request.stages.unwrap_or_default(), events);
                 (true, std::future::pending().boxed())
             }
@@ -170,11 +172,13 @@ impl Subscriptions {
                     request.from.unwrap_or(GetOperations::call(&self.router, end).await?.next);
                 (is_here, async move { this.follow_object(object, next, &events).await }.boxed())
             }
+            // This topic sends a getter's answer whenever it changes.
             Topic::Answer => {
                 let call = request.address.zip(request.method).zip(request.arguments);
                 let ((object, method), arguments) =
                     call.ok_or_else(|| needs("`address`, `method` and `arguments`"))?;
                 let is_here = self.node.is_replica_of(self.node.home(&object)?);
+                // Refuse an unknown object before the subscription starts.
                 GetObject::call(&self.router, schema::ObjectQuery { object: object.clone() })
                     .await?;
                 let query = Query {
@@ -187,6 +191,7 @@ impl Subscriptions {
             }
         };
         if uses_local_state {
+            // Refuse the subscription if this node is already behind.
             self.node.check_fresh()?;
         }
         let payer = context::payer()
@@ -218,6 +223,8 @@ impl Subscriptions {
         let mut feeds: Vec<_> =
             near.map(|shard| (shard, self.router.feeds.activity(shard))).collect();
         loop {
+            // Ask one replica of each shard for the payment. If it is final, also ask the payee's
+            // shard whether it has been credited.
             let found = self
                 .counted_lookup(|| {
                     self.router.lookup.find_with_credit(id.into(), Search::EachShard)
@@ -242,9 +249,13 @@ impl Subscriptions {
                     epoch: found.epoch.filter(|_| rank(stage) >= rank(Stage::Final)),
                     credited_epoch: found.credited_epoch.filter(|_| stage == Stage::Credited),
                 };
+                // `rank` orders the stages by progress. Only rejected, void and expired payments
+                // rank above `Proven`.
                 let has_failed = rank(found.stage) > rank(Stage::Proven);
                 let reached = match found.stage {
                     _ if found.credited_epoch.is_some() => Stage::Credited,
+                    // A recursive proof can cover a payment before it is credited. So `Proven` is
+                    // not in `STAGES`, and is sent separately below.
                     Stage::Proven => Stage::Snapshotted,
                     // A payment that has failed was at least received, so send that stage first if
                     // it has not been sent yet.
@@ -341,6 +352,7 @@ impl Subscriptions {
         sink: &EventSink,
     ) -> Result<(), RpcError> {
         let address = self.node.address(&object)?;
+        // Every operation on the object counts as a change of this set of keys.
         let reads = ReadSet::operations_of(&address);
         loop {
             let query = schema::OperationsQuery {
@@ -361,6 +373,8 @@ impl Subscriptions {
                     if std::mem::replace(&mut next, page.next) != page.next {
                         continue;
                     }
+                    // No operations are left. Wait for one in the log entry of `next` or a later
+                    // entry.
                     let mut waiter = self.router.feeds.await_change(
                         &address,
                         position_of(next.0).0.saturating_sub(1),

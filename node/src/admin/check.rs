@@ -103,6 +103,7 @@ pub fn check(state: &Path, genesis: &Path) -> anyhow::Result<Vec<Finding>> {
     let (network, genesis_hash) =
         network_of(&read_genesis(genesis)?).context("the genesis file")?;
     let mut findings = Vec::new();
+    // `examine` locks the store and opens it read-only.
     let examined = match Store::examine(state, &StoreContext::new(CACHE_BYTES, CACHE_BYTES / 4)) {
         Ok(examined) => examined,
         Err(error @ (StoreError::Locked { .. } | StoreError::Missing { .. })) => {
@@ -257,6 +258,7 @@ fn check_contents(
             newest.state
         ))
     };
+    // `audit_objects` also checks the objects' quotas, deposits and balances.
     record_finding(
         findings,
         "state",
@@ -314,6 +316,7 @@ fn check_payments(disk: &Disk, batches: &Batches) -> StepResult {
         if key != stored::epoch_key(epoch) {
             return Err(format!("the cut of epoch {epoch} is stored under another epoch"));
         }
+        // `bits` names each batch of the cut by the digest of its header.
         let lacking = decision.value.bits.iter().find(|entry| !batches.contains(&entry.header.0));
         if let Some(entry) = lacking.filter(|_| !stored::is_fetched(disk, epoch)) {
             return Err(format!("epoch {epoch}: batch {} is missing", entry.header));
@@ -355,6 +358,7 @@ fn check_headers(
         }
         let before = Epoch(epoch.0.saturating_sub(1));
         let Some(previous) = own(before) else {
+            // A missing header is a fault only if its epoch is retained and an older header exists.
             let older = stored::rows(disk, Column::OwnHeader, &[], &[]).next();
             return match older.filter(|(key, _)| before >= first && *key < stored::epoch_key(epoch))
             {

@@ -52,12 +52,14 @@ impl Prune {
     /// after.
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
         let Prune { state, genesis, retain_epochs, .. } = self;
+        // Refuse to keep fewer epochs than a node needs.
         check_retained(*retain_epochs)
             .map_err(|broken| anyhow!("--retain-epochs {retain_epochs}: {}", broken.rule))?;
         ensure!(*retain_epochs > 0, "--retain-epochs 0 would delete nothing");
         let (network, genesis_hash) =
             network_of(&read_genesis(genesis)?).context("the genesis file")?;
         let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
+        // A store's identity names its network and its node, and is needed to open it for writing.
         let Examined { identity, .. } = Store::examine(state, &context)?;
         let node = owner(&identity, &network, &genesis_hash)
             .map_err(|text| anyhow!("the store is {text}"))?;
@@ -138,6 +140,7 @@ fn delete_old(
     retained: u64,
 ) -> anyhow::Result<Epoch> {
     let mut disk = Disk::new(store.clone());
+    // The horizon is the boundary before which rows are deleted.
     let horizon = Horizon::new(&disk, node.shard, decided, retained);
     let (mut pruner, mut rows, mut slices) = (Pruner::new(node.shard), 0usize, 0u64);
     loop {

@@ -308,6 +308,7 @@ fn request(genesis_file: &Path, node: NodeId, out: &Path) -> anyhow::Result<()> 
     let keys = KeyFile {
         node: Some(node),
         development: false,
+        // This marks the keys as made after this genesis, to replace a seat's keys.
         joins: Some(genesis_hash),
         seeds,
         faucet: None,

@@ -183,15 +183,20 @@ impl ExportCommand {
         let roster = Roster::new(&network);
         let authenticator =
             Authenticator::new(node, signer, genesis_hash, network.clone(), peer_book.clone());
+        // The handshake checks peers' keys against `roster`. It admits the peers of `--from` even
+        // with keys that are not known yet, so that we can request hand-overs from them.
         let authenticator = authenticator
             .sharing(roster.clone())
             .trusting(from.iter().map(|entry| entry.peer).collect());
         let keypair =
             keypair_from_seed(&mut secrets.identity_seed()).context("making an identity")?;
+        // Peers exchange this tag first, to detect nodes of other networks.
         let tag = peers::tag(network.id, genesis_hash);
         let mut config = SwarmConfig::loopback(keypair, tag, Arc::new(authenticator), &[]);
+        // This process is in no committee, so it can only send requests.
         config.ask_only = true;
         let (swarm, mut events) = peers::spawn_swarm(config).await?;
+        // Resolve the host names in the peers' addresses.
         let names = Arc::new(Names::new(from.iter().map(|entry| &entry.addr)));
         names.clone().look_up().await;
         for entry in &from {
@@ -216,6 +221,7 @@ impl ExportCommand {
             );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
+        // A `Search` runs a state sync: it finds replicas that serve a state, and fetches it.
         let search = Search {
             node,
             swarm: swarm.clone(),
@@ -224,12 +230,15 @@ impl ExportCommand {
             is_for_seat: false,
         };
         let report = |step| match step {
+            // This only announces that a fetch will begin.
             Step::Needed => {}
             Step::Progress(progress) => say(&progress.to_string()),
             Step::Credits(shard, missing) => {
                 say(&format!("{missing} credits to shard {shard} are left"))
             }
         };
+        // Accept any cut after genesis. `true` forces the fetch, even if a node could catch up cut
+        // by cut instead.
         let found = search.run(Epoch(0), true, part, &report).await?;
         swarm.shutdown().await;
         let Some(state) = found else { bail!("the shard has no certified cut yet") };
@@ -240,6 +249,8 @@ impl ExportCommand {
 /// Requests hand-overs from the connected peers, to learn the current committees. Returns `true` if
 /// at least one peer is connected and none had a new hand-over.
 async fn learn_committees(swarm: &SwarmHandle, peer_book: &PeerBook, roster: &Roster) -> bool {
+    // `roster.ask()` builds a request that names the newest known committees, so it changes
+    // whenever the roster learns a hand-over.
     let (known, peers) = (roster.ask(), swarm.connected());
     for peer in peers.iter().copied() {
         for hand_over in hand_overs::ask(swarm, peer, roster.ask()).await.unwrap_or_default() {
@@ -267,6 +278,7 @@ fn export_from_store(
     let network = Arc::new(network);
     let committee =
         network.committee(node.shard).cloned().context("the genesis has no such shard")?;
+    // The replica is only opened and never started, so its network settings are placeholders.
     let replica = StartReplica {
         node,
         secrets,
@@ -304,6 +316,7 @@ fn export_from_store(
         )
     })?;
     let ledger = replica.ledger();
+    // The head is the snapshot's beginning, with everything but the accounts and objects.
     let head = ledger.held().context("no cut is held")?.head(header, decision);
     let hand_overs = stored::hand_overs(&disk, shard)
         .into_iter()
@@ -320,6 +333,7 @@ fn export_from_store(
     }
     // For each channel, write the credits that its destination is not known to have consumed.
     for link in coverage.head().opening.links.0.iter().filter(|link| link.sent.count > 0) {
+        // This is our newest header that proves the outbox's end to its destination.
         let shown_by = links::own_header_for(&disk, shard, link.peer);
         let outbox =
             Outbox { destination: link.peer, consumed: replica.consumed_by(link.peer), shown_by };
@@ -328,6 +342,7 @@ fn export_from_store(
         while let missing = backlog.missing()
             && !missing.is_empty()
         {
+            // A stretch is a run of parcels, which `backlog` verifies from the newest backwards.
             let stretch =
                 stored::stretch(&disk, Column::Outbox, link.peer, missing.start, missing.end);
             let Some(stretch) = stretch.filter(|stretch| backlog.take(stretch).is_ok()) else {
@@ -365,8 +380,11 @@ impl ImportCommand {
         );
         let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
         Store::create(state, &context, &start::identity(genesis_hash, node), |store| {
+            // Write the accounts, objects and parcels. The callback never cancels that work.
             snapshot.store_bulk(&store, &|| true)?;
             let mut disk = Disk::new(store);
+            // One last commit activates that state, and adds its header, decision, outboxes and
+            // hand-overs. `Epoch(0)` means that the store has had no cut so far.
             disk.push(snapshot.ledger.replacing());
             disk.push(snapshot.writes(node.replica, Epoch(0)));
             anyhow::Ok(disk.commit(Durability::Synced)?)

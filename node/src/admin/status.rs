@@ -76,7 +76,13 @@ impl StatusCommand {
             let connected = connected(&peers);
             format!(
                 "{}\n",
-                json!({ "info": info, "counters": counters, "cut": cut, "seats": seats.map(|all| all.seats), "peers_connected": connected })
+                json!({
+                    "info": info,
+                    "counters": counters,
+                    "cut": cut,
+                    "seats": seats.map(|all| all.seats),
+                    "peers_connected": connected
+                })
             )
         } else {
             describe(&info, &peers, seats.as_ref(), counters.as_ref(), cut.as_ref())
@@ -101,6 +107,7 @@ fn describe(
     cut: Option<&GlobalCut>,
 ) -> String {
     let name = match info.replica {
+        // A follower has no seat, and reports this index instead.
         u8::MAX => format!("follower of shard {}", info.shard.0),
         replica => format!("replica {}/{replica}", info.shard.0),
     };
@@ -124,6 +131,7 @@ fn describe(
             info.quorum, info.committee_size
         ),
     );
+    // `signs` is `None` if the node is a follower, which does not see who signs.
     let judged: Vec<_> =
         seats.iter().flat_map(|all| &all.seats).filter(|seat| seat.signs.is_some()).collect();
     if !judged.is_empty() {

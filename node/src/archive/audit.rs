@@ -48,6 +48,7 @@ impl MakeReceipt {
         let (mut arrival, mut gaps) = (None, String::new());
         for folder in self.archive.folders()? {
             let (shard, listing) = (folder.trust().shard(), folder.listing());
+            // The extent is the range from the folder's first epoch to its last, including gaps.
             let span = self.epoch.map_or(listing.extent(), |epoch| {
                 Span { first: epoch, last: epoch }.within(listing.extent())
             });
@@ -134,6 +135,7 @@ impl MakeStatement {
     /// file, and prints it.
     pub(super) fn run(&self) -> anyhow::Result<()> {
         check_new(&self.out)?;
+        // Read the archive's genesis, and verify it against `--genesis-hash`.
         let known = self.pinned.open(&self.dir)?;
         let account = smt_api::convert::address(&self.address.clone().into(), known.genesis.hrp())
             .map_err(|error| anyhow!(error.message))?;
@@ -195,33 +197,49 @@ fn report(
 ) -> anyhow::Result<String> {
     let known = pinned.check(&statement.genesis, &origin.display())?;
     let (hrp, shard) = (known.genesis.hrp(), statement.account.shard(known.genesis.level));
+    // `trust` has the shard's genesis header and first committee, from which verification starts.
     let proven =
         statement.verify(&known.trust(shard)?).map_err(ArchiveError::invalid(origin.display()))?;
     let end = |(cut, account): (&Cut, Account)| {
         let time = (cut.epoch() > 0).then(|| time_text(cut.time_us()));
-        json!({ "epoch": cut.epoch().to_string(), "time": time, "balance": account.balance.to_string(), "header": cut.header.digest().to_hex() })
+        json!({
+            "epoch": cut.epoch().to_string(),
+            "time": time,
+            "balance": account.balance.to_string(),
+            "header": cut.header.digest().to_hex()
+        })
     };
     let line = |line: &ProvenLine<'_>| {
         let (kind, credit) = match line.movement {
+            // The account has made this payment, or received it from a key of the same shard.
             Movement::Payment(signed) => (
                 if line.change < 0 { "paid" } else { "received" },
                 Some(Credit::of_payment(&signed.payment)),
             ),
+            // The account is the shard's fee account, and has collected a cut's fees.
             Movement::Credit(credit) if credit.is_fees_of(shard) => {
                 ("collected", Some(credit.clone()))
             }
+            // The money comes from another shard or from an object, whose reply can return a
+            // payment.
             Movement::Credit(credit) => {
                 (if credit.is_reply() { "returned" } else { "received" }, Some(credit.clone()))
             }
+            // A cut has used up one of the account's seqs without a payment.
             Movement::Void(_) => ("void", None),
         };
         let other = credit
             .as_ref()
             .map(|credit| if line.change < 0 { credit.payee } else { credit.payer }.to_bech32(hrp));
         json!({
-            "date": time_text(line.day_us).get(..10), "epoch": line.epoch.to_string(), "kind": kind, "counterparty": other,
-            "amount": credit.as_ref().map(|credit| credit.amount.to_string()), "change": line.change.to_string(),
-            "balance": line.balance.to_string(), "id": credit.as_ref().map(|credit| credit.payment.to_string()),
+            "date": time_text(line.day_us).get(..10),
+            "epoch": line.epoch.to_string(),
+            "kind": kind,
+            "counterparty": other,
+            "amount": credit.as_ref().map(|credit| credit.amount.to_string()),
+            "change": line.change.to_string(),
+            "balance": line.balance.to_string(),
+            "id": credit.as_ref().map(|credit| credit.payment.to_string()),
             "memo": credit.as_ref().and_then(Credit::memo).map(hex::encode),
         })
     };
@@ -229,8 +247,14 @@ fn report(
         (statement.account.to_bech32(hrp), end(proven.opening), end(proven.closing));
     let lines: Vec<Value> = proven.lines.iter().map(line).collect();
     if as_json {
-        return Ok(json!({ "ok": true, "account": account, "opening": opening, "closing": closing, "lines": lines })
-            .to_string());
+        return Ok(json!({
+            "ok": true,
+            "account": account,
+            "opening": opening,
+            "closing": closing,
+            "lines": lines
+        })
+        .to_string());
     }
     let text = |value: &Value, field: &str| {
         value.get(field).and_then(Value::as_str).unwrap_or_default().to_owned()

@@ -186,6 +186,7 @@ impl Dates {
             bail!("--from is not before --to");
         }
         let (shard, extent) = (folder.trust().shard(), folder.listing().extent());
+        // `epoch_before` finds the last epoch before a time, and `require` fails at a gap.
         let find = || {
             let first = self.from.map_or(Ok(extent.first), |from| {
                 folder.epoch_before(from.begins_us).map(|last| last.saturating_add(1))

@@ -96,6 +96,7 @@ impl Table {
                 posting(folder, &decided.cut, (one.account, one.amount), one.reason, Some(one.id))
             }));
         }
+        // `rows` yields the cut's rows for all other tables. The 0 skips none of them.
         Box::new(rows(decided, folder.genesis(), 0).filter_map(move |row| match (self, row) {
             (Table::Payments, Row::Payment(row)) | (Table::Credits, Row::Credit(row)) => {
                 Some(json!(row))
@@ -122,8 +123,13 @@ fn posting(
     id: Option<PaymentId>,
 ) -> Value {
     json!({
-        "shard": cut.header.shard.to_string(), "epoch": cut.epoch().to_string(), "time": time_text(cut.time_us()),
-        "account": account.to_bech32(folder.genesis().hrp()), "amount": amount.to_string(), "reason": reason, "id": id.map(|id| id.to_string()),
+        "shard": cut.header.shard.to_string(),
+        "epoch": cut.epoch().to_string(),
+        "time": time_text(cut.time_us()),
+        "account": account.to_bech32(folder.genesis().hrp()),
+        "amount": amount.to_string(),
+        "reason": reason,
+        "id": id.map(|id| id.to_string()),
     })
 }
 

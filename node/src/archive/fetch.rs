@@ -79,12 +79,19 @@ impl Fetch {
         folder: &Folder,
         mut listing: Listing,
     ) -> anyhow::Result<Vec<ArchiveError>> {
+        // Delete the temporary files that crashed processes have left.
         folder.sweep()?;
+        // The copy counts as new if it has no epoch from before the mirror's start.
         let is_new =
             folder.listing().epochs().first().is_none_or(|run| *run.start() >= listing.start);
         let (shard, mut copied) = (folder.trust().shard(), 0);
         let mut failures = self.copy_files(folder, &listing, &mut copied)?;
-        let is_gone = |failure: &ArchiveError| matches!(failure, ArchiveError::Fetch { source, .. } if source.kind() == ErrorKind::NotFound);
+        let is_gone = |failure: &ArchiveError| {
+            matches!(
+                failure,
+                ArchiveError::Fetch { source, .. } if source.kind() == ErrorKind::NotFound
+            )
+        };
         for _ in 1..PASSES {
             if failures.iter().any(is_gone) {
                 listing = self.mirror.listing(shard)?.unwrap_or(listing);
@@ -100,6 +107,8 @@ impl Fetch {
             && own.segment_of(start).is_some()
             && own.checkpoints.contains(&start.saturating_sub(1))
         {
+            // Record the new start in the file `START`, so that earlier epochs do not count as a
+            // gap.
             folder.keep_from(start)?;
             say(&format!(
                 "note: {} is pruned. To add older epochs from another archive, delete {}",
@@ -107,6 +116,7 @@ impl Fetch {
                 folder.path(START).display()
             ));
         }
+        // Write the folder's `index.json`, so that the copy can serve as a mirror too.
         folder.publish()?;
         let extent = folder.listing().extent();
         let gaps: String = extent
@@ -142,6 +152,7 @@ impl Fetch {
         };
         let segments = listing.segments(wanted).filter(is_lacking).map(|span| {
             progress.reach(span.first);
+            // The last argument could refuse a segment by its head, but accepts all of them here.
             self.mirror.copy_segment(folder, span, &should_continue, |_| Ok(())).map(drop)
         });
         let checkpoints = listing

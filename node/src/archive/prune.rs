@@ -44,6 +44,7 @@ impl Prune {
     fn prune(&self, folder: &Folder) -> anyhow::Result<String> {
         let (listing, extent) = (folder.listing(), folder.listing().extent());
         let last_old = match folder.epoch_before(self.before.begins_us) {
+            // The time falls into a gap, so only the epochs before that gap are known to be older.
             Err(ArchiveError::Missing(gap)) => gap.first.saturating_sub(1),
             found => found.map_err(|error| explain(folder, error))?,
         };
@@ -60,6 +61,7 @@ impl Prune {
                 "nothing to delete, because no whole segment of {WINDOW_EPOCHS} epochs is that old"
             ));
         }
+        // The balances are replayed from `base`: the epoch after the last usable checkpoint, or 1.
         let base = listing
             .checkpoints
             .range(..=old.last)
@@ -93,6 +95,7 @@ impl Prune {
         let progress = Progress::new("replaying the balances of", folder, old.last);
         let balances = Balances::at(folder, old.last, &|epoch| progress.reach(epoch));
         balances.map_err(|error| explain(folder, error))?.save(folder)?;
+        // `keep_from` records the new start, deletes the older files and returns their number.
         Ok(format!("deleted {} file(s) with {what}", folder.keep_from(start)?))
     }
 }

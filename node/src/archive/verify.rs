@@ -129,11 +129,13 @@ impl Run {
                 // The segment for this checkpoint is damaged or missing, which is reported
                 // separately.
                 Err(_) => Ok(()),
+                // Loading a checkpoint verifies its balances against the header of its cut.
                 Ok(_) => Balances::load(folder, *epoch).map(drop),
             };
             self.report_problem(folder, &checkpoint_name(*epoch), loaded)?;
         }
         let gaps = extent.without(&listing.epochs()).into_iter().map(|gap| gap.to_string());
+        // A pruned archive also needs its opening balances, the checkpoint just before its start.
         for missing in gaps
             .chain(lacks_opening(folder).then(|| checkpoint_name(extent.first.saturating_sub(1))))
         {

@@ -83,10 +83,22 @@ pub struct DevCommand {
     balance: Option<u64>,
     /// Behave like a public network: payments cost a fee, calls cost gas, storage locks a deposit,
     /// and objects get a fifth of the fuel and bytes per second [default: false]
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
+    #[arg(
+        long,
+        value_name = "BOOL",
+        num_args = 0..=1,
+        default_missing_value = "true",
+        require_equals = true
+    )]
     public_limits: Option<bool>,
     /// Run a closed network: only an object's owner sees its state, log and events [default: false]
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
+    #[arg(
+        long,
+        value_name = "BOOL",
+        num_args = 0..=1,
+        default_missing_value = "true",
+        require_equals = true
+    )]
     closed: Option<bool>,
     /// The name and decimals with which the explorer shows money, such as GOLD:6 [default: plain
     /// base units]
@@ -101,7 +113,13 @@ pub struct DevCommand {
     #[arg(long, value_name = "PORT")]
     rpc_port: Option<u16>,
     /// Fail when a port is in use, instead of taking the next free one [default: false]
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
+    #[arg(
+        long,
+        value_name = "BOOL",
+        num_args = 0..=1,
+        default_missing_value = "true",
+        require_equals = true
+    )]
     exact_ports: Option<bool>,
     /// Delete payments older than N epochs; at least 64. 0 keeps all [default: 0]
     #[arg(long, value_name = "N")]
@@ -118,7 +136,13 @@ pub struct DevCommand {
     disk_reserve_mib: Option<u32>,
     /// Prove the network's state in a second process, which has the lowest priority and needs some
     /// gigabytes of memory [default: true]
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
+    #[arg(
+        long,
+        value_name = "BOOL",
+        num_args = 0..=1,
+        default_missing_value = "true",
+        require_equals = true
+    )]
     prove: Option<bool>,
     /// Directory for the prover's keys. Compiled circuits in it take precedence over the installed
     /// ones. If a circuit is in neither place, proving starts once it appears in this directory
@@ -178,6 +202,7 @@ impl DevCommand {
     pub fn run(self, layered: &Layered<DevSettings>) -> anyhow::Result<ExitCode> {
         let started = Instant::now();
         if self.print_config {
+            // `true` adds the source of each value.
             print(&layered.print(true)).context("writing to standard output")?;
             return Ok(ExitCode::SUCCESS);
         }
@@ -186,7 +211,9 @@ impl DevCommand {
             !self.fresh || settings.state.is_some(),
             "--fresh needs --state: it deletes the network in that directory"
         );
+        // `None` gives the runtime one thread for each core.
         let ended = process::block_on(None, self.serve(layered, started));
+        // Shut the endpoints' runtime down, so that nothing reads from RocksDB during the exit.
         smt_server::http::end();
         ended
     }
@@ -224,11 +251,14 @@ impl DevCommand {
             epoch_ms,
             accounts,
             balance,
+            // The nonce tells apart networks with the same flags. 0 is for reproducible networks.
             nonce: nonce.max(1),
             public_limits,
             closed,
             currency,
         };
+        // With `--from`, compute the final state of the network to copy. The copy may have another
+        // number of shards than the settings, so they are checked again.
         let original = origin::last_cut(&self.from)?;
         let asked_shards = Some(shards).filter(|_| layered.origin("shards") != "default");
         let shape = original
@@ -238,12 +268,14 @@ impl DevCommand {
             .check()
             .map_err(|broken| anyhow::anyhow!(broken.rule))?;
         process::raise_open_files();
+        // If the epoch length is chosen automatically (0), an existing network keeps its own.
         let state = StateDir::prepare(
             settings.state.as_deref(),
             &shape,
             settings.epoch_ms == 0,
             self.fresh,
         )?;
+        // Read the genesis of an existing network, or write that of a new one.
         let genesis = origin::prepare(&state, original.as_ref())?;
         drop(original);
         let DevSettings { retain_epochs, retain_bytes, disk_reserve_mib, .. } = *settings;
@@ -265,6 +297,7 @@ impl DevCommand {
         }
         let mut network = tokio::select! {
             network = DevNetwork::start_with(genesis, options, state) => network?,
+            // 130 is the conventional exit code after Ctrl-C.
             () = interrupts.next() => return Ok(ExitCode::from(130)),
         };
         let timeout = READY_TIMEOUT.max(Duration::from_secs(network.endpoints().len() as u64));
@@ -274,6 +307,7 @@ impl DevCommand {
         };
         if let Some(ended) = ended {
             // The stores have to be closed before the process exits, even after an error.
+            // `process::end` runs that shutdown with a time limit, and aborts on another signal.
             process::end(network.stop(), &mut interrupts).await;
             return Ok(ended?);
         }
@@ -300,9 +334,14 @@ impl DevCommand {
                     if let Some((node, reason)) = network.failure() {
                         break Some(anyhow::anyhow!("replica {node} has stopped: {reason}"));
                     }
+                    // Restart all replicas if the system clock was set back.
                     if let Err(error) = network.follow_clock().await {
-                        break Some(anyhow::Error::new(error).context("cannot restart after the system clock was set back"));
+                        break Some(
+                            anyhow::Error::new(error)
+                                .context("cannot restart after the system clock was set back")
+                        );
                     }
+                    // Start the prover once the compiled circuits that it was waiting for exist.
                     if proofs.can_start() {
                         proofs = Proofs::start(&network, settings, &endpoint);
                         say(&format!("proofs   {proofs}"));
@@ -386,7 +425,13 @@ fn print_json(network: &DevNetwork, proofs: &Proofs) -> anyhow::Result<()> {
     let rpc: Vec<_> = network
         .endpoints()
         .iter()
-        .map(|(node, addr)| json!({"shard": node.shard.to_string(), "replica": node.replica.0, "url": url(*addr)}))
+        .map(|(node, addr)| {
+            json!({
+                "shard": node.shard.to_string(),
+                "replica": node.replica.0,
+                "url": url(*addr)
+            })
+        })
         .collect();
     let keys: Vec<_> = network
         .shape()

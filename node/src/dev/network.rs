@@ -70,7 +70,12 @@ pub enum DevError {
     #[error(transparent)]
     Open(#[from] StartError),
     /// The store of one replica cannot be opened, while others can.
-    #[error("cannot open the state of replica {node}. Either delete {dir} and restart: the other replicas continue, and this one follows them without voting. Or create a new network with --fresh", dir = dir.display())]
+    #[error(
+        "cannot open the state of replica {node}. Either delete {dir} and restart: the other \
+         replicas continue, and this one follows them without voting. Or create a new network with \
+         --fresh",
+        dir = dir.display()
+    )]
     Damaged {
         /// The replica.
         node: NodeId,
@@ -84,7 +89,11 @@ pub enum DevError {
     #[error("cannot write to {}", .0.display())]
     FirstStart(PathBuf, #[source] std::io::Error),
     /// There is too little disk space.
-    #[error("{dir} has only {free_mib} MiB of free disk space, and {reserve_mib} MiB must stay free: free some space, use another disk with --state, or lower --disk-reserve-mib", dir = dir.display())]
+    #[error(
+        "{dir} has only {free_mib} MiB of free disk space, and {reserve_mib} MiB must stay free: \
+         free some space, use another disk with --state, or lower --disk-reserve-mib",
+        dir = dir.display()
+    )]
     NoRoom {
         /// The state directory.
         dir: PathBuf,
@@ -176,7 +185,8 @@ impl DevNetwork {
             );
         }
         let peer_book = Arc::new(PeerBook::new(peers));
-        // Replicas in one process get each other's addresses directly.
+        // Replicas in one process get each other's addresses directly, so these address records
+        // serve nodes that join. `true` allows loopback addresses in them.
         let records = Arc::new(Records::new(genesis_hash, network.clone(), true));
         let roster = smt_consensus::Roster::new(&network);
         let about = About { accounts: funded_accounts(&shape), ..About::default() };
@@ -260,6 +270,7 @@ impl DevNetwork {
             self.retention == Retention::default(),
         );
         StartReplica {
+            // Without a `named` directory, a replica has an archive only if it keeps all history.
             archive: ArchiveSettings::choose(
                 named,
                 &self.state.replica(node),
@@ -400,6 +411,7 @@ impl DevNetwork {
                     .iter()
                     .filter(|other| self.is_running(**other))
                     .count();
+                // `not_voting` is set once a replica has stopped voting for good.
                 let ready = (status.voting || status.not_voting.is_some()) && connected >= wanted;
                 (!ready).then(|| {
                     format!(

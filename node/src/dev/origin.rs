@@ -24,6 +24,7 @@ pub(super) fn last_cut(paths: &[PathBuf]) -> anyhow::Result<Option<LastCut>> {
     if paths.is_empty() {
         return Ok(None);
     }
+    // `is_copy` accepts the exports even if final payments may be missing from them.
     let cut = Remains::read(paths)?.last_cut(&Choices { is_copy: true, ..Choices::default() })?;
     say(&crate::genesis::words::restart(&cut.report));
     Ok(Some(cut))
@@ -47,6 +48,7 @@ pub(super) fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::R
     let dir = state.genesis_dir();
     if dir.join(GENESIS_FILE).exists() {
         let kept = read_genesis(&dir.join(GENESIS_FILE))?;
+        // The genesis of a copy records the hash of the report on the original's last cut.
         let is_copy_of = |cut: &LastCut| {
             kept.predecessor
                 .as_ref()
@@ -61,6 +63,7 @@ pub(super) fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::R
     }
     let (mut genesis, mut files) = (state.shape().genesis(), Vec::new());
     if let Some(cut) = original {
+        // `starts` has the accounts and objects with which each shard of the copy begins.
         let starts;
         (genesis, starts) =
             cut.continue_in(Genesis { limits: cut.old_genesis().limits, ..genesis })?;

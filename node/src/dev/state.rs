@@ -43,7 +43,11 @@ pub enum StateError {
         source: StoreError,
     },
     /// The directory holds a network with a different shape.
-    #[error("{dir} has a network of {kept}, but the flags ask for {asked}. Use another --state, or --fresh to replace it", dir = dir.display())]
+    #[error(
+        "{dir} has a network of {kept}, but the flags ask for {asked}. Use another --state, or \
+         --fresh to replace it",
+        dir = dir.display()
+    )]
     OtherShape {
         /// The directory.
         dir: PathBuf,
@@ -53,7 +57,10 @@ pub enum StateError {
         asked: Shape,
     },
     /// The directory holds files that do not belong to a development network.
-    #[error("{dir} has other files and no development network; use an empty directory", dir = dir.display())]
+    #[error(
+        "{dir} has other files and no development network; use an empty directory",
+        dir = dir.display()
+    )]
     Foreign {
         /// The directory.
         dir: PathBuf,
@@ -195,7 +202,11 @@ impl Drop for StateDir {
         if self.temporary
             && let Err(error) = fs::remove_dir_all(&self.dir)
         {
-            tracing::warn!(dir = %self.dir.display(), %error, "cannot delete the temporary state; the next start deletes it");
+            tracing::warn!(
+                dir = %self.dir.display(),
+                %error,
+                "cannot delete the temporary state; the next start deletes it"
+            );
         }
     }
 }
@@ -216,7 +227,11 @@ fn remove_abandoned(parent: &Path) {
         if let Ok(_lock) = LockFile::acquire(&dir)
             && let Err(error) = fs::remove_dir_all(&dir)
         {
-            tracing::debug!(dir = %dir.display(), %error, "cannot delete the state of a killed network");
+            tracing::debug!(
+                dir = %dir.display(),
+                %error,
+                "cannot delete the state of a killed network"
+            );
         }
     }
 }

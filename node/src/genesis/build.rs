@@ -49,6 +49,8 @@ impl BuildCommand {
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let description = Description::read(&self.description)?;
         let old = self.last_cut(&description)?;
+        // Assign the seats, and build the genesis and the address book. `starts` has each shard's
+        // initial state if an old network is continued.
         let Founded { genesis, book, starts } = found_after(&description, old.as_ref())?;
         let hash = book.genesis_hash;
         let named = |(operator, _): &(Operator, PathBuf)| {
@@ -63,6 +65,7 @@ impl BuildCommand {
             wanted.to_hex(),
             description.operators.iter().map(named).collect::<Vec<_>>().join(", ")
         );
+        // A continued network also needs files with those states and the report on the last cut.
         let mut files =
             old.as_ref().map(|cut| output_files(&genesis, &starts, cut)).unwrap_or_default();
         files.extend([

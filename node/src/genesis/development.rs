@@ -130,11 +130,13 @@ impl Development {
             );
         }
         let hosts = self.hosts(nodes.len())?;
+        // Derive all keys and accounts from the seed, and build the genesis.
         let made = plan.make(progress(started))?;
         let book = address_book(&made, hosts)?;
         durable::make_dir(&keys).with_context(|| format!("making {}", keys.display()))?;
         for (node, member) in &made.members {
             let file = KeyFile {
+                // Only keys that replace a seat's keys after the genesis set this field.
                 joins: None,
                 node: Some(*node),
                 development: true,
@@ -255,6 +257,7 @@ fn address_book(made: &Made, hosts: Vec<Host>) -> anyhow::Result<AddressBook> {
         genesis_hash: made.genesis_hash,
         development: true,
         places,
+        // A development network names no operators for its seats.
         holders: BTreeMap::new(),
     })
 }

@@ -42,9 +42,11 @@ impl ExportCommand {
         let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
         let credit_bytes = if self.all_credits { usize::MAX } else { RECENT_CREDIT_BYTES };
         for state in &self.state {
+            // `examine` opens the store read-only, and fails if a node is using it.
             let examined = Store::examine(state, &context);
             let Examined { store, identity, .. } =
                 examined.context("only the store of a stopped node can be exported")?;
+            // Find out which node the store belongs to, and check that it is of this network.
             let node = owner(&identity, &network, &hash)
                 .map_err(|text| anyhow!("{} has a store {text}", state.display()))?;
             let disk = Disk::new(Arc::new(store));

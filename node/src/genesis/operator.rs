@@ -45,6 +45,7 @@ impl OperatorCommand {
         for (index, host) in self.hosts()?.into_iter().enumerate() {
             let seeds = ReplicaSeeds::generate()
                 .map_err(|error| anyhow!("cannot get random bytes from the system: {error}"))?;
+            // The keys name no seat (`node`) and no genesis (`joins`), because neither exists yet.
             let keys = KeyFile { node: None, development: false, joins: None, seeds, faucet: None };
             replicas.push((host, keys.secrets()));
             files.push((dir.join(self.name.key_file(index)), keys));
@@ -58,6 +59,7 @@ impl OperatorCommand {
         }
         let operator = Operator::sign(self.name.clone(), &replicas)
             .context("making the replicas' identities")?;
+        // Check that no key, peer id or port of a machine occurs twice in the file.
         check_distinct(&[(operator.clone(), public.clone())])?;
         // Write the keys first, so that a public file never offers keys that were not saved.
         durable::make_dir(&dir).with_context(|| format!("making {}", dir.display()))?;

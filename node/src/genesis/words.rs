@@ -129,6 +129,7 @@ pub(crate) fn restart(report: &Report) -> String {
     let row = |end: &ShardEnd| {
         let seats: Vec<String> =
             end.seats.iter().map(|seat| format!("{}/{seat}", end.shard)).collect();
+        // `doubt` explains why the exports may lack something that was final in this shard.
         let verdict = end
             .doubt
             .as_ref()
@@ -241,6 +242,7 @@ pub(super) fn seats(genesis: &Genesis, book: Option<&AddressBook>) -> String {
 
 /// Explains how to start a replica with the key file `keys`.
 pub(super) fn start(genesis: &Genesis, dir: &Path, keys: &str) -> String {
+    // If the network's limits bound its resources, suggest how much history to keep.
     let retain = Bounds::of(genesis)
         .map(|bounds| format!(" --retain-bytes {}", bounds.retention()))
         .unwrap_or_default();
@@ -266,6 +268,7 @@ fn risks(holders: &BTreeMap<NodeId, Holder>, size: usize) -> String {
     }
     let mut lines = Vec::new();
     for (power, verb) in [(Power::Stop, "stop"), (Power::Fork, "fork")] {
+        // This is the number of seats that it takes to do this harm.
         let seats = power.seats(size);
         let found: Vec<_> = alike.iter().filter(|((held, _), _)| *held == power).collect();
         for ((_, shards), names) in &found {

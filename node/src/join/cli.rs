@@ -92,15 +92,18 @@ impl JoinCommand {
         let kept = kept_file.exists().then(|| self.read(&kept_file)).transpose()?;
         let is_kept = kept.is_some();
         let given = settings.genesis.as_deref().map(|file| self.read(file)).transpose()?;
-        // With a local genesis file, one request is enough to compare the endpoint's hash.
-        // Otherwise download the whole file, which can take several requests.
+        // With a local genesis file, one request is enough to compare the endpoint's hash. Without
+        // a local file, download the whole file, which can take several requests.
         let reply = if is_kept || given.is_some() {
             client.call::<GetGenesis>(&GenesisQuery::default())
         } else {
             client.genesis()
         };
+        // Prefer the genesis from an earlier run, then the user's file, and then the endpoint's.
         let verified = endpoint::genesis(&self.url, reply, self.genesis_hash, kept, given)?;
         describe(&verified, &state)?;
+        // Refuse settings that cannot work, such as a follower without a saved identity on a closed
+        // network.
         admission::check(&settings, &verified.genesis, &state)?;
 
         let shard = shard(&verified, &state)?;
@@ -111,6 +114,7 @@ impl JoinCommand {
         }
         let shard =
             settings.follow.as_ref().and_then(|follow| follow.parse().ok()).unwrap_or(shard);
+        // `records::FILE` has the replicas' addresses that an earlier run has learned.
         let knows_others = !settings.bootnodes.is_empty()
             || settings.address_book.is_some()
             || state.join(records::FILE).exists();
@@ -145,6 +149,7 @@ impl JoinCommand {
         let mut unsaved =
             self.save_in_wallet(&verified, None).inspect(|saved| say(saved)).map(|_| verified);
         let mut progress = Progress::new(&settings.bootnodes);
+        // Run the node, which calls the closure periodically with its running replica.
         run_observed(&settings, &mut |member| {
             if let Some(verified) = unsaved.take() {
                 self.save_in_wallet(&verified, Some(member.rpc()));

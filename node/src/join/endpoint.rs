@@ -136,6 +136,7 @@ fn signed_records(
 ) -> Vec<AddressRecord> {
     let decode = |bytes: &HexBytes| SignedRecord::from_bytes(&bytes.0, RECORD_BYTES_MAX).ok();
     let records: Vec<SignedRecord> = records.iter().take(PAGE_MAX).filter_map(decode).collect();
+    // `true` accepts loopback addresses too. `choose` drops them if there are better ones.
     let check = |signed: &SignedRecord| signed.check(hash, roster, true);
     // A signature may fail because the seat has changed keys since genesis, so fetch the hand-overs
     // of those shards and check again.

@@ -72,6 +72,8 @@ impl Progress {
         if let Some(advice) = self.advice.take_if(|_| is_alone) {
             self.print_permanent(&advice);
         }
+        // Show a bar while the state is being fetched, and at other times why the node is not
+        // ready.
         self.show(match status.syncing.zip(status.fetched_percent) {
             Some((text, percent)) => format!("{} {percent:3} % {text}", bar(percent)),
             None => health.reasons.into_iter().next().unwrap_or_default(),

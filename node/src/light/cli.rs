@@ -242,6 +242,7 @@ impl Checker {
         let no_hash = || {
             Failure::text(Exit::Usage, "no_genesis", "--key and --development need --genesis HASH")
         };
+        // The default gap is at least ten epochs. 0 means that their length is unknown.
         let epoch_ms = network.as_ref().map_or(0, |network| network.genesis().epoch_ms);
         Ok(Checker {
             genesis: network
@@ -331,7 +332,8 @@ impl Checker {
                      epoch {epoch} of the payer's shard"
                 );
                 let json = json!({
-                    "id": id, "payer": payer, "seq": seq.to_string(), "payee": payee, "amount": amount.to_string(),
+                    "id": id, "payer": payer, "seq": seq.to_string(), "payee": payee,
+                    "amount": amount.to_string(),
                     "epoch": epoch.to_string(),
                 });
                 (human, "payment", json)
@@ -391,7 +393,8 @@ fn verify(choice: &Choice, flags: &Verify) -> Result<Report, Failure> {
     lines.push(format!("the oldest header: {}", Date::of(state.oldest_us).text));
     lines.push(format!("supply {}, global root {}", state.supply, Digest(state.global_root)));
     let mut json = json!({
-        "epochs": state.epochs.to_string(), "oldest_us": state.oldest_us.to_string(), "time_us": time_us.to_string(),
+        "epochs": state.epochs.to_string(), "oldest_us": state.oldest_us.to_string(),
+        "time_us": time_us.to_string(),
         "supply": state.supply.to_string(), "global_root": Digest(state.global_root).to_hex(),
         "genesis_hash": checker.genesis.to_hex(), "bytes": bytes.len(), "old": warning.is_some(),
     });
@@ -495,6 +498,8 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
                 "{name} shows a payment that this account has not made; leave it out"
             )));
         }
+        // Give advice if the file was merely fetched without the link, or too early. The audit
+        // below reports any other problem with the link.
         if let Err(LinkError::Missing(_) | LinkError::Older { .. }) = path.follows(&after.1) {
             let advice = "fetch it again with --after and that file";
             return Err(refused(format!(
@@ -514,6 +519,7 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
         .transpose()?
         .or(checker.fee);
     let explained = |error| match error {
+        // The account has lost more than it has paid, which unknown fees could explain.
         AuditError::Balance if fee.is_none() => {
             refused(format!("{error}. If the network charges fees, add --genesis-file"))
         }
@@ -525,13 +531,20 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
     let (address, count) = (checker.address(&after.1, &after.0.address), payments.len());
     let warning = age_warning(after.1.header.time_us, after.2);
     let [(start, before), (end, after)] = [before, after].map(|(account, path, oldest_us)| {
-        let (balance, epoch, time_us) = (account.entry.unwrap_or_default().0, account.epoch, path.header.time_us);
+        let (balance, epoch, time_us) =
+            (account.entry.unwrap_or_default().0, account.epoch, path.header.time_us);
         let [date, oldest] = [time_us, *oldest_us].map(|time_us| Date::of(time_us).text);
         let json = json!({
-            "epoch": epoch.to_string(), "balance": balance.to_string(), "time_us": time_us.to_string(),
+            "epoch": epoch.to_string(), "balance": balance.to_string(),
+            "time_us": time_us.to_string(),
             "oldest_us": oldest_us.to_string(),
         });
-        (format!("{balance} in epoch {epoch} of its shard ({date}; the oldest header: {oldest})"), json)
+        (
+            format!(
+                "{balance} in epoch {epoch} of its shard ({date}; the oldest header: {oldest})"
+            ),
+            json,
+        )
     });
     let mut lines = vec![
         format!("verified: {address} had {start}"),
@@ -543,7 +556,8 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
     ];
     lines.extend(warning.map(str::to_owned));
     let json = json!({
-        "address": address, "payments": count, "paid": paid.to_string(), "received": received.to_string(),
+        "address": address, "payments": count, "paid": paid.to_string(),
+        "received": received.to_string(),
         "fees": fee.map(|_| fees.to_string()),
         "before": before, "after": after, "old": warning.is_some(),
     });

@@ -33,14 +33,25 @@ pub(super) struct Fetch {
     #[arg(long, value_name = "ID", value_parser = parse_digest, conflicts_with = "account")]
     payment: Option<Digest>,
     /// Include a value in the state of this shared object in the proof file
-    #[arg(long, value_name = "ADDRESS", requires = "entry", conflicts_with_all = ["account", "payment"])]
+    #[arg(
+        long,
+        value_name = "ADDRESS",
+        requires = "entry",
+        conflicts_with_all = ["account", "payment"]
+    )]
     object: Option<String>,
     /// The key of the object's value, as text
     #[arg(long, value_name = "TEXT", requires = "object", group = "entry")]
     key: Option<String>,
     /// The key of the object's value in hex, as `object state --json` lists it for a program's
     /// fields and rows
-    #[arg(long, value_name = "HEX", requires = "object", group = "entry", value_parser = |text: &str| hex::decode(text).map(HexBytes))]
+    #[arg(
+        long,
+        value_name = "HEX",
+        requires = "object",
+        group = "entry",
+        value_parser = |text: &str| hex::decode(text).map(HexBytes)
+    )]
     key_hex: Option<HexBytes>,
     /// Include a link to this earlier file of the same shard, for `light verify --after` and
     /// `light audit`. By default, the new file covers the same account, payment or value as the
@@ -117,6 +128,7 @@ impl Subject {
 
     /// Fetches the newest proof, together with the path to this subject.
     fn fetch(self, client: &Client) -> Result<Vec<u8>, Failure> {
+        // A reply's field `light` is a whole proof file: the proof followed by the path.
         let light = match self {
             Subject::Account(address) => {
                 client.call::<methods::GetProof>(&ByAddress { address }).map(|reply| reply.light)
@@ -196,7 +208,10 @@ pub(super) fn fetch(
     );
     Ok(Report::new(
         human,
-        json!({ "epochs": state.epochs.to_string(), "oldest_us": state.oldest_us.to_string(), "bytes": bytes.len() }),
+        json!({
+            "epochs": state.epochs.to_string(), "oldest_us": state.oldest_us.to_string(),
+            "bytes": bytes.len()
+        }),
     ))
 }
 

@@ -94,21 +94,26 @@ pub(super) fn run(
         say("--own-gas has no effect, because calls are free on this network.");
     }
     if flags.simulate {
+        // A simulation does not check whether the object would pay, so warn if it might not.
         let warning = if is_sponsored { gas::warning(session, &signer, &object)? } else { None };
         return simulate(session, &signer, (&object, method, &arguments), warning);
     }
     if pays_itself && session.prices().is_some() {
+        // The key buys its gas in the node's shard, so the object must live there too.
         session.check_shard(&object.address)?;
     }
     let effect =
         if is_registry { confirm_registry_call(session, &signer, method.id, flags)? } else { None };
     if pays_itself {
+        // `None` means that there is no question for the user apart from the price.
         buy_missing_gas(session, &signer, (None, flags.yes))?;
         signer = signer.with_own_gas();
     }
+    // Tell the user which key signs.
     signer.announce(&method.name);
     let operate = || signer.operate((object.address, method.id, &arguments), timeout);
     let done = if is_sponsored {
+        // If the object does not pay for the call, `advise` adds the commands that would help.
         noting_delay(flags.timeout, operate)
             .map_err(|failure| gas::advise(session, &object.address, failure))?
     } else {
@@ -148,6 +153,7 @@ fn simulate(
         signer.simulate((object.address, method.id, arguments))?;
     let answer = answer.map_err(|error| {
         let text = format!("the call would fail: {}", error.message);
+        // `foreign` escapes the untrusted text. `refused` marks an error of the program itself.
         Failure::foreign(Exit::Failed, &error.kind, &text)
             .with("refused", error.refused)
             .with("gas", gas.to_string())
@@ -183,6 +189,8 @@ fn call_paying(
             let is_poor = [ErrorKind::InsufficientFunds, ErrorKind::UnknownAccount]
                 .iter()
                 .any(|kind| failure.kind == kind.word());
+            // `reported` is set if the payment has a proven outcome, such as a refusal by the
+            // object. The error is then not about the key's balance.
             if is_poor && failure.reported.is_none() {
                 let key = session.format_address(&signer.key.public().address());
                 failure.message.push_str(&format!(
@@ -192,6 +200,7 @@ fn call_paying(
             failure
         })?;
     let answer = values::read(&method.returns, &answer, session.hrp);
+    // Tell the user if an earlier command had already made this payment.
     let is_resumed = report.json.get("resumed") == Some(&json!(true));
     say(resumed(is_resumed, request.idempotency_key.is_some()).trim_start());
     report.human = text(&method.returns, &answer);
@@ -222,6 +231,8 @@ fn confirm_registry_call(
             confirmed.map(|(_, effect)| Some(effect))
         }
         [object] if method == RegistryMethod::Remove as u32 => {
+            // Print what would be deleted. `buy_missing_gas` asks the question even if it buys
+            // nothing.
             let question = preview::removal(session, &session.parse(object)?)?;
             buy_missing_gas(session, signer, (Some(&question), flags.yes)).map(|()| None)
         }
@@ -279,6 +290,7 @@ fn list_interface(object: &FoundObject) -> Report {
             MethodKind::Mutator if method.payable => "payable",
             MethodKind::Mutator | MethodKind::Reply => "changes",
             MethodKind::Init => "creates",
+            // The ledger calls this method for each plain payment to the object.
             MethodKind::Receiver => {
                 return format!(
                     "  takes payments, and has {}  {}",
@@ -294,6 +306,7 @@ fn list_interface(object: &FoundObject) -> Report {
             method.text
         )
     };
+    // A method is *listed* if clients can call it, and it is the program's rather than the SDK's.
     let methods = description
         .methods
         .iter()

@@ -58,6 +58,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     let mut sources = Sources::new(folder);
     let (module, description) = sources.build()?;
     page::write_clients(folder, &description)?;
+    // Run the page's `npm run watch`, if it has that script, until this function returns.
     let _bundler = page::Bundler::start(folder)?;
     let (session, own_network) = connect(remote, choice, flags)?;
     let signer = &Signing::of(choice.dir()?, &session, &flags.signer)?;
@@ -149,6 +150,7 @@ fn prepare_upgrade(
     module: &[u8],
 ) -> Result<Digest, Failure> {
     let preview = preview::confirm_upgrade(session, object, module, flags.yes)?;
+    // The last argument asks no further question, and pays without asking if it is play money.
     publish::prepare_upgrade(
         session,
         signer,
@@ -181,7 +183,10 @@ fn site(
         pin,
         Some(&session.format_address(&object)),
     );
+    // On a development network, the server signs for the workbench, which never gets the key.
     let owner = Owner::new(signer.key.clone(), pinned.genesis().network, genesis_hash, object);
+    // The site derives its own subdomain of `localhost` from this, which keeps the keys in the
+    // browser's storage apart from those of other programs' pages.
     let identity = [genesis_hash.0, object.0].concat();
     Ok(Site::new(&flags.folder, (!flags.shared_origin).then_some(&identity), workbench, owner))
 }
@@ -252,6 +257,7 @@ fn connect(
                        --shards 1 --prove=false`."),
     }
     let network = Network::start(flags)?;
+    // Without a URL, `Remote` connects to the development network on this machine.
     Ok((Session::open(Remote::new(None), choice)?, Some(network)))
 }
 
@@ -272,6 +278,7 @@ fn create_or_upgrade(
     let remembered =
         remembered.filter(|remembered| remembered.genesis_hash == genesis_hash && !flags.fresh);
     let found = match remembered.map(|remembered| session.find(&remembered.object)) {
+        // `Unfinished` marks a temporary failure, so the object may still exist.
         Some(Err(failure)) if failure.exit == Exit::Unfinished => return Err(failure),
         found => found.and_then(Result::ok),
     };
@@ -301,6 +308,7 @@ fn create_or_upgrade(
     }
     let arguments = publish::init_arguments(session, module, &flags.arguments)?;
     let supplies = Supplies { units: FIRST_UNITS, gas: gas::initial_gas(session, None)? };
+    // The last argument asks no further question, and pays without asking if it is play money.
     let object = publish::deploy(
         session,
         signer,

@@ -205,7 +205,8 @@ mod tests {
 
     #[test]
     fn the_key_from_the_test_of_the_sdk_is_decoded() {
-        let key = b"\x07\x66\xfe\xd4\x98\x18\x05a\x01\x01\0\x06\x01\x09\x01\x03\x08\x81\0\x08\x82\x04\x01\x02\0\0\0";
+        let key = b"\x07\x66\xfe\xd4\x98\x18\x05a\x01\x01\0\x06\x01\x09\x01\x03\
+            \x08\x81\0\x08\x82\x04\x01\x02\0\0\0";
         assert_eq!(
             json!(decode(&mut &key[..])),
             json!([-300, 24, "a\0", [9], null, true, 1, [2, [1]]])
@@ -217,7 +218,9 @@ mod tests {
     fn rows_indexes_and_foreign_entries_are_shown() {
         let index =
             json!({ "name": "by_name", "fields": ["name"], "key": "string", "unique": false });
-        let field = json!({ "name": "t", "kind": "table", "key": "i8", "type": "bool", "indexes": [index] });
+        let field = json!({
+            "name": "t", "kind": "table", "key": "i8", "type": "bool", "indexes": [index]
+        });
         let description =
             json!({ "abi": 1, "name": "", "text": "", "state": [field], "methods": [] });
         let description = Description::read(&description.to_string()).unwrap();

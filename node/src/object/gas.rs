@@ -48,6 +48,7 @@ pub(super) fn initial_gas(session: &Session, amount: Option<Amount>) -> Result<u
     match session.prices().map(|_| amount) {
         None | Some(Some(Amount::ZERO)) => Ok(0),
         Some(None) => Ok(FIRST_GAS),
+        // The 0 is the object's balance of gas so far.
         Some(Some(amount)) => gas_for(session, amount, 0),
     }
 }
@@ -138,6 +139,7 @@ pub(super) fn describe(
 /// result is empty if the request fails, as it does for anybody but the owner on a closed
 /// (access-restricted) network.
 fn recent_costs(session: &Session, object: &FoundObject) -> BTreeMap<u32, Vec<u64>> {
+    // Page backwards from the end of the log.
     let before = Some(Decimal(u64::MAX));
     let query = OperationsQuery {
         object: session.format_address(&object.address).into(),
@@ -200,6 +202,7 @@ pub(super) fn warning(
         )));
     }
     let key = session.format_address(&signer.key.public().address());
+    // The owner of an unsealed object is no guest, and may spend the reserve.
     let is_owner = !object.info.sealed && object.info.owner == Some(key.into());
     let text =
         "the object has no gas for guests, so the call needs --own-gas unless your key is a member";
@@ -228,6 +231,7 @@ pub(super) fn advise(session: &Session, object: &Address, mut failure: Failure) 
     };
     let cause = failure.message.split(". ").next().unwrap_or_default();
     failure.message = format!("{cause}.\n{remedy}\nTo pay for the call yourself, add --own-gas.");
+    // This field has the node's original text, which JSON output would print instead of ours.
     failure.fields.remove("message");
     failure
 }
@@ -249,6 +253,7 @@ pub(super) fn sponsor(
         return Err(usage("a built-in object has fixed rates"));
     }
     check_owner(session, signer, &object)?;
+    // The key buys its gas in the node's shard, so the object must live there too.
     session.check_shard(&object.address)?;
     let old = session.gas(&object.address)?;
     let rates = Rates {

@@ -79,9 +79,13 @@ pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<R
     }
     let arguments = values::arguments(method, &flags.arguments, session.hrp).map_err(usage)?;
     let (address, encoded) = (session.format_address(&object.address), hex::encode(&arguments));
-    let topic = json!({ "topic": "answer", "address": address, "method": method.id, "arguments": encoded, "patches": true });
+    let topic = json!({
+        "topic": "answer", "address": address, "method": method.id, "arguments": encoded,
+        "patches": true
+    });
     let (mut last, mut outage) = (None, Outage::default());
     loop {
+        // `false` asks for a plain read of the node's state, rather than a confirmed one.
         match session.call_getter(&object, method, arguments.clone(), false) {
             Ok(first) => {
                 outage.end();
@@ -159,11 +163,13 @@ fn operation(
             show(&values::read(&of, &answer.0, session.hrp).to_string())
         }
         (None, Some(error)) => {
+            // If the program has refused the call, show its own error kind.
             let word = error.details.get("refusal").map_or(error.kind.word(), String::as_str);
             format!("{word}: {}", error.message)
         }
         (None, None) => String::new(),
     };
+    // A method that receives a plain payment has the amount in its arguments, so do not repeat it.
     let money = record
         .amount
         .filter(|amount| amount.0 > 0 && !(method.is_some() && record.origin == Origin::Payment));
@@ -179,6 +185,7 @@ fn operation(
         Origin::Reply => format!("reply{money}: {call} -> {outcome}"),
         _ => format!("{call}{money} -> {outcome}"),
     };
+    // The record names a payer only if the caller has paid the gas, instead of the object.
     let payer = if record.payer.is_some() { " of the caller" } else { "" };
     let gas = record.gas.map(|gas| format!("  ({gas} gas{payer})"));
     let mut lines = vec![format!(
@@ -221,6 +228,7 @@ fn operation(
 /// prints new operations until interrupted. With `--once`, it prints past operations and returns.
 pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Report, Failure> {
     let object = session.find(&flags.object)?;
+    // `u64::MAX` starts beyond the end of the log, so that only new operations are printed.
     let default_start = if flags.once { 0 } else { u64::MAX };
     let mut query = OperationsQuery {
         object: AddressText(session.format_address(&object.address)),

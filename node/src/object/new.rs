@@ -64,6 +64,7 @@ pub(super) fn create(folder: &Path, template: Template) -> Result<Report, Failur
     let real = real.map_err(|error| Failure::file(&above, &error))?.join(name);
 
     let (shown, word) = (folder.display(), shell_word(&folder.to_string_lossy()));
+    // This example uses zero-knowledge proofs, whose keys the user has to generate first.
     let keys = match template {
         Template::Vote => format!("(cd {word} && npm install && npm run keys) && "),
         _ => String::new(),

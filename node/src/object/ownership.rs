@@ -49,7 +49,9 @@ pub(super) fn confirm_hand_over(
     check_owner(session, signer, &object)?;
     let mut supplies = Supplies::default();
     if session.prices().is_some() {
+        // Storage is bought in the node's shard, so the object must live there too.
         session.check_shard(&object.address)?;
+        // An object that spends its creator's gas will need its own afterwards.
         gas::warn_if_shared(session, &object.address)?;
         supplies.units = program_units(session, signer, &object.address, Digest(program.0))?;
     }
@@ -59,6 +61,8 @@ pub(super) fn confirm_hand_over(
         "If you hand {name} over, the {kind} {owner} gets all your rights to it, its deposit and \
          its gas. Only the new owner can give it back. Hand it over?"
     );
+    // Ask the question and buy the supplies for the signer's key, with no program to upload
+    // (`None`). Then move them to the object.
     buy_missing(session, signer, (None, supplies), (Some(&question), yes))?;
     supplies.transfer_to(session, signer, &object.address)?;
     Ok((object.address, format!("{name} belongs to {owner} now")))
@@ -83,7 +87,7 @@ fn program_units(
     let (quota, cost) =
         (session.quota(object)?, program_cost(session.module(program, object)?.len()));
     // Cap the purchase so that the object ends up with no more free space than a new object, which
-    // has `FIRST_UNITS`. Otherwise each repetition of an interrupted command would buy more.
+    // has `FIRST_UNITS`. Without the cap, each repetition of an interrupted command would buy more.
     let ample = units_for(quota.used_bytes.0.saturating_add(cost)).saturating_add(FIRST_UNITS - 1);
     Ok(units_for(cost).min(ample.saturating_sub(quota.units)))
 }

@@ -48,6 +48,7 @@ pub fn create_pool(
     let text = format!(
         "the pool lives in shard {shard}, so create it through a node of that shard (--rpc URL)"
     );
+    // Use the registry of the pool's shard. With prices, this fails at a node of another shard.
     let session = &session.near(Some(&address)).map_err(|_| usage(text))?;
     let (signer, yes) = match flags {
         Some(CreatePool { payer: Payer { from, key_file, passphrase }, yes, .. }) => {
@@ -61,12 +62,15 @@ pub fn create_pool(
         None => (funded_by_faucet(session, node)?, true),
     };
     let is_new = !pool.exists(node)?;
+    // `module` is the pool's program if it still has to be published.
     let module = if is_new { publication_needs(session, &signer, PROGRAM)?.0 } else { None };
     let supplies = missing_supplies(session, &pool.address, &key)?;
     if is_new || supplies.units > 0 || supplies.gas > 0 {
         if session.prices().is_some() {
             say("The pool is sealed and has no owner, so you never get its storage and gas back.");
         }
+        // Buy for the signer's key, asking only about the price. `transfer_to` below moves the
+        // supplies to the pool.
         buy_missing(session, &signer, (module, supplies), (None, yes))?;
     }
     if is_new {
@@ -157,6 +161,7 @@ fn store_key(
 fn funded_by_faucet(session: &Session, node: &Node) -> Result<Signing, Failure> {
     let dir = node.dir();
     durable::make_dir(&dir).map_err(|error| Failure::file(&dir, &error))?;
+    // With default flags, a development network gets an unencrypted key that is created in `dir`.
     let mut signer = Signing::of(dir, session, &Signer::default())?;
     // Never fall back on the user's own money.
     signer.fallback_passphrase = None;

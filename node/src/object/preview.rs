@@ -101,6 +101,7 @@ pub(super) fn upgrade(
     object: &Address,
     module: &[u8],
 ) -> Result<Preview, Failure> {
+    // Fetch the module that the object runs now, verified against a certified header.
     let (FoundObject { description: old, .. }, running) =
         session.verified(&session.format_address(object), CALL_TIMEOUT)?;
     let running = running.ok_or_else(|| usage("a built-in object cannot be upgraded"))?;
@@ -125,6 +126,7 @@ pub(super) fn upgrade(
         Rules::NEWEST,
         time_us,
     );
+    // Here `entries` is the number of log entries that the upgrade takes.
     let UpgradePreview { state: after, entries } = previewed.map_err(|failure| {
         let text = format!("the object cannot be upgraded: {}", one_line(&failure.text));
         Failure::text(Exit::Failed, &failure.kind, text)
@@ -155,6 +157,7 @@ pub(super) fn upgrade(
         ));
     }
 
+    // An upgrade that runs code, to convert the state or build an index, first backs the state up.
     let saved = new.converts(&old).then_some(&before).into_iter().flatten();
     let written = after.iter().filter(|(key, value)| before.get(*key) != Some(*value));
     let cost = |(key, value): (&Vec<u8>, &Vec<u8>)| {

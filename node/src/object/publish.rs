@@ -93,11 +93,13 @@ pub(super) fn prepare_upgrade(
     let (new, program_bytes) = publication_needs(session, signer, module)?;
     let mut supplies = Supplies::default();
     if session.prices().is_some() {
+        // Supplies are bought in the node's shard, so the object must live there too.
         session.check_shard(object)?;
         let (quota, balance) = (session.quota(object)?, session.gas(object)?.balance.0);
         let needed =
             quota.used_bytes.0.saturating_add(preview.growth_bytes).saturating_add(program_bytes);
         supplies.units = units_for(needed).saturating_sub(quota.units);
+        // `LEAST_GAS` is the smallest balance that the registry lets a purchase result in.
         supplies.gas = if balance < preview.gas {
             preview.gas.saturating_sub(balance).max(LEAST_GAS)
         } else {
@@ -145,6 +147,7 @@ pub(super) fn upload(
     module: Option<&[u8]>,
 ) -> Result<(), Failure> {
     let Some(module) = module else { return Ok(()) };
+    // Tell the user which key signs.
     signer.announce(CALLS);
     signer.publish(&session.registry()?, module).map(drop)
 }
@@ -225,6 +228,8 @@ pub(super) fn deploy(
     buy_missing(session, signer, (new, supplies), ask)?;
     upload(session, signer, new)?;
     let mut values = vec![bytes(&program.0), bytes(arguments)];
+    // With `--near`, a third argument puts the object into the family of that address, whose
+    // objects can call each other directly.
     values.extend(session.near.map(|near| bytes(&near.0)));
     let answer = call(session, signer, RegistryMethod::Create, &values);
     let answer = answer.map_err(|mut failure| {
@@ -296,6 +301,7 @@ pub(super) fn upgrade(
     let started = Instant::now();
     loop {
         let info = session.find(&session.format_address(object))?.info;
+        // `upgrade` is set while the upgrade is in progress.
         match (info.upgrade, info.upgrade_error) {
             (None, None) => return Ok(()),
             (None, Some(error)) => {

@@ -106,6 +106,7 @@ pub(super) fn buy_missing(
             purchase.add_gas(session, session.price_of_gas(missing.saturating_add(CALL_GAS))?)?;
         }
     }
+    // `note` marks the payment for gas as done in the journal.
     purchase.make(session, signer, (question, yes))?.map_or(Ok(()), |payment| payment.note())?;
     // Check the key's gas again. The purchase may not have paid anything new, if it merely
     // continued an equal payment of an interrupted command. The gas from that payment may have been
@@ -212,6 +213,7 @@ impl Purchase {
         } else {
             session.registry()?
         };
+        // This is the network according to the genesis that the wallet has stored.
         let network = session.pinned()?;
         // When checking whether a key can afford the purchase, leave out payments that an
         // interrupted command has already signed. Those payments are continued, and their money may

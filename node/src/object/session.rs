@@ -121,6 +121,8 @@ impl Session {
         if let Some(network) = self.pinned.get() {
             return Ok(network);
         }
+        // Load the endpoint's genesis, or pin it at first contact. `None` demands no particular
+        // hash beyond the one that the wallet has for a named network.
         let network = contact(&self.choice.dir()?, &self.remote, None)?;
         let genesis = network.genesis();
         let claimed = (NetworkId(self.info.network), self.hrp, self.info.level, self.prices());
@@ -163,6 +165,8 @@ impl Session {
         let wanted = self.hrp.as_str();
         match Address::parse(text) {
             Ok((found, address)) if found == self.hrp => Ok(address),
+            // A development network may be a copy of the address's network, so there `in_a_copy`
+            // adds the same address with the development prefix.
             Ok((found, address)) => Err(usage(format!(
                 "the address belongs to another network: its prefix is {} instead of {wanted}{}",
                 found.as_str(),

@@ -107,7 +107,10 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
     lines.extend(quota.programs.iter().map(|program| ("program", program.to_string())));
     Ok(Report::new(
         gas::labelled(lines),
-        json!({ "object": object.map(|object| object.info), "quota": quota, "nearly_full": is_nearly_full, "gas": gas }),
+        json!({
+            "object": object.map(|object| object.info), "quota": quota,
+            "nearly_full": is_nearly_full, "gas": gas
+        }),
     ))
 }
 
@@ -154,6 +157,7 @@ pub(super) fn release(
 ) -> Result<Report, Failure> {
     session.need_prices()?;
     let holder = holder_or_own(session, signer, flags.holder.as_deref())?;
+    // The call goes to the registry of the node's shard, so an object must live there.
     session.check_shard(&holder)?;
     if holder.is_object() {
         check_owner(session, signer, &session.find(&session.format_address(&holder))?)?;
@@ -180,6 +184,7 @@ pub(super) fn release(
             &format!("{address} has no {nothing}"),
         );
     }
+    // The key pays for its calls of the registry. `None` adds no question to that about the price.
     buy_missing_gas(session, signer, (None, flags.yes))?;
     pay_back(session, signer, &holder, (count, with_gas), "")
 }
@@ -200,8 +205,10 @@ pub(super) fn confirm_seal(
              longer be released, and its rates can only rise",
             session.quota(&object.address)?.deposit.0
         ));
+        // An object that spends its creator's gas will need its own afterwards.
         gas::warn_if_shared(session, &object.address)?;
     }
+    // This asks the question even if the key has enough gas for the call.
     buy_missing_gas(
         session,
         signer,
@@ -289,6 +296,7 @@ fn remove_object(
     let object = found.address;
     session.check_shard(&object)?;
     let freed = session.quota(&object)?.units;
+    // Print what would be deleted, ask for confirmation, and buy gas for the call if necessary.
     buy_missing_gas(session, signer, (Some(&preview::removal(session, &object)?), yes))?;
     call(session, signer, RegistryMethod::Remove, &(bytes(&object.0),))?;
     if session.await_quota(&object, REMOVE_TIMEOUT, |quota| quota.used_bytes.0 == 0)?.is_none() {

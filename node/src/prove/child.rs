@@ -40,6 +40,8 @@ pub fn needed_circuits(genesis: &Genesis) -> Vec<&'static str> {
 /// it has none.
 fn key_of(genesis: &Genesis) -> Result<NetworkKey, String> {
     let replicas = genesis.committees.first().map_or(0, |committee| committee.len());
+    // `LightKey` has only the verifying keys, from the genesis or built in for development.
+    // `NetworkKey` adds their circuits.
     if LightKey::of(genesis).map_err(|error| error.to_string())?.is_none() {
         return Err(if genesis.is_development() {
             format!(
@@ -99,7 +101,8 @@ async fn run(circuits: Option<&Path>, url: &str) -> std::io::Result<std::process
     #[cfg(unix)]
     command.process_group(0);
     let mut child = command.spawn()?;
-    // Hold on to the pipe. Otherwise `wait` would close it, and the child would exit at once.
+    // Hold on to the pipe. If it stayed in `child`, `wait` would close it, and the child would exit
+    // at once.
     let _open = child.stdin.take();
     child.wait().await
 }

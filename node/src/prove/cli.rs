@@ -62,7 +62,12 @@ pub struct ProveCommand {
     triangle: ShardAddress,
     /// Wait at least this long for another prover before taking over. If this prover's last proof
     /// took more than half as long, it waits twice the time of that proof.
-    #[arg(long, value_name = "SECONDS", default_value_t = 180, value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(
+        long,
+        value_name = "SECONDS",
+        default_value_t = 180,
+        value_parser = clap::value_parser!(u64).range(1..)
+    )]
     patience: u64,
     /// Prove an unchanged triangle again after this time, so that its proof does not look
     /// abandoned.
@@ -212,10 +217,12 @@ impl Session<'_> {
     /// a pause.
     fn run(mut self) -> anyhow::Result<()> {
         self.open(self.source.key.circuits().next().context("the network has no circuit")?)?;
+        // `trust` tells who could forge proofs, which depends on who made the proving key.
         say(&format!("readers of these proofs are told: {}", self.source.key.trust()));
         let (started, mut left) = (Instant::now(), self.command.count.unwrap_or(u64::MAX));
         loop {
             match self.worker.next(&self.source, started.elapsed()) {
+                // The worker repeats this action until the nodes have the proof.
                 Ok(Action::Submit(proof)) => match self.source.submit(&proof) {
                     Ok(true) => {}
                     // The proof was not new to the node.
@@ -227,9 +234,11 @@ impl Session<'_> {
                 },
                 Ok(_) if left == 0 => return Ok(()),
                 Ok(Action::Prove(job)) => left = left.saturating_sub(self.prove(*job)?.into()),
+                // Another prover still has time to prove this triangle.
                 Ok(Action::Wait(triangle)) => {
                     self.pause(WAITING, format!("waiting for the proof of triangle {triangle}"))
                 }
+                // The newest round is finished.
                 Ok(Action::Rest) => std::thread::sleep(PAUSE),
                 Err(error) => self.pause(WAITING, error.to_string()),
             }
@@ -253,6 +262,7 @@ impl Session<'_> {
             Entry::Occupied(open) => return Ok(open.into_mut()),
             Entry::Vacant(vacant) => vacant,
         };
+        // `Usage` measures time and memory. `own_hash` is `None` for a built-in development key.
         let (given, mut usage) = (self.command.circuits.as_deref(), Usage::start());
         ensure!(
             given.is_some() || circuit.own_hash().is_none(),
@@ -287,6 +297,8 @@ impl Session<'_> {
         let (circuit, keys) = (self.source.key.circuit(triangle), self.source.key.keys.clone());
         let prover = self.open(circuit)?;
         let mut usage = Usage::start();
+        // Verify the job's signatures and proofs, and compute the circuit's inputs. This fails if a
+        // node has served false data.
         let statement = match job.statement(&keys) {
             Ok(statement) => statement,
             Err(error) => {
@@ -295,6 +307,7 @@ impl Session<'_> {
                 return Ok(false);
             }
         };
+        // Record the cost of computing the inputs, under the name `hints`.
         usage.stage("hints");
         say(&format!("proving triangle {triangle} in round {round}"));
         let (points, _) = prover
@@ -309,7 +322,10 @@ impl Session<'_> {
             circuit.name
         );
         let (cost, epochs) = (usage.cost(), proof.claim.epochs.to_string());
-        let line = json!({ "triangle": triangle.to_string(), "circuit": circuit.name, "round": round, "epochs": epochs, "cost": cost });
+        let line = json!({
+            "triangle": triangle.to_string(), "circuit": circuit.name, "round": round,
+            "epochs": epochs, "cost": cost
+        });
         self.command.print_json(&line)?;
         say(&format!("proved triangle {triangle} in {cost}"));
         self.worker.proved(job, proof.proof, started.elapsed());

@@ -191,12 +191,13 @@ impl Source {
                 .header)
         };
         let committee = |(shard, listed): (ShardAddress, GenesisShard)| {
+            // The 192 limits the size of one replica's encoded keys, in bytes.
             let keys = listed
                 .replicas
                 .iter()
                 .map(|replica| ReplicaKeys::from_bytes(&replica.record.0, 192));
-            // The keys need no check here. The genesis header commits to this committee, so false
-            // keys could not yield a proof.
+            // Skip the check that each replica possesses its secret keys. The genesis header
+            // commits to this committee, so false keys could not yield a proof.
             Ok(Arc::new(Committee::assume_possessed(
                 self.origin.network,
                 shard,
@@ -236,6 +237,7 @@ impl smt_proofs::Source for Source {
         let cut = self
             .call::<methods::GetGlobalCut>(&GlobalCutQuery::default(), &[ErrorKind::NotYet])
             .map_err(failed)?;
+        // Round r ends at r times the length of a round, which gives that length.
         let round_us =
             cut.end_us.0.checked_div(cut.round.0).context("the node's global cut names no round");
         Ok(Rounds::new(self.origin.tiling, round_us.map_err(failed)?).up_to(cut.round.0))

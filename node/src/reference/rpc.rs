@@ -189,6 +189,7 @@ fn tables() -> Placeholders {
     let domain =
         |domain: &Domain| row(&[&format!("`{domain:?}`"), &format!("`{}`", domain.context())]);
     let methods = METHODS.iter().zip(list(&document["methods"]));
+    // `Error` has a page of its own.
     let named = types.as_object().into_iter().flatten().filter(|(name, _)| *name != "Error");
     [
         ("stages", type_table(&types["Stage"], types).unwrap_or_default()),
@@ -196,6 +197,8 @@ fn tables() -> Placeholders {
         ("errors", lines(ErrorKind::ALL.iter().map(kind))),
         ("common_errors", kinds(COMMON_ERRORS)),
         ("error_example", format!("{error:#}")),
+        // A node that is behind refuses the methods that need the current state. It answers those
+        // about the past if it has the data.
         ("needs_present", needing(Needs::Present)),
         ("needs_past", needing(Needs::Past)),
         ("method_table", lines(METHODS.iter().map(method))),
@@ -304,7 +307,10 @@ fn method_section(method: &MethodRow, described: &Value, types: &Value) -> Strin
 fn call_example(method: &MethodRow) -> Value {
     match method.name {
         "smt_subscribe" => {
-            json!({ "topic": "transaction", "id": hex::encode(example::signed_payment().payment.id().0.0) })
+            json!({
+                "topic": "transaction",
+                "id": hex::encode(example::signed_payment().payment.id().0.0)
+            })
         }
         "smt_submitTransaction" => {
             let payment = hex::encode(example::signed_payment().to_bytes());
@@ -315,14 +321,22 @@ fn call_example(method: &MethodRow) -> Value {
             json!({ "operation": operation, "timeout_ms": TIMEOUT_MS_DEFAULT })
         }
         "smt_setWill" => {
-            json!({ "name": "lobby", "operation": hex::encode(example::signed_operation().to_bytes()) })
+            json!({
+                "name": "lobby", "operation": hex::encode(example::signed_operation().to_bytes())
+            })
         }
         "smt_readObject" => {
             let object = example::signed_operation().operation.object.to_bech32(Hrp::Dev);
-            json!({ "object": object, "method": 4, "arguments": "8166636f6c6f7572", "read": "confirmed", "after": "1024" })
+            json!({
+                "object": object, "method": 4, "arguments": "8166636f6c6f7572", "read": "confirmed",
+                "after": "1024"
+            })
         }
         "smt_getAccountHistory" => {
-            json!({ "address": example::payer().public().address().to_bech32(Hrp::Dev), "after": "", "limit": 10 })
+            json!({
+                "address": example::payer().public().address().to_bech32(Hrp::Dev), "after": "",
+                "limit": 10
+            })
         }
         _ => realistic("", (method.params.example)()),
     }

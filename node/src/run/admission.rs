@@ -15,7 +15,7 @@ use smt_types::Genesis;
 use std::path::Path;
 
 /// Rejects settings that cannot work. On a closed network, a follower needs a libp2p identity saved
-/// in `state`. Otherwise it would get a new peer id at each start, which no replica can have
+/// in `state`. Without one, it would get a new peer id at each start, which no replica can have
 /// admitted. On an open network, `admit` is an error because it would keep nobody out.
 pub(crate) fn check(settings: &RunSettings, genesis: &Genesis, state: &Path) -> anyhow::Result<()> {
     if !genesis.is_closed() {

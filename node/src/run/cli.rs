@@ -200,6 +200,7 @@ pub(crate) fn run_observed(
     settings: &RunSettings,
     observe: Observer<'_>,
 ) -> anyhow::Result<ExitCode> {
+    // The async runtime gets half of the cores, because the replica has other threads too.
     let ended =
         process::block_on(Some(process::half_of_cores()), serve(settings, Instant::now(), observe));
     // Shut down the JSON-RPC runtime, so that no subscription still reads the store while the
@@ -222,6 +223,7 @@ async fn serve(
         let (member, discovery, genesis) = tokio::select! {
             running = start(&settings, started) => running?,
             // It is safe to abandon the start, because nothing has been signed yet.
+            // 130 is the shell's exit code for a process that Ctrl-C has ended.
             () = interrupts.next() => return Ok(ExitCode::from(130)),
         };
         prover = prover.or_else(|| start_prover(&settings, &genesis, member.rpc()));
@@ -232,6 +234,7 @@ async fn serve(
             (settings.rpc_addr, started) = (Some(member.rpc()), Instant::now());
             member.stop().await;
             if let End::ClockSetBack = end {
+                // Now that no replica runs, the node's clock may follow the system clock back.
                 clock::set_back();
             }
             continue;
@@ -239,6 +242,7 @@ async fn serve(
         if let Some(prover) = prover {
             prover.abort();
         }
+        // Shut down within a time limit. A second signal aborts the process at once.
         process::end(member.stop(), &mut interrupts).await;
         return match end {
             End::Failed(why) => bail!("{why}"),
@@ -292,7 +296,10 @@ async fn watch(
             _ = poll.tick() => {
                 let status = member.replica().status();
                 if let Some(reason) = status.stopped {
-                    break End::Failed(format!("replica {} has stopped: {reason}", member.replica().node()));
+                    break End::Failed(format!(
+                        "replica {} has stopped: {reason}",
+                        member.replica().node()
+                    ));
                 }
                 if status.has_new_role {
                     break End::NewRole;
@@ -324,7 +331,10 @@ async fn discovery_failure(discovery: &mut Option<JoinHandle<Option<String>>>) -
             // Keep running after a panic in discovery. Existing connections still work, but
             // replicas that move are no longer found.
             Err(error) => {
-                tracing::error!(%error, "the search for other replicas has failed; restart the node")
+                tracing::error!(
+                    %error,
+                    "the search for other replicas has failed; restart the node"
+                )
             }
         }
     }

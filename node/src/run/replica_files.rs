@@ -55,7 +55,11 @@ pub enum FilesError {
         source: NetworkError,
     },
     /// Genesis and address book belong to different networks.
-    #[error("{} has genesis hash {found}, but {} belongs to the network with genesis hash {wanted}", genesis.display(), book.display())]
+    #[error(
+        "{} has genesis hash {found}, but {} belongs to the network with genesis hash {wanted}",
+        genesis.display(),
+        book.display()
+    )]
     OtherGenesis {
         /// The genesis.
         genesis: PathBuf,
@@ -73,7 +77,11 @@ pub enum FilesError {
     #[error(transparent)]
     Keys(#[from] KeyFileError),
     /// The genesis has no such replica.
-    #[error("{} has the keys of replica {node}, which is not in the genesis {}", keys.display(), genesis.display())]
+    #[error(
+        "{} has the keys of replica {node}, which is not in the genesis {}",
+        keys.display(),
+        genesis.display()
+    )]
     NoSuchReplica {
         /// The key file.
         keys: PathBuf,
@@ -84,7 +92,8 @@ pub enum FilesError {
     },
     /// An operator's keys are in no committee.
     #[error(
-        "the keys in {} have no seat in the genesis {}: they are spare or for another network, or the genesis was built from another \
+        "the keys in {} have no seat in the genesis {}: they are spare or for another network, or \
+         the genesis was built from another \
          operator file than yours. `smt-node genesis show` lists the seats",
         keys.display(),
         genesis.display()
@@ -96,7 +105,11 @@ pub enum FilesError {
         genesis: PathBuf,
     },
     /// The keys differ from those in the genesis.
-    #[error("{} belongs to another network: its {kind} key is {found}, but the genesis has {wanted} for replica {node}", keys.display())]
+    #[error(
+        "{} belongs to another network: its {kind} key is {found}, but the genesis has {wanted} \
+         for replica {node}",
+        keys.display()
+    )]
     OtherKey {
         /// The key file.
         keys: PathBuf,
@@ -110,7 +123,10 @@ pub enum FilesError {
         node: NodeId,
     },
     /// The keys were made for a seat of another network.
-    #[error("{} has keys for the network with genesis hash {found}, but the genesis has hash {wanted}", keys.display())]
+    #[error(
+        "{} has keys for the network with genesis hash {found}, but the genesis has hash {wanted}",
+        keys.display()
+    )]
     OtherNetwork {
         /// The key file.
         keys: PathBuf,
@@ -120,7 +136,10 @@ pub enum FilesError {
         wanted: Digest,
     },
     /// The next keys are for another seat, or are genesis keys instead of new ones.
-    #[error("{} has no new keys for seat {node}: make them with `smt-node seat request`", keys.display())]
+    #[error(
+        "{} has no new keys for seat {node}: make them with `smt-node seat request`",
+        keys.display()
+    )]
     NextKeys {
         /// The key file.
         keys: PathBuf,
@@ -128,7 +147,11 @@ pub enum FilesError {
         node: NodeId,
     },
     /// The identity differs from the one in the address book.
-    #[error("{} has peer id {found}, but {} has {wanted} for replica {node}", keys.display(), book.display())]
+    #[error(
+        "{} has peer id {found}, but {} has {wanted} for replica {node}",
+        keys.display(),
+        book.display()
+    )]
     OtherPeer {
         /// The file with the identity.
         keys: PathBuf,
@@ -142,7 +165,11 @@ pub enum FilesError {
         node: NodeId,
     },
     /// The key file has publicly known development keys, but the network is not for development.
-    #[error("{} has development keys, which anybody can derive, but {} is no development network", keys.display(), genesis.display())]
+    #[error(
+        "{} has development keys, which anybody can derive, but {} is no development network",
+        keys.display(),
+        genesis.display()
+    )]
     DevelopmentKeys {
         /// The key file.
         keys: PathBuf,
@@ -218,6 +245,7 @@ impl ReplicaFiles {
             });
         }
         let mut secrets = keys.secrets();
+        // If the key file names no seat, find the seat by its public key.
         let Some(node) = keys.node.or_else(|| seat_of(&network, &secrets.key())) else {
             return Err(FilesError::NoSeat {
                 keys: key_file.to_owned(),
@@ -241,6 +269,8 @@ impl ReplicaFiles {
                 wanted: genesis_hash,
             });
         }
+        // Genesis keys must match both public keys of the seat. The BabyJubJub key is the one whose
+        // signatures the circuits check.
         if !is_successor && own.ed25519 != seat.ed25519 {
             return other_key("ed25519", own.ed25519.to_string(), seat.ed25519.to_string());
         }

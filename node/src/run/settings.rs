@@ -151,9 +151,11 @@ impl Settings for RunSettings {
                 return broken("listen", text, RULE);
             }
         }
+        // A *place* is an IP address or a DNS name, with a TCP port other than 0.
         if let Some(text) = self.announce.iter().find(|text| !is_place(text)) {
             return broken("announce", text, ADDRESS);
         }
+        // An IP address must be that of a single machine. `true` allows loopback addresses.
         let dialled = |text: &String| socket_addr(text).is_none_or(|addr| is_plain(addr, true));
         if let Some(text) = self.announce.iter().find(|text| !dialled(text)) {
             // Peers would refuse a record with such an address.

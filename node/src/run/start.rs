@@ -63,8 +63,10 @@ pub(super) async fn start(
 ) -> anyhow::Result<(Member, DiscoveryTask, Arc<Genesis>)> {
     let Inputs { files, next_secrets, faucet_key, genesis_dir, state, clock } =
         read_inputs(settings).await?;
+    // A follower of a closed network needs a saved peer id, and an open network takes no `admit`.
     admission::check(settings, &files.genesis, &state)?;
     if let Some(key) = &faucet_key {
+        // A faucet needs a network whose money has no value, and an account in this node's shard.
         faucet::check(key.public().address(), &files.genesis, files.node.shard)?;
     }
     let addresses = choose_addresses(settings, &files)?;
@@ -119,6 +121,7 @@ pub(super) async fn start(
 
     let faucet = open_faucet(settings, faucet_key, development_faucet_key, &view.genesis, &state)?;
     let listener = add_admin_token(listener, &state)?;
+    // The *front* is the side of the member that clients use.
     let front = Front { listener, config: settings.rpc.clone(), faucet };
     let retention = choose_retention(settings, &view.genesis);
     let mut member = Member::start(opened, view.clone(), front, retention).await?;
@@ -265,8 +268,8 @@ impl KnownPeers {
             |entry: &Multiaddr| names.of(entry).iter().any(|at| at.ip().is_loopback());
         let is_on_loopback = if node.is_follower() {
             // A follower announces no address, so decide by its peers. If it has bootnodes, one
-            // bootnode with a loopback address is enough. Otherwise all entries of the address book
-            // must have loopback addresses.
+            // bootnode with a loopback address is enough. If it has none, all entries of the
+            // address book must have loopback addresses.
             //
             // So a follower with neither bootnodes nor an address book counts as on loopback too.
             // This is harmless, because the node then uses only stored address records, which were
@@ -396,6 +399,7 @@ fn start_discovery(
 ) -> anyhow::Result<(DiscoveryTask, PeerAddr)> {
     let KnownPeers { places, bootnodes, names, is_on_loopback, .. } = peers;
     let swarm = member.replica().swarm().clone();
+    // Load the address records of earlier runs. The result counts the invalid ones.
     match view.records.load(&state) {
         Ok(0) => {}
         Ok(bad) => tracing::warn!(bad, "ignoring invalid address records"),
@@ -442,8 +446,10 @@ fn start_discovery(
         bootnodes: bootnodes.iter().map(|entry| entry.peer).collect(),
         partners,
         announce,
+        // A subscription to the replica's connection events.
         contacts: member.replica().contacts(),
-        // Called if a peer proves that it holds this replica's consensus key.
+        // Called if a peer proves that it holds this replica's consensus key. `step_back` stops
+        // this replica's voting until it restarts.
         doubled: Box::new(move || {
             replica.step_back(
                 "another running node uses this replica's consensus key: stop one of the two and \
@@ -470,6 +476,7 @@ fn announcer(
             reachable.iter().flat_map(|entry| names.of(entry)).collect();
         // The list is empty while the replica's host name does not resolve.
         if !node.is_follower() && !resolved.is_empty() {
+            // The time in milliseconds numbers the record, so that it supersedes earlier ones.
             view.records.announce(node, peer, &resolved, view.clock.now() / 1_000, &secrets);
         }
     })

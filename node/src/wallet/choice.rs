@@ -55,6 +55,7 @@ impl Choice {
     /// Returns the endpoints to call, as in the table at the top of this file, without contacting
     /// them yet. `rpc` is the value of `--rpc`.
     pub(crate) fn remote(&self, rpc: Option<String>) -> Result<Remote, Failure> {
+        // Creating a connection only validates the URL.
         if let Some(Err(error)) =
             rpc.as_ref().filter(|url| !url.is_empty()).map(|url| smt_client::Connection::new([url]))
         {
@@ -62,6 +63,7 @@ impl Choice {
         }
         let named = if rpc.is_some() && self.network.is_none() { None } else { self.named()? };
         Ok(match named {
+            // Without a URL, this is the development network on this machine.
             None => Remote::new(rpc),
             Some((name, named)) => Remote::named(
                 name,

@@ -152,7 +152,12 @@ pub struct Recover {
     #[arg(long, value_name = "FILE")]
     pub phrase_file: Option<PathBuf>,
     /// Which of the phrase's keys to derive. `wallet new` creates number 0
-    #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u32).range(..=i64::from(ACCOUNT_MAX)))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 0,
+        value_parser = clap::value_parser!(u32).range(..=i64::from(ACCOUNT_MAX))
+    )]
     pub account: u32,
     /// Where the new passphrase comes from.
     #[command(flatten)]
@@ -206,7 +211,12 @@ pub struct Faucet {
     #[arg(long, value_name = "UNITS", value_parser = parse_amount)]
     pub amount: Option<Amount>,
     /// Longest time to wait, in seconds
-    #[arg(long, value_name = "SECONDS", default_value_t = 90, value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(
+        long,
+        value_name = "SECONDS",
+        default_value_t = 90,
+        value_parser = clap::value_parser!(u32).range(1..)
+    )]
     pub timeout: u32,
 }
 
@@ -287,7 +297,12 @@ pub struct Once {
     pub idempotency_key: Option<String>,
     /// How far back to search for a public payment that another device has made with the same
     /// idempotency key. 0 turns the search off
-    #[arg(long, value_name = "SECONDS", default_value_t = smt_client::send::IDEMPOTENCY_PERIOD.as_secs(), requires = "idempotency_key")]
+    #[arg(
+        long,
+        value_name = "SECONDS",
+        default_value_t = smt_client::send::IDEMPOTENCY_PERIOD.as_secs(),
+        requires = "idempotency_key"
+    )]
     pub idempotency_period: u64,
     /// Pay again, even if the outcome of an earlier equal payment is unknown
     #[arg(long)]

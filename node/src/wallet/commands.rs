@@ -108,10 +108,12 @@ pub fn run(command: WalletCommand, create_pool: PoolCreator) -> Result<Report, F
             private::send(&context, &flags)
         }
         Action::Send(flags) => payments::send(&context, &flags),
+        // Shielding moves money into the pool for private payments, and unshielding pays it out.
         Action::Shield(flags) => private::shield(&context, &flags),
         Action::Unshield(flags) => private::unshield(&context, &flags),
         Action::Private(action) => private::account(&context, &action),
         Action::Pool(action) => private::pool(&context, &action),
+        // These two list and resend the signed payments whose outcome the user has not seen.
         Action::Open(flags) => open::list(&context, &flags),
         Action::Finish(flags) => open::finish(&context, &flags),
         Action::History(flags) => queries::history(&context, flags),
@@ -119,6 +121,7 @@ pub fn run(command: WalletCommand, create_pool: PoolCreator) -> Result<Report, F
         Action::Sign(flags) => payments::sign(&context, &flags),
         Action::Submit(flags) => payments::submit(&context, &flags),
         Action::Genesis(flags) => proofs::genesis(&context, &flags),
+        // Set aside the wallet's data about a network that was restarted from scratch.
         Action::Forget(flags) => proofs::forget(&context, &flags),
     }
 }

@@ -132,6 +132,8 @@ impl Import {
         if is_insecure(&key.vk) {
             return Err(refused(NetworkKeyError::Development));
         }
+        // `keep` saves both keys and returns the verifying key's path. The proving key's path
+        // differs only in its extension.
         let file = artefacts::keep(circuits, name, &key, &hash).map_err(no_circuit)?;
         // The shielded pool is created from its proving key. For the other circuits, the verifying
         // key goes into the genesis.
@@ -149,7 +151,11 @@ impl Import {
         );
         Ok(Report::new(
             human,
-            json!({ "verifying_key": file.display().to_string(), "vk_hash": hash.to_decimal(), "trust": trust.as_str() }),
+            json!({
+                "verifying_key": file.display().to_string(),
+                "vk_hash": hash.to_decimal(),
+                "trust": trust.as_str()
+            }),
         ))
     }
 }
@@ -166,6 +172,7 @@ impl Export {
         let (keys, mut report) = (key_folder(circuits.as_deref()), progress("development key"));
         let key = artefacts::development_key(&keys, name, &r1cs, &mut |progress| match progress {
             Progress::MakingKey(done) => report(done),
+            // Say nothing about reading a cached key, or about a failure to cache the new key.
             Progress::Reading | Progress::KeyNotKept(_) => {}
         });
         let key = key.map_err(no_circuit)?;

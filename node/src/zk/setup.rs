@@ -59,6 +59,8 @@ impl Setup {
             let constraints = artefacts::r1cs(&compiled, name).map_err(no_circuit)?;
             let key = solo::key(&constraints, &mut progress("key")).map_err(refused)?;
             let hash = recursion::vk_hash(&key.vk).map_err(refused)?;
+            // `keep` saves both keys and returns the verifying key's path. The proving key's path
+            // differs only in its extension.
             let kept = artefacts::keep(&self.circuits, name, &key, &hash).map_err(no_circuit)?;
             let bytes = std::fs::read(&kept).map_err(|error| Failure::file(&kept, &error))?;
             out.write_all(&bytes).map_err(|error| Failure::file(&self.out, &error))?;
@@ -73,7 +75,10 @@ impl Setup {
              them were not stored.\nReaders of proofs will be told: {trust}"
         );
         let json = json!({
-            "verifying_key": out.to_string(), "proving_key": proving.to_string(), "circuit": name, "vk_hash": hash.to_decimal(),
+            "verifying_key": out.to_string(),
+            "proving_key": proving.to_string(),
+            "circuit": name,
+            "vk_hash": hash.to_decimal(),
             "trust": trust.as_str(),
         });
         Ok(Report::new(human, json))

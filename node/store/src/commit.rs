@@ -78,6 +78,7 @@ impl WriteSet {
         let bytes = |(_, key, value): (_, &[u8], Option<&[u8]>)| {
             key.len().saturating_add(value.map_or(0, <[u8]>::len)).saturating_add(8)
         };
+        // `BATCH_HEAD` is the size of the header and the mark, which `batch` prepends later.
         let room = writes.clone().map(bytes).sum::<usize>().saturating_add(BATCH_HEAD);
         let mut set = WriteSet { records: Vec::with_capacity(room), ..WriteSet::new() };
         writes.for_each(|(column, key, value)| set.push(column, key, value));

@@ -85,6 +85,7 @@ impl StoreContext {
     pub fn new(cache_bytes: usize, write_buffer_bytes: usize) -> Self {
         BACKGROUND.call_once(start_background_threads);
         let cache = Cache::new_lru_cache(cache_bytes);
+        // `false` tells RocksDB not to stall all writers when the budget is exceeded.
         let write_buffers = WriteBufferManager::new_write_buffer_manager_with_cache(
             write_buffer_bytes,
             false,
@@ -110,6 +111,7 @@ impl StoreContext {
         table.set_cache_index_and_filter_blocks(true);
         table.set_cache_index_and_filter_blocks_with_high_priority(true);
         table.set_pin_l0_filter_and_index_blocks_in_cache(true);
+        // Use 10 bits per key, and one filter for a whole table instead of one per block.
         table.set_bloom_filter(10.0, false);
         table.set_optimize_filters_for_memory(true);
 

@@ -84,6 +84,8 @@ impl Store {
         }
         let [one, other] = &trial;
         exchange(one, other)?;
+        // `files::create` sets up a store's directory, and the closure supplies its database.
+        // `options(false)` opens an existing database instead of creating one.
         files::create(&dir, identity, |db_dir| {
             Checkpoint::new(&self.db)
                 .and_then(|checkpoint| checkpoint.create_checkpoint(db_dir))

@@ -79,7 +79,10 @@ pub enum StoreError {
         source: rocksdb::Error,
     },
     /// A commit has failed. The store accepts no further writes.
-    #[error("store {}: {operation} failed; it accepts no writes until it is reopened", dir.display())]
+    #[error(
+        "store {}: {operation} failed; it accepts no writes until it is reopened",
+        dir.display()
+    )]
     Write {
         /// The store's directory.
         dir: PathBuf,
@@ -89,7 +92,10 @@ pub enum StoreError {
         source: rocksdb::Error,
     },
     /// An earlier commit has failed.
-    #[error("store {} accepts no writes until it is reopened, because an earlier one failed: {cause}", dir.display())]
+    #[error(
+        "store {} accepts no writes until it is reopened, because an earlier one failed: {cause}",
+        dir.display()
+    )]
     Failed {
         /// The store's directory.
         dir: PathBuf,

@@ -70,6 +70,8 @@ impl LockFile {
             .mode(0o600)
             .open(&path)
             .map_err(|source| StoreError::io("open", &path, source))?;
+        // If we run as root, give the file to the directory's owner, so that the node can still
+        // open it.
         durable::give_to_owner(&path)
             .map_err(|source| StoreError::io("change the owner of", &path, source))?;
         // Restrict the permissions, because a copied directory may be accessible to other users.
@@ -101,10 +103,15 @@ impl LockFile {
 /// Sets the permissions of `path` to `mode`, if the path exists and other users can access it. A
 /// failure is only logged.
 fn close_to_others(path: &Path, mode: u32) {
+    // `foreign_mode` returns the permission bits that give other users access.
     if durable::foreign_mode(path).is_ok_and(|foreign| foreign != 0)
         && let Err(error) = fs::set_permissions(path, fs::Permissions::from_mode(mode))
     {
-        tracing::warn!(path = %path.display(), %error, "other users can lock this node's files and so prevent it from starting");
+        tracing::warn!(
+            path = %path.display(),
+            %error,
+            "other users can lock this node's files and so prevent it from starting"
+        );
     }
 }
 

@@ -132,9 +132,12 @@ impl Store {
         let lock = LockFile::acquire(dir)?;
         let header = match files::read_header(dir, identity)? {
             Some(header) => {
+                // Delete any working copy that an earlier `Store::copy` has left behind.
                 copy::clear(dir)?;
                 header
             }
+            // There is no store yet. `options(true)` creates a database, whereas `options(false)`
+            // below requires an existing one.
             None => files::create(dir, identity, |db_dir| {
                 DB::open(&context.options(true), db_dir)
                     .map(drop)
@@ -143,6 +146,8 @@ impl Store {
         };
         let db_dir = files::db_dir(dir);
         files::require_database(dir)?;
+        // Fail if synced writes are damaged, and cut off an interrupted write where necessary.
+        // `header.mark` is the secret that tags this store's commits.
         wal::check(dir, &db_dir, &header.mark)?;
         let opened = DB::open(&context.options(false), &db_dir);
         let opened = opened.and_then(|db| db.set_options(&context::OPEN_OPTIONS).map(|()| db));
@@ -194,7 +199,10 @@ impl Store {
         let lock = LockFile::for_reading(dir)?;
         let db_dir = files::db_dir(dir);
         files::require_database(dir)?;
+        // Check the write-ahead log as `open` does, but leave a damaged end in place.
         let tear = wal::inspect(dir, &db_dir, &header.mark)?;
+        // The first `false` means "do not create", and the second allows a write-ahead log to
+        // exist.
         let db = DB::open_for_read_only(&context.options(false), &db_dir, false)
             .map_err(|source| StoreError::reading(dir, "open the database", source))?;
         let floor = db.latest_sequence_number();

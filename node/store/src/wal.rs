@@ -130,7 +130,11 @@ pub struct Tear {
 /// As [`inspect`], and [`StoreError::Io`] if the end cannot be removed.
 pub(super) fn check(dir: &Path, db_dir: &Path, store: &[u8; 16]) -> Result<(), StoreError> {
     let Some(Tear { path, offset, behind }) = inspect(dir, db_dir, store)? else { return Ok(()) };
-    tracing::warn!(log = %path.display(), offset, "the log ends with an interrupted write that was never synced");
+    tracing::warn!(
+        log = %path.display(),
+        offset,
+        "the log ends with an interrupted write that was never synced"
+    );
     if !behind {
         return Ok(());
     }

@@ -98,6 +98,7 @@ impl IntoFailure for Error {
     /// refused the call and has chosen the error's kind and message.
     fn into_failure(self) -> Failure {
         if self.refused {
+            // `foreign` escapes the untrusted message before it is printed as text.
             return Failure::foreign(Exit::Failed, &self.kind, &self.message).with("refused", true);
         }
         let error = printable(self);
@@ -193,7 +194,9 @@ impl IntoFailure for SendError {
             failure.with("seq", seq.to_string()).with("id", id)
         };
         match &error {
+            // The request cannot succeed, and nothing was signed.
             SendError::Refused { kind, .. } => Failure::new(Exit::Failed, kind, &error),
+            // The endpoint did not answer or the signer has failed, so no payment was sent.
             SendError::Call(cause) | SendError::Signer(cause) => {
                 let exit = if cause.retryable { Exit::Unfinished } else { Exit::Failed };
                 Failure::new(exit, &cause.kind, &error)
@@ -204,6 +207,8 @@ impl IntoFailure for SendError {
                 let exit = if unfinished { Exit::Unfinished } else { Exit::Failed };
                 with_payment(Failure::new(exit, "in_the_way", &error), *seq, id.to_string())
             }
+            // The payment is signed and stored, but has not reached the wanted stage. `waits` is
+            // what holds it up, if that is known. `chain` formats an error with all its causes.
             SendError::Unfinished { seq, id, stage, waits, cause } => {
                 let more = match waits {
                     None if *stage >= Some(Progress::Final) => {
@@ -251,6 +256,7 @@ impl IntoFailure for SendError {
                 );
                 Failure::text(Exit::Failed, "equal_payment", text)
             }
+            // The idempotency key belongs to a payment with different terms.
             SendError::Mismatch { seq, id } => with_payment(
                 Failure::new(Exit::Failed, "idempotency_mismatch", &error),
                 *seq,
@@ -265,6 +271,7 @@ impl IntoFailure for SendError {
                 );
                 with_payment(Failure::text(Exit::Failed, kind.word(), text), *seq, id.to_string())
             }
+            // The payee is an object, and `receipt` proves that it has refused the payment.
             SendError::Returned { seq, id, refusal, receipt } => {
                 let failure =
                     refusal.clone().into_failure().with("reply_receipt", hex::encode(receipt));
@@ -288,19 +295,24 @@ impl IntoFailure for SendError {
                     id.to_string(),
                 )
             }
+            // The endpoint claims to refuse the payment permanently. It stays in the journal.
             SendError::Rejected { seq, id, cause } => {
                 with_payment(Failure::new(Exit::Failed, &cause.kind, &error), *seq, id.to_string())
             }
+            // The endpoint reports the payment as final, but its receipt is invalid.
             SendError::Unproven { seq, id, .. } => with_payment(
                 Failure::new(Exit::Failed, "receipt_refused", &error),
                 *seq,
                 id.to_string(),
             ),
+            // The endpoint's reply or receipt is about a different payment.
             SendError::Confused { seq, id, .. } => with_payment(
                 Failure::new(Exit::Failed, "confused_endpoint", &error),
                 *seq,
                 id.to_string(),
             ),
+            // No seq can be chosen for the payment. With `Gap`, the reason is that the journal has
+            // later payments, but none at the seq `missing`.
             SendError::Plan(plan @ PlanError::Gap { missing, .. }) => Failure::text(
                 Exit::Failed,
                 plan.kind(),

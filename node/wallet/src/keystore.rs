@@ -126,7 +126,11 @@ pub enum KeystoreError {
     #[error("this key already exists as {0}")]
     Held(KeyName),
     /// Other users can access a key file or the directory of keys.
-    #[error("others can access {} (mode {mode:o}); run: chmod {want:o} {}", path.display(), path.display())]
+    #[error(
+        "others can access {} (mode {mode:o}); run: chmod {want:o} {}",
+        path.display(),
+        path.display()
+    )]
     TooOpen {
         /// The file or directory.
         path: PathBuf,
@@ -144,7 +148,11 @@ pub enum KeystoreError {
         reason: String,
     },
     /// The file was written by a newer release.
-    #[error("{} has format version {got}, but this release reads version {VERSION}: install a newer release", path.display())]
+    #[error(
+        "{} has format version {got}, but this release reads version {VERSION}: install a \
+         newer release",
+        path.display()
+    )]
     Version {
         /// The file.
         path: PathBuf,

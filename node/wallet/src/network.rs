@@ -48,8 +48,8 @@ pub enum NetworkError {
     Call(#[from] smt_client::Error),
     /// The endpoint's genesis differs from the pinned one.
     #[error(
-        "this wallet knows network {network} with genesis {pinned}, but the endpoint has genesis {found}. \
-         Payments would be valid in both networks. {}",
+        "this wallet knows network {network} with genesis {pinned}, but the endpoint has \
+         genesis {found}. Payments would be valid in both networks. {}",
         advice(*network, *is_development)
     )]
     OtherGenesis {
@@ -275,12 +275,14 @@ impl Network {
         };
         let genesis = Genesis::from_bytes(&bytes, MAX_GENESIS_BYTES)
             .map_err(|error| damaged(&path, error))?;
+        // Check everything but the committees' keys.
         genesis.check_shape()?;
         if genesis.file_digest() != file {
             return Err(damaged(&path, "its hash differs from the pinned one"));
         }
         Ok(Network {
             dir: dir.to_owned(),
+            // `stored_in` makes the client keep the hand-overs that it learns in `dir`.
             verified: smt_client::Network::trusted(genesis, hash).stored_in(dir),
             notice: None,
         })
@@ -371,11 +373,13 @@ fn pin_and_store(
         return Err(NetworkError::Number { found: genesis.network, wanted: network });
     }
     let is_new = Pin::read(&dir)?.is_none();
+    // `stored_in` makes the client keep the hand-overs that it learns in `dir`.
     let verified = smt_client::Network::trusted(genesis, hash).stored_in(&dir);
     if is_new && !is_user_supplied && !verified.is_development() {
         return Err(NetworkError::Unnamed(network));
     }
-    // Another process may be pinning the same network concurrently, so check which pin was kept.
+    // `keep` writes the pin unless one exists. Another process may be pinning the same network
+    // concurrently, so check which pin was kept.
     let pinned = Pin { hash, file: verified.genesis().file_digest() }.keep(&dir)?;
     if pinned.hash != hash {
         return Err(other_genesis(&dir, network, pinned.hash, hash));

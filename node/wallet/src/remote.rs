@@ -136,8 +136,8 @@ impl Remote {
     }
 
     /// Returns the endpoint's network. If the wallet knows a network with the same network number,
-    /// the genesis hashes must match. Otherwise the wallet records the new network's hash. From
-    /// then on, the connection uses no endpoint of another network.
+    /// the genesis hashes must match. If the number is new, the wallet records the network's hash.
+    /// From then on, the connection uses no endpoint of another network.
     ///
     /// `wanted` is the genesis hash that the user has from another source, if any.
     ///
@@ -159,6 +159,8 @@ impl Remote {
     /// # Errors
     /// [`NetworkError::NoFile`], [`NetworkError::Hash`], or the error of the request.
     pub fn genesis(&self, hash: Digest) -> Result<Genesis, NetworkError> {
+        // `claimed_network` verifies the genesis only against the hash that the endpoint itself
+        // reports, so compare it with `hash` too.
         match block_on(self.connection()?.claimed_network()) {
             Ok(found) if found.hash() == hash => Ok(found.genesis().clone()),
             Ok(found) => Err(NetworkError::Hash { found: found.hash(), wanted: hash.to_string() }),
@@ -231,6 +233,8 @@ impl Remote {
             ObjectProofQuery { object: network.show(object).into(), key: key.to_vec().into() };
         let reply = json!(self.call::<methods::GetObjectProof>(&query)?);
         let endpoint = Round::new(&self.connection().map_err(Error::into_failure)?);
+        // Verifying may take further requests, for hand-overs. A `Round` tries each endpoint for
+        // those.
         let proven = block_on(network.object_value(&endpoint, object, key, &reply));
         proven.map_err(|error| Failure::new(Exit::Failed, "proof_refused", &error))
     }
@@ -249,6 +253,8 @@ impl Remote {
     ) -> Result<Payment, Failure> {
         let endpoint = Round::new(&self.connection().map_err(Error::into_failure)?);
         let payment = (id, smt_client::Address::new(network.hrp(), object));
+        // A `Round` fails over between the endpoints. The `Patience` is the stage to wait for, and
+        // the time after which to give up.
         let reply = block_on(await_reply(
             &endpoint,
             network,

@@ -131,7 +131,11 @@ pub enum SecretError {
     )]
     Checksum,
     /// Others can read the secret.
-    #[error("others can read {path}; run: chmod 600 {path}. If it is mounted read-only, set {MOUNTED_SECRETS}=true", path = .0.display())]
+    #[error(
+        "others can read {path}; run: chmod 600 {path}. If it is mounted read-only, set \
+         {MOUNTED_SECRETS}=true",
+        path = .0.display()
+    )]
     TooOpen(PathBuf),
     /// The source could not be read.
     #[error("cannot read {from}")]
@@ -275,6 +279,7 @@ fn open_secret(path: &Path) -> Result<(File, String), SecretError> {
     // messages.
     let name = if name.contains('/') { &name } else { text::unless_secret(&name) };
     let fault = |source| SecretError::Read { from: name.to_owned(), source };
+    // `foreign_mode` returns the permission bits that give other users access.
     if durable::foreign_mode(path).map_err(fault)? != 0 {
         return Err(SecretError::TooOpen(path.to_owned()));
     }

@@ -92,6 +92,7 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
         payable: method.payable && method.kind == MethodKind::Mutator,
         ..*method
     };
+    // `is_listed` leaves out the methods that clients cannot call, and those that the SDK adds.
     let methods = of.methods.iter().filter(|method| method.is_listed()).map(method).collect();
     let event = |event: &objects::Event| Event {
         name: event

@@ -57,9 +57,9 @@ pub fn generate(language: Language, description: &Description, library: Library)
         Language::Rust => (&rust::RULES, rust::write, "//"),
     };
     let program = clean::program(description, rules, library);
-    // Append `_client` to the file's name. A program could otherwise choose a name such as
-    // `json.py` or `build.rs`, which Python or cargo would run.
-    // The name `smt` is reserved, because `smt_client` is the library's own module.
+    // Append `_client` to the file's name. Without that suffix, a program could choose a name such
+    // as `json.py` or `build.rs`, which Python or cargo would run. The name `smt` is reserved,
+    // because `smt_client` is the library's own module.
     let module = clean::Names::new("smt").reserve(clean::snake(&program.name)) + "_client";
     let file = match language {
         Language::Typescript => format!("{}.ts", program.name),

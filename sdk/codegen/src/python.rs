@@ -99,6 +99,8 @@ pub(super) fn write(
             + &map_join(events, "", |of| event(of, flavour));
         format!("\n\nclass {name}({}):\n{}", flavour.base, block(comment(text, "    ") + &members))
     };
+    // `names` has the class names that are taken, and `reserve` alters a new name until it is
+    // unique.
     let mut names =
         Names::new(&format!("{} {name} {}", RULES.types, map_join(types, " ", type_name)));
     let async_name = names.reserve(format!("Async{name}"));

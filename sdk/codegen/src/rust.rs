@@ -192,6 +192,7 @@ fn event(Event { name, method, text, of }: &Event, flavour: &Flavour) -> String 
 /// The pagination types `PageRange` and `Page` become aliases of the library's types, so that the
 /// library can page through the program's results.
 fn declare(of: &Type) -> String {
+    // In the format strings below, `{of}` prints the name of the record or choice.
     let (word, lines) = match of {
         Type::Record { fields, .. } if is_page_range(fields) => {
             return format!("\npub type {of} = smt_client::PageRange;\n");
@@ -211,6 +212,7 @@ fn declare(of: &Type) -> String {
             let known = map_join(cases.iter().enumerate(), "", |(place, case)| {
                 format!("        {} = {place},\n", variant(case))
             });
+            // Name the extra variant `Unknown`. `reserve` adds a suffix if a case has that name.
             let unknown = Names::new(&map_join(cases, " ", |case| case.name.clone()))
                 .reserve("Unknown".into());
             let word = if is_fieldless(cases) {

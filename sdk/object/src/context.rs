@@ -63,6 +63,8 @@ pub fn program() -> [u8; 32] {
 /// In a getter that a client calls, because only an operation has a seed.
 pub fn seed() -> [u8; 32] {
     let seed = host::seed();
+    // `scratch` holds the SDK's variables for this call. The host returns zeros if there is no
+    // seed. A getter that another object calls during an operation does have one.
     let is_missing = host::scratch(|scratch| scratch.is_getter) && seed == [0; 32];
     assert!(!is_missing, "a getter has no seed: draw random numbers in a mutator, and store them");
     seed

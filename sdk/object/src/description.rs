@@ -48,7 +48,10 @@ pub struct Case {
 impl Type {
     /// Returns whether this is one of the integer types.
     pub const fn is_integer(&self) -> bool {
-        matches!(self, Type::Plain(name) if matches!(name.as_bytes(), [b'u' | b'i', b'0'..=b'9', ..]))
+        matches!(
+            self,
+            Type::Plain(name) if matches!(name.as_bytes(), [b'u' | b'i', b'0'..=b'9', ..])
+        )
     }
 
     /// Returns whether a value of this type can be encoded as CBOR's null.

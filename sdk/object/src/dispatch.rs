@@ -102,7 +102,7 @@ pub trait Object: State + 'static {
 }
 
 /// Tests a property of `T` at compile time. An inherent constant of `Probe<T>` exists only if `T`
-/// has the property. Otherwise the name resolves to the default in [`Absent`].
+/// has the property. For any other `T`, the name resolves to the default in [`Absent`].
 pub struct Probe<T>(PhantomData<T>);
 
 /// The default answers of a [`Probe`], for types that lack the property.
@@ -210,6 +210,7 @@ pub const fn describe<T: Object>() -> Text {
 
 /// Loads the object and runs a getter on it.
 pub fn view<T: State, A>(getter: impl FnOnce(&T) -> A) -> A {
+    // Record that this call is a getter, so that `seed` can detect that it has no random seed.
     host::scratch(|scratch| scratch.is_getter = true);
     getter(&T::load(&mut Loaded::default()))
 }
@@ -262,12 +263,14 @@ fn fill_index<T: State>(arguments: &[u8]) -> Result<Vec<u8>> {
 }
 
 /// In a unit test, checks the arguments of a method that the test calls directly against the
-/// network's limits, and charges fuel for them. A nesting depth of 1 means that the test has called
-/// the method, and not another method of the object. In WebAssembly this does nothing.
+/// network's limits, and charges fuel for them. `nest(1)` raises the nesting depth of the object's
+/// methods and returns it. A depth of 1 means that the caller is the test, and not another method.
+/// In WebAssembly this does nothing.
 #[inline(always)]
 pub fn measure_arguments(_is_payable: bool, _write: impl FnOnce(&mut Writer)) {
     #[cfg(not(target_arch = "wasm32"))]
     if host::machine::nest(1) == Some(1) {
+        // Abort the call if it carries money although the method accepts none.
         host::machine::check_payable(_is_payable);
         let mut arguments = Writer::default();
         _write(&mut arguments);
@@ -280,6 +283,8 @@ pub fn measure_arguments(_is_payable: bool, _write: impl FnOnce(&mut Writer)) {
 #[inline(always)]
 pub fn measure_answer<A: Answer>(method: impl FnOnce() -> A) -> A {
     let answer = method();
+    // `nest(-1)` lowers the nesting depth that `measure_arguments` has raised. At depth 0 the
+    // method returns to the test. A refusal has no `value`, and is not measured.
     #[cfg(not(target_arch = "wasm32"))]
     if let (Some(0), Some(value)) = (host::machine::nest(-1), answer.value()) {
         host::machine::charge_answer(&value.to_bytes());

@@ -91,6 +91,8 @@ impl<T: Data> Presence<T> {
         let mut after = prefix.clone();
         core::iter::from_fn(move || {
             let value;
+            // Read the first entry with this prefix after the previous key. Each key ends with the
+            // user's address.
             (after, value) = host::next(&prefix, &after)?;
             Some((Address(*after.last_chunk()?), expect_decoded(T::from_bytes(&value))))
         })

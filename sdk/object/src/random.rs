@@ -80,14 +80,18 @@ macro_rules! floats {
     ($($type:ty)+) => { $(
         impl Uniform for $type {
             fn between(low: Self, high: Self, is_inclusive: bool) -> Option<Self> {
-                let fits = |number: &Self| low <= *number && (*number < high || is_inclusive && *number == high);
+                let fits = |number: &Self|
+                    low <= *number && (*number < high || is_inclusive && *number == high);
                 let draw = || {
-                    let share = (next_u64() >> (64 - Self::MANTISSA_DIGITS)) as Self / (1u64 << Self::MANTISSA_DIGITS) as Self;
+                    // `share` is uniformly distributed in [0, 1).
+                    let share = (next_u64() >> (64 - Self::MANTISSA_DIGITS)) as Self
+                        / (1u64 << Self::MANTISSA_DIGITS) as Self;
                     // Interpolate between the ends, because `high - low` could overflow.
                     (low * (1.0 - share) + high * share).clamp(low, high)
                 };
                 // Rounding can produce the excluded upper end, so draw until the number fits.
-                (low.is_finite() && high.is_finite() && fits(&low)).then(|| core::iter::repeat_with(draw).find(fits))?
+                (low.is_finite() && high.is_finite() && fits(&low))
+                    .then(|| core::iter::repeat_with(draw).find(fits))?
             }
         }
     )+ };
@@ -115,6 +119,7 @@ fn up_to(last: u64) -> u64 {
 fn next_u64() -> u64 {
     #[cfg(not(target_arch = "wasm32"))]
     host::charge(host::limits::RANDOM_FUEL);
+    // `scratch` holds the SDK's variables for the duration of one call.
     let mut generator =
         host::scratch(|scratch| scratch.generator.take()).unwrap_or_else(new_generator);
     generator.write(&[0; 8]);

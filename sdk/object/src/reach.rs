@@ -65,6 +65,7 @@ impl Sent {
     /// Counts one more payment or message of this call, and returns a handle with that count. `gas`
     /// and `then` check the count, because the node applies them to whatever was sent last.
     fn next() -> Sent {
+        // `scratch` holds the SDK's variables for the duration of one call.
         host::scratch(|scratch| {
             scratch.sent += 1;
             Sent(scratch.sent)
@@ -247,7 +248,7 @@ pub fn send_paying(object: Address, amount: u64, method: u32, arguments: impl Ar
         return send(object, method, arguments);
     }
     // Refuse the address of a key: its account would keep the money, and the reply would report a
-    // success.
+    // success. `of_object` leaves an address unchanged only if it has the form of an object's.
     assert!(
         object == Address::of_object(object.0),
         "only objects get messages, and this is the address of a key"
@@ -263,6 +264,7 @@ pub fn send_paying(object: Address, amount: u64, method: u32, arguments: impl Ar
 /// Schedules one call of a mutator of this object, for when `now()` has reached `time`. In that
 /// call, `caller()` is the object itself. Returns a number for [`cancel`], which is never 0.
 pub fn schedule(time: u64, method: u32, arguments: impl Arguments) -> u64 {
+    // The period 0 means that the call does not repeat.
     host::schedule(time, 0, method, &arguments.array())
 }
 

@@ -78,8 +78,10 @@ class Stream(Generic[_T]):
         twin, started = self._twin, time.monotonic()
 
         async def read() -> _T | SmtError:
+            # Count the timeout from the start of `next`, however often `read` is repeated.
             deadline = Deadline(timeout, float("inf"))
             deadline.end = started + deadline.seconds
+            # This waits for the next item, or for an error that does not end the stream.
             return await twin._item(deadline)
 
         # Report errors here, on the caller's thread, so that the callback `failed` can block
@@ -91,6 +93,7 @@ class Stream(Generic[_T]):
                 raise StopIteration from None
             if not isinstance(item, SmtError):
                 return item
+            # Pass the error to `failed`, or raise it if there is no such callback.
             twin._report(item)
 
     def close(self) -> None:
@@ -322,6 +325,7 @@ class SharedObject:
 
         See `simulate_change`.
         """
+        # Run the generated method with a substitute `self`, whose `change` only simulates.
         simulation: Simulation[_T] = StandIn(self.simulate_change).run(method, *values, **options)
         return simulation
 
@@ -345,6 +349,7 @@ class SharedObject:
 
         The stream begins at the ordinal `start`, or by default now.
         """
+        # `__aenter__` fixes the starting point now, instead of at the first read.
         return Stream(run(self._twin.operations(start).__aenter__()))
 
     def events(
@@ -354,6 +359,7 @@ class SharedObject:
 
         The stream begins at the ordinal `start`, or by default now. See `AsyncSharedObject.events`.
         """
+        # `__aenter__` fixes the starting point now, instead of at the first read.
         return Stream(run(self._twin.events(name, form, start, failed).__aenter__()))
 
     proof_of = _blocking(AsyncSharedObject.proof_of)

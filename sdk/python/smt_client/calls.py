@@ -12,6 +12,11 @@ and we keep resubmitting it until it has run or expired.
 
 This module also tracks the highest ordinal seen for each object. Reads send that ordinal along, so
 that a lagging replica cannot answer from an older state.
+
+`Endpoints.within` interrupts its block when the deadline passes or the connection closes, and
+`Endpoints.repeat` retries an attempt with backoff and failover. In an `SmtError`, `from_node` marks
+an error that an endpoint has reported, and `refused` one whose kind the object's program has
+chosen.
 """
 
 import asyncio
@@ -197,8 +202,8 @@ class Calls:
             outcome = await self._submit(call, deadline, is_in_doubt=False)
             if store:
                 await _remove_if_finished(call, outcome, store)
-            # Reuse the lane only if the call is known to have run, successfully or not. Otherwise
-            # its seq may be unused, which would block the lane's next call.
+            # Reuse the lane only if the call is known to have run, successfully or not. After any
+            # other outcome its seq may be unused, which would block the lane's next call.
             if isinstance(outcome, bytes) or "ordinal" in outcome.details:
                 lane.next += 1
                 self._lanes[name] = lane
@@ -305,11 +310,14 @@ class Calls:
                         refused=error.refused,
                         from_node=True,
                     )
+                    # An endpoint that turns a call away adds no doubt. Keep resubmitting if the
+                    # call was in doubt already, or if a rate limit will allow it in time.
                     is_in_doubt, error.retryable = (
                         was_in_doubt,
                         was_in_doubt or _is_worth_waiting(error, deadline),
                     )
                 elif error.kind in ("rate_limited", "unreachable") and not error.refused:
+                    # This submission was never processed, so it adds no doubt.
                     is_in_doubt = was_in_doubt
                 raise
             answer = reply.hex("answer")
@@ -332,6 +340,7 @@ class Calls:
                 return await endpoints.repeat(attempt, deadline, should_retry)
         except SmtError as error:
             has_expired = error.kind == "operation_expired" and not error.refused
+            # A rejection is the outcome if no submission was accepted, or none ran in time.
             if turned_away and (not is_in_doubt or has_expired):
                 return turned_away
             is_forgotten = error.kind in FORGOTTEN and not error.refused
@@ -390,6 +399,7 @@ def _is_turned_away(error: SmtError) -> bool:
 
     An error with an ordinal is no such rejection, because that call has run in the log.
     """
+    # A node adds the detail `tried` to the error of a failed trial run.
     is_unpaid = error.kind in ("no_gas", "rate_used_up") and not error.refused
     return (is_unpaid or "tried" in error.details) and "ordinal" not in error.details
 

@@ -114,8 +114,8 @@ class Part(Subscription):
 class _Request:
     """A request that awaits its reply.
 
-    It is kept even if its caller is cancelled. Otherwise the late reply would match no request, and
-    would fail the channel.
+    It is kept even if its caller is cancelled. If it were dropped, the late reply would match no
+    request, and would fail the channel.
     """
 
     reply: asyncio.Future[Reply | SmtError]
@@ -280,6 +280,7 @@ class Channel:
         Raises `bad_reply` if the message is invalid.
         """
         if isinstance(text, bytes):
+            # `name` is the subscription's id, and `has_more` the flag `more`.
             name, ordinal, patch, has_more = read_frame(text)
             self._patch(name, ordinal, patch)
             return None if has_more else self._flush_combined()

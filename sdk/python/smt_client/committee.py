@@ -93,6 +93,7 @@ class Committee:
     @functools.cached_property
     def element(self) -> int:
         """The Poseidon hash, a field element, by which headers identify this committee."""
+        # Hash the digest as two field elements, and then x and y of each BabyJubJub key.
         return poseidon_list(
             halves(self.digest)
             + [part for member in self.members for part in unpack_point(member[32:64])]
@@ -151,6 +152,7 @@ class HandOver:
             len(self.members) == size and len(replaced) == 1,
             "a hand-over does not replace exactly one seat",
         )
+        # In a triad the other two seats must sign, because the replaced key may be stolen.
         need(
             size > 3 or replaced[0] not in dict(self.signatures),
             "a seat has signed its own replacement",
@@ -167,6 +169,7 @@ class HandOver:
 
 def read_signatures(reader: Reader) -> tuple[tuple[int, bytes], ...]:
     """Reads the signatures after a header, as pairs of replica index and ed25519 signature."""
+    # Each replica has two signatures of 64 bytes. The second, with BabyJubJub, is skipped.
     return tuple(
         (reader.number(1), reader.take(128)[:64]) for _ in range(reader.count(REPLICAS_MAX))
     )

@@ -3,6 +3,10 @@
 Wallets and clients of shared objects are built on a connection. The class mostly delegates:
 `Endpoints` does transport, retries and failover, `Calls` signs and submits operations, and
 `Registry` manages programs and objects. `Connection` in `blocking.py` is the blocking version.
+
+`Endpoints.within` interrupts its block when the deadline passes or the connection closes, and
+`Endpoints.repeat` retries an attempt with backoff and failover. `Endpoints.insist` retries one
+request in that way, and parses its reply with the given function.
 """
 
 from collections.abc import Sequence
@@ -129,6 +133,7 @@ class AsyncConnection:
 
         Pages are fetched as you read, and `timeout` applies to each page.
         """
+        # This raises `bad_address` now, instead of at the first read.
         split_address(address)
         return AsyncStream(self._endpoints, history.history(self._endpoints, address, timeout))
 
@@ -146,6 +151,7 @@ class AsyncConnection:
 
         The callback `failed` receives the errors that do not end the stream.
         """
+        # This raises `bad_address` now, instead of at the first read.
         split_address(address)
         return AsyncStream(
             self._endpoints,
@@ -177,6 +183,7 @@ class AsyncConnection:
         same first nine trits. With `near`, the new object joins the family of that address. The
         program must then be published in the shard of `near`.
         """
+        # `t.tuple()` encodes the empty list of arguments for the program's `init`.
         return await self.create_with(program, signer, t.tuple(), [], near=near, timeout=timeout)
 
     async def create_with(
@@ -208,6 +215,7 @@ class AsyncConnection:
 
     async def gas(self, address: Address, *, timeout: float | None = None) -> Gas:
         """Returns the gas balance of an object, or a key's gas balance in the endpoint's shard."""
+        # This only validates the address.
         split_address(address)
         async with self._endpoints.within(Deadline(timeout)) as deadline:
             return await self._endpoints.insist(read_gas, deadline, "smt_getGas", address=address)

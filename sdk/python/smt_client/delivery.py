@@ -6,6 +6,10 @@ verifies both kinds of proof.
 
 The wallet calls `Delivery.attempt` repeatedly until it succeeds or time runs out. An `Entry` is a
 signed payment as the journal stores it.
+
+`is_retryable_or_unproven` holds for a retryable error, and for any error that an endpoint has
+reported without proof. Such an error fails only the current attempt. Any other error, such as a
+closed connection or a broken journal, is raised at once.
 """
 
 import contextlib
@@ -148,6 +152,7 @@ class Delivery:
         """Returns the final payment, or None if it is proven void. Raises if neither is proven."""
         if isinstance(reply, Reply):
             if reply.text("stage") != "void":
+                # Verify the receipt in the reply, or fetch the receipt if the reply has none.
                 return await self._evidence.receipt(entry, reply)
             reply = SmtError("void", "the endpoint says that the payment is void", from_node=True)
         # The seq is said to be taken. First look for our own receipt. Then request proof of what
@@ -158,6 +163,8 @@ class Delivery:
             record = entry.record
             for known in filter(None, [record.id, unhex(reply.details.get("used_by", ""))]):
                 with contextlib.suppress(SmtError):
+                    # `consumer` returns the proven id of the payment that has used the seq, or None
+                    # if a cut has skipped the seq.
                     if await self._evidence.consumer(record.seq, known.hex()) != record.id:
                         return None
                     # Our own payment has used the seq, so a later attempt will get its receipt.

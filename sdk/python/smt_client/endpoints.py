@@ -9,6 +9,9 @@ calls `repeat` with a function that makes one attempt.
 
 Each event loop has its own channel, in a `Session`. A forked process has a new loop, so it never
 touches its parent's channel.
+
+An `SmtError` has `from_node` set if an endpoint has reported it. The third argument of its
+constructor tells whether it is retryable.
 """
 
 import asyncio
@@ -190,6 +193,7 @@ class Endpoints:
         self._network: Network | None = None
         self._is_closed = False
         self._sessions: dict[asyncio.AbstractEventLoop, Session] = {}
+        # End the sessions when this instance is garbage collected, but not at interpreter exit.
         weakref.finalize(self, _end_sessions, self._sessions).atexit = False
 
     def session(self) -> Session:
@@ -234,6 +238,7 @@ class Endpoints:
         session = self.session()
         if session.channel and not session.channel.failure:
             return session.channel
+        # Discard a failed channel, and make the failover that `turn` already counts permanent.
         session.move_to(session.turn)
         if session.opening is None or session.opening.done():
             session.opening = asyncio.create_task(self._open(session))
@@ -242,6 +247,7 @@ class Endpoints:
         await asyncio.wait([opening := session.opening])
         opened = _closed() if opening.cancelled() else opening.result()
         if isinstance(opened, SmtError):
+            # Each waiting task gets its own copy, because raising an exception mutates it.
             raise copy(opened)
         return opened
 
@@ -349,6 +355,8 @@ class Endpoints:
                     await self.channel(),
                     Subscription(),
                 )
+                # With several getters, each has a `Part`, and the channel combines the parts'
+                # events into `subscription`.
                 parts = [Part(subscription) for _ in topics] if len(topics) > 1 else [subscription]
                 try:
                     for params, part in zip(topics, parts, strict=True):
@@ -452,6 +460,7 @@ class Endpoints:
         """
         session, channel = self.session(), await self.channel()
         turn, reply = session.turn, Reply(await channel.call("smt_getGenesis", {}))
+        # Prefer the user's file. Without one, take it from the reply or download it in parts.
         if (
             file := self._file
             or await self._downloads.finish(turn % len(self.urls), channel, reply)
@@ -459,6 +468,7 @@ class Endpoints:
             advice = "the endpoint does not send the genesis file: pass its bytes as `genesis_file`"
             raise self._reject_endpoint(session, turn, "no_genesis", advice)
         try:
+            # The hash covers the file and a few fields of the reply, such as the supply.
             found = genesis_hash(file, reply)
             if self._genesis and found != self._genesis:
                 raise self._reject_other_network(session, turn)

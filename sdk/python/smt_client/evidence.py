@@ -6,6 +6,10 @@ only one attempt, and leaves retries to its caller.
 
 An object responds to each payment that it receives with exactly one *reply*: a credit back to the
 payer that carries the object's answer or refusal. A reply is represented as a `Payment` too.
+
+The class `Reply` is unrelated: it wraps an endpoint's JSON response. `need` raises `Unproven`
+unless its condition holds. A shard's *succession* is its verified chain of committees. Its method
+`follow` verifies and adds hand-overs, and `check_header` verifies a header's signatures.
 """
 
 import asyncio
@@ -40,6 +44,7 @@ async def receipt(endpoints: Endpoints, network: Network, id: str) -> Payment:
         payment = network.verify_receipt(encoded)
     except SmtError as error:
         raise bad_reply(error.message) from None
+    # `signed` is empty if the receipt proves a credit instead of a signed payment.
     if payment.id != id or not payment.signed:
         raise bad_reply("the receipt is for another payment")
     return payment
@@ -55,8 +60,10 @@ async def object_payment(
     """
     encoded = (await endpoints.ask("smt_getHistoryReceipt", id=id, address=payee)).hex("receipt")
     with _from_endpoint():
+        # The last argument requires that the receipt comes from the payee's shard.
         payment = history_receipt.verify(network, encoded, address_bytes(payee, network.prefix))
         need(payment.id == id, "it is for another payment")
+        # A credit of collected fees has the same account as payer and payee.
         need(
             payment.answer is None and payment.refusal is None and payment.payer != payee,
             "it is of a reply or of fees",
@@ -87,7 +94,9 @@ async def reply_to(endpoints: Endpoints, network: Network, payment: Payment) -> 
 
 def verify_reply(network: Network, payment: Payment, receipt: bytes) -> Payment:
     """Returns the object's reply to `payment` that `receipt` proves, or raises `Unproven`."""
+    # The receipt must come from the object's shard.
     reply = history_receipt.verify(network, receipt, address_bytes(payment.payee, network.prefix))
+    # A reply's id is derived from the id of the payment that it answers.
     id = digest("smt 2026-12-22 object payment", bytes.fromhex(payment.id)).hex()
     is_reply = reply.answer is not None or reply.refusal is not None
     need(
@@ -137,6 +146,7 @@ class Evidence:
         if reply is None or not reply.has("receipt"):
             reply = await self._endpoints.ask("smt_getReceipt", id=entry.record.id.hex())
         with _from_endpoint():
+            # `verify_own` also checks that the receipt is for exactly this payment.
             payment = self._network.verify_own(reply.hex("receipt"), entry.signed)
         await self._save_hand_overs()
         return payment
@@ -197,6 +207,7 @@ class Evidence:
                     await self._certified(reply.part("void")),
                     reply.part("void").hex("proof"),
                 )
+                # `consumer` verifies the proof, and returns None only if the seq is void.
                 need(
                     proofs.consumer(
                         proof, header.state_root, header.epoch, self._account, before - 1
@@ -242,6 +253,7 @@ class Evidence:
             (signature.count("replica"), signature.hex("ed25519", 64))
             for signature in reply.parts("signatures")
         ]
+        # `element` is the hash by which headers name a committee.
         if header.committee != self._succession.at(header.epoch).element:
             encoded = (
                 await self._endpoints.ask(

@@ -156,6 +156,7 @@ def _float(value: Any, _: str) -> builtins.bytes:
 
 def _single(value: Any, prefix: str) -> builtins.bytes:
     """Rounds a number to single precision, and encodes it as a 64-bit CBOR float."""
+    # This first call only validates the value.
     _float(value, prefix)
     try:
         return _float(struct.unpack(">f", struct.pack(">f", value))[0], prefix)

@@ -5,6 +5,10 @@ of that list, unverified. `incoming` yields only payments to the account, and ve
 of each.
 
 A *cursor* is a hex string that marks a position in the list. Later entries have greater cursors.
+
+`Endpoints.within` interrupts its block at the deadline. `Endpoints.ask` sends a request once, and
+`Endpoints.insist` retries it and parses its reply with the given function. `Retry.back_off` sleeps
+after a failure and may move to the next endpoint, so a new `Retry` resets the backoff.
 """
 
 import asyncio
@@ -108,6 +112,7 @@ async def incoming(
     instead of raised, so the generator continues afterwards.
     """
     network = await _network(endpoints)
+    # Check the address's prefix, and normalise its text for the comparison with payees.
     address = address_text(address_bytes(address, network.prefix), network.prefix)
     delivered, retry, failures = after, Retry(endpoints), 0
     while True:
@@ -128,6 +133,7 @@ async def incoming(
             after, retry, failures = following, Retry(endpoints), 0
             await asyncio.sleep(0 if entries else POLL_SECONDS)
         except SmtError as error:
+            # Only the application's closing of the connection ends the stream.
             if is_closed(error):
                 raise
             # A node refuses a cursor that lies in the future. An earlier endpoint may have named it

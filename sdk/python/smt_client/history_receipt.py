@@ -40,6 +40,8 @@ def verify(network: "Network", receipt: bytes, account: bytes | None = None) -> 
     need(reader.take(len(MARK)) == MARK, "it is no history receipt")
     header, signatures = Header.read(reader), read_signatures(reader)
     hand_overs = [HandOver.read(reader) for _ in range(reader.count(HAND_OVERS_MAX))]
+    # `SlotProof.read` verifies that the cut is in the header's history. `header.home` ends with the
+    # shard's index.
     slot, shard = (
         SlotProof.read(reader, header.state_root, header.epoch),
         int.from_bytes(header.home[5:], "little"),
@@ -57,6 +59,8 @@ def verify(network: "Network", receipt: bytes, account: bytes | None = None) -> 
         and (not account or network.shard_of(account) == shard),
         "it is of another shard",
     )
+    # Verify the hand-overs from genesis on. The last committee that they appoint must have signed
+    # the header, and no hand-over that we know may have closed it before the header's epoch.
     succession = network.succession(shard)
     committee = succession.follow(hand_overs)[-1]
     committee.check_header(header, signatures)
@@ -81,9 +85,11 @@ def _read_credit(
         reader.number(8),
     )
     accounts = address_text(payer, network.prefix), address_text(payee, network.prefix)
+    # The memo is empty until `_with_content` reads it, and a credit has no signed bytes.
     credit = _with_content(
         reader, Payment(id.hex(), *accounts, amount, b"", seq, slot.epoch, receipt, b"")
     )
+    # `slot.value` verifies the trie path for a key, and returns the value of its leaf.
     need(
         slot.value(digest("smt 2026-12-30 history record", reader.since(start))) == _RECORDED,
         "the history does not have its record",
@@ -101,6 +107,8 @@ def _read_signed(
     start, record = reader.at, Record.read(reader)
     payer, terms = account_of(record.payer), record.terms
     need(is_signed(record.payer, record.id, reader.take(64)), "the payer has not signed")
+    # `slot.value` verifies the trie path for the payer's seq. The leaf of a paid seq is a zero byte
+    # followed by the payment's id.
     need(
         slot.value(slot_key(payer, record.seq)) == b"\0" + record.id,
         "the history does not have the payment",

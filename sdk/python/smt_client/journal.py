@@ -320,6 +320,8 @@ class Store:
 
     def _try_lock(self, name: str) -> Callable[[], None] | None:
         """Takes the named lock and returns a function that releases it, or None if it is held."""
+        # `NO_FORK` keeps other threads from forking meanwhile. A journal with a folder uses file
+        # locks, which exclude other processes too.
         with self._errors(), NO_FORK:
             if self._folder:
                 _make_folder(self._folder)

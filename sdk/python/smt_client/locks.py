@@ -76,7 +76,7 @@ else:
     def _forget_inherited() -> None:
         """Closes the lock descriptors that a forked child has inherited.
 
-        Otherwise the child would keep its parent's locks held after the parent has died.
+        If they stayed open, the child would keep its parent's locks held after the parent has died.
         """
         while _held:
             os.close(_held.popitem()[0])

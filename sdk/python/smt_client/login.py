@@ -76,6 +76,7 @@ class Authenticator:
             except SmtError as error:
                 if not _is_about_login(error):
                     raise
+        # Take the key's lock, so that concurrent requests log in only once.
         async with channel.logging_in.setdefault(key, asyncio.Lock()):
             if key not in channel.logins:
                 channel.logins[key] = await _log_in(
@@ -95,6 +96,7 @@ async def _log_in(channel: Channel, signer: Signer, key: bytes, network: Network
         Reply(await channel.call("smt_getChallenge", {})).hex("challenge", CHALLENGE_BYTES),
         channel.host.encode(),
     )
+    # A challenge begins with the genesis hash.
     if challenge[:32].hex() != network.hash:
         raise bad_reply("its challenge is for another network")
     record = challenge + key + len(host).to_bytes(4, "little") + host

@@ -50,6 +50,7 @@ def _read_ancestors(reader: Reader) -> list[str]:
 
     Returns the genesis hashes of the earlier networks, and skips the rest of the section.
     """
+    # Skip the tag byte. Each ancestor is a network number followed by a genesis hash.
     reader.take(1)
     ancestors = [reader.take(4 + 32)[4:].hex() for _ in range(reader.number(4))]
     _starts, _last_headers, _report = (
@@ -81,6 +82,8 @@ def genesis_hash(file: bytes, reply: Reply) -> str:
         if reply.has("verifying_key_hash")
         else 0
     )
+    # Poseidon's inputs must be below the field's modulus `P`. For the same reason, `halves` splits
+    # the file's digest into two inputs. The file's first four bytes are the network's number.
     need(root < P and key < P, "a hash is out of range")
     inputs = [
         Reader(file).number(4),
@@ -118,6 +121,7 @@ class Network:
             "not every shard has a committee",
         )
         self._registries: dict[int, bytes] = {}
+        # Each shard's chain of committees starts with the genesis committee, from epoch 0 on.
         self._successions = [
             Succession(Committee(self._home(shard), 0, read_members(reader)))
             for shard in range(3**self.level)
@@ -131,6 +135,7 @@ class Network:
         #: network without prices.
         self.fee, self.unit_price = prices[:2]
         _fee_accounts = reader.take(32 * reader.number(4))
+        # The remaining sections are optional, and each begins with its tag byte, 1 to 4.
         #: Whether only an object's owner sees its state, log and events.
         self.is_closed = file.startswith(b"\1", reader.at)
         reader.take(int(self.is_closed))
@@ -186,6 +191,7 @@ class Network:
             if receipt.startswith(history_receipt.MARK)
             else self._verify(receipt, signed)
         )
+        # Compare the payments without their 64-byte signatures.
         need(payment.signed[:-64] == signed[:-64], "it is for another payment")
         return payment
 
@@ -211,6 +217,7 @@ class Network:
         """
         if shard not in self._registries:
             context, word = "smt 2026-12-22 built-in object", self._home(shard)[4:]
+            # `object_of` turns a hash into an address of the form that objects have.
             objects = (
                 object_of(digest(context, word, little(number, 4))) for number in itertools.count()
             )
@@ -257,6 +264,8 @@ class Network:
         need(_batch_root(reader, signed, index, count) == root, "the payment is not in the batch")
 
         votes, epoch = [], 0
+        # An applied record has the replica's index, a bitmap of the payments that it has applied,
+        # the first epoch on which it had not yet reported, and its signature.
         for _ in range(reader.count(REPLICAS_MAX)):
             start = reader.at
             replica, length, bits = (
@@ -277,7 +286,8 @@ class Network:
         reader.end()
 
         succession = self.succession(shard)
-        # The last hand-over either appoints the committee that signed, or closes it.
+        # `follow` verifies the hand-overs, and returns the committees from genesis on. The last
+        # hand-over either appoints the committee that signed, or closes it.
         named = [
             committee
             for committee in succession.follow(hand_overs)[-2:]
@@ -287,6 +297,7 @@ class Network:
         named[0].check_quorum(votes)
         # A closed committee must not sign for later epochs. We allow one more epoch, because a
         # replica can sign for a payment of the closing cut after the next epoch has begun.
+        # `closing` is the committee's last header, or None if it is not known to have closed.
         closing = succession.closing(named[0])
         need(closing is None or epoch <= closing.epoch + 1, "its committee had closed before")
         terms = record.terms
@@ -304,6 +315,7 @@ def _batch_root(reader: Reader, signed: bytes, index: int, width: int) -> bytes:
     need(index < width <= _BATCH_PAYMENTS_MAX, "the payment has no place in the batch")
     node, remaining = digest("smt 2026-11-20 batch leaf", signed), reader.number(4)
     while width > 1:
+        # The last node of a level of odd width has no sibling, and moves up unchanged.
         if index % 2 or index < width - 1:
             pair = reader.take(32) + node if index % 2 else node + reader.take(32)
             node, remaining = digest("smt 2026-11-20 batch node", pair), remaining - 1

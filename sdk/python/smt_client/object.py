@@ -7,6 +7,12 @@ Reads never go back in time. The connection remembers the highest ordinal that i
 object, and a replica with an older state counts as *behind*. Ordinals are not verified, though, so
 a lying endpoint could make every honest replica seem to be behind. The remedy is a *confirmed*
 read, which reflects all operations answered before it. Its ordinal replaces the remembered one.
+
+`Endpoints.within` interrupts its block when the deadline passes or the connection closes, and
+`Endpoints.repeat` retries an attempt with backoff and failover. `Endpoints.insist` retries one
+request in that way, and parses its reply with the given function. A call such as
+`t.u64.read(value, "")` only validates a value. Its second argument is an address prefix, which only
+addresses need.
 """
 
 import contextlib
@@ -92,6 +98,7 @@ class AsyncSharedObject:
         if not isinstance(connection, AsyncConnection):
             raise invalid("an asynchronous client needs an `AsyncConnection`")
         if key is not None:
+            # This only validates the signer.
             public_key_of(key)
         self._prefix, _ = split_address(address)
         self._address, self._signer, self._connection = address.lower(), key, connection
@@ -132,6 +139,8 @@ class AsyncSharedObject:
         - `rate_used_up` if the sponsor's rate limit will not allow it within `timeout`.
         """
         arguments = self._encode(method, form, values)
+        # The default timeout exceeds a call's lifetime, so that a node can tell its outcome.
+        # `operate` signs the call once, and resubmits it until that outcome is known.
         deadline = Deadline(timeout, OUTCOME_SECONDS)
         answer = await self._calls.operate(
             self._key(), self._address, method, arguments, deadline, own_gas=self._own_gas
@@ -179,6 +188,7 @@ class AsyncSharedObject:
         try:
             return returns.decode(payment.answer or b"", self._prefix)
         except SmtError as error:
+            # The payment has been made, so the error names it.
             raise SmtError(error.kind, error.message, details={"id": payment.id}) from None
 
     async def simulate(
@@ -330,12 +340,15 @@ class AsyncSharedObject:
         async def items() -> AsyncGenerator[_T | SmtError, None]:
             """Yields the items picked from each operation, and passes errors through."""
             await begin()
+            # `subscribe` calls `request` for each new subscription, and `read` for each event. The
+            # authenticator logs our key in if the endpoint requires that.
             operations = endpoints.subscribe(request, read, endpoints.authenticator(self._signer))
             async with contextlib.aclosing(operations):
                 async for operation in operations:
                     for item in [operation] if isinstance(operation, SmtError) else pick(operation):
                         yield item
 
+        # The stream calls `begin` early if the application awaits it or enters `async with`.
         return AsyncStream(endpoints, items(), failed, begin)
 
     def _key(self) -> Signer:
@@ -419,6 +432,7 @@ class AsyncAnswer(Generic[_T]):
             try:
                 return await self._read_once(is_confirmed or is_doubted)
             except SmtError as error:
+                # These errors mean that the endpoint has no recent state of the shard.
                 behind += error.kind in OUT_OF_DATE
                 raise
 
@@ -428,6 +442,7 @@ class AsyncAnswer(Generic[_T]):
 
     async def _read_once(self, is_confirmed: bool) -> bytes:
         """Sends one read request, records its ordinal, and returns the answer as CBOR."""
+        # A confirmed read replaces the remembered ordinal, whereas any other can only raise it.
         note_ordinal = (
             self._calls.begin_confirmed_read(self._address)
             if is_confirmed
@@ -443,6 +458,7 @@ class AsyncAnswer(Generic[_T]):
                 "smt_readObject", self._signer, **self._request, object=self._address, **age
             )
         except SmtError as error:
+            # The error has an ordinal if the getter has run and failed.
             note_ordinal(error)
             raise
         answer = reply.hex("answer")
@@ -485,6 +501,7 @@ class AsyncAnswer(Generic[_T]):
             if is_stale := ordinal < ordinal_min:
                 raise SmtError("behind", "this replica is behind an earlier answer", True)
             error = next((part.error() for part in parts if part.has("error")), None)
+            # If a login could fix the error, this makes the next subscription log in.
             if error and authenticator.enable_login_for(error):
                 raise SmtError(error.kind, error.message, True)
             answer = error or [part.hex("answer") for part in parts]

@@ -1,6 +1,10 @@
 """The items that the streams `operations` and `events` of a shared object yield, and their parsers.
 
 They describe operations that have run. The data comes from the endpoint and is not verified.
+
+The accessors of `Reply` validate a JSON field, or raise `bad_reply`. `number` reads a u64 from a
+decimal string, with an optional default, and `count` reads a u32. `hex` reads bytes, optionally of
+a given length, and `parts` reads a list of nested objects.
 """
 
 from dataclasses import dataclass
@@ -112,6 +116,7 @@ def _emitted(event: Reply) -> Emitted:
     """Parses one of an operation's `events`, tolerating malformed CBOR in its value."""
     cbor = event.hex("value")
     try:
+        # The empty string is the address prefix, which an untyped value does not need.
         value = t.untyped.decode(cbor, "")
     except SmtError:
         value = None

@@ -81,6 +81,7 @@ def _square_root(square: int) -> int:
 def _parameters(width: int) -> tuple[list[list[int]], list[list[int]]]:
     """Generates each round's constants and the MDS matrix, for a state of `width` elements."""
     partial = _PARTIAL_ROUNDS[width - 2]
+    # The seed encodes a prime field, the S-box x^5, the field's 254 bits, the width and the rounds.
     bits = _grain(f"01{0:04b}{254:012b}{width:012b}{_FULL_ROUNDS:010b}{partial:010b}" + "1" * 30)
     numbers = (int("".join(itertools.islice(bits, 254)), 2) for _ in itertools.count())
     elements = (number for number in numbers if number < P)

@@ -9,6 +9,10 @@ closes.
 
 A background task renews the lease, and also the will, which expires like any signed call. A session
 id is tied to one channel, so after a reconnect the task joins with a new id.
+
+`Endpoints.within` interrupts its block when the deadline passes or the connection closes, and
+`Endpoints.repeat` retries an attempt with backoff and failover. `Calls.operate` signs a call, and
+resubmits it until its outcome is known.
 """
 
 import asyncio
@@ -56,6 +60,8 @@ class AsyncPresence(Generic[_T]):
 
         It can fail with the same errors as a call of a mutator.
         """
+        # `tasks` is the connection's state in this event loop, not a presence session. It runs
+        # background tasks until the connection closes.
         session, tasks = (
             AsyncPresenceSession(self._client, self._form, value),
             self._client._endpoints.session(),
@@ -76,6 +82,8 @@ class AsyncPresenceSession(Generic[_T]):
     def __init__(self, of: AsyncSharedObject, form: Form[_T], value: _T) -> None:
         #: The error of the last renewal, or None if it succeeded. Failed renewals are retried.
         self.error: Exception | None = None
+        # `_key` raises `no_key` if the client has no signer. The form encodes the arguments of
+        # `join`: the session id and the value.
         self._client, self._signer, self._form, self._value = (
             of,
             of._key(),
@@ -179,6 +187,7 @@ class AsyncPresenceSession(Generic[_T]):
             self._abandoned, self._will = self._abandoned or self._will.session, None
         if not self._will or abs(now - self._will.signed_at) >= RENEWAL_SECONDS:
             session = self._will.session if self._will else secrets.randbits(64)
+            # Sign the `leave` without submitting it. In its own lane, it blocks no other call.
             signed = await self._client._calls.sign_in_new_lane(
                 self._signer,
                 self._client._address,

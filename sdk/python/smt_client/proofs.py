@@ -54,6 +54,7 @@ class SlotProof:
         state = _read_state(reader, state_root)
         cut, count, transactions = reader.number(8), reader.take(4), reader.take(32)
         entry = digest("smt 2026-11-20 epoch transactions", little(cut, 8), transactions, count)
+        # The history has one leaf for each epoch from 1 on, so this cut's leaf is `cut - 1`.
         history = _history_root(reader.take(reader.number(4)), entry, cut - 1, epoch)
         need(
             digest("smt 2026-11-20 history root", little(epoch, 8), history) == state[104:136],
@@ -234,6 +235,7 @@ def _history_root(proof: bytes, entry: bytes, index: int, size: int) -> bytes:
     )
     node = blake3(entry, key=b"smt-trie history leaf BLAKE3 k 1").digest()
     while size > 1:
+        # The last node of a level of odd width has no sibling, and moves up unchanged.
         if index % 2 or index < size - 1:
             pair = reader.take(32) + node if index % 2 else node + reader.take(32)
             node = blake3(pair, key=b"smt-trie history node BLAKE3 k 1").digest()

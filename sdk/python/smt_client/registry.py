@@ -2,6 +2,10 @@
 
 `AsyncConnection` delegates these tasks to this module. Each shard has its own registry, which
 manages only that shard's programs and objects.
+
+`Endpoints.within` interrupts its block when the deadline passes or the connection closes, and
+`Endpoints.repeat` retries an attempt with backoff and failover. `Calls.operate` signs a call, and
+resubmits it until its outcome is known.
 """
 
 import contextlib
@@ -117,6 +121,7 @@ class Registry:
         """Gives gas to an object, out of the signer's gas balance in that object's shard."""
         async with self._endpoints.within(deadline):
             holder = address_bytes(object, (await self._endpoints.network(deadline)).prefix)
+        # `t.u64.read` only checks that `gas` fits a u64.
         await self._call(signer, _GIVE_GAS, [holder, t.u64.read(gas, "")], deadline, holder)
 
     async def address(self, deadline: Deadline, beside: bytes | None) -> Address:
@@ -150,6 +155,7 @@ class Registry:
 
         When in doubt it returns False, which costs only a redundant upload.
         """
+        # The endpoint answers from its own shard, which must be that of the default registry.
         if await self._find(deadline) == self._address:
             with contextlib.suppress(SmtError):
                 return (await self._endpoints.ask("smt_getProgram", program=program.hex())).hex(
@@ -160,13 +166,14 @@ class Registry:
     async def _find(self, deadline: Deadline) -> Address:
         """Returns the current endpoint's registry, and makes it the default if there is none.
 
-        We check that the address really is a registry's. Otherwise an endpoint could trick us into
-        signing calls to any object.
+        We check that the address really is a registry's. Without that check, an endpoint could
+        trick us into signing calls to any object.
         """
         network = await self._endpoints.network(deadline)
 
         async def attempt() -> Address:
             info = await self._endpoints.ask("smt_nodeInfo")
+            # A registry's address can be computed from its shard.
             _, reported = split_address(info.address("registry"))
             if reported != network.registry(network.shard_of(reported)):
                 raise bad_reply("it names another object as the registry")

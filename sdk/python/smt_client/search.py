@@ -124,12 +124,15 @@ class Search:
         with contextlib.suppress(TypeError, ValueError):
             epoch, spans = json.loads(stored or "")
             self._epoch, self._spans = epoch, [_Span(*span) for span in spans]
+        # If the deadline passes, `explain` rewrites the timeout error. `repeat` retries the walk,
+        # with backoff and failover, as long as `_should_retry` allows.
         deadline.explain = self._search_error
         try:
             await self._endpoints.repeat(
                 lambda: self._walk(next_seq, self._epochs_in(period)), deadline, self._should_retry
             )
         except SmtError as error:
+            # A closed connection and a failure of our own journal are raised unchanged.
             raise (
                 error
                 if error.kind in ("closed", "store") and not error.from_node
@@ -160,6 +163,7 @@ class Search:
         collect its payment if it is wanted, and pass the span. Otherwise we fill the gap, from the
         journal if possible, or else from the endpoint. The spans are kept for the next attempt.
         """
+        # All seqs below `_reached` were used by the epoch `settled_by`. `at` indexes `_spans`.
         self._reached, settled_by, passed, has_epoch, at = next_seq, _NEVER, 0, False, 0
         while self._wanted and self._reached > 0 and settled_by + epochs > self._epoch:
             span = self._spans[at] if at < len(self._spans) else _Span(0, 0, _NEVER)
@@ -215,6 +219,8 @@ class Search:
         """
         end = first = self._reached
         receipt = b""
+        # `paid_before` returns the journal's receipts of consecutive seqs below `first`, in
+        # descending order. So `receipt` ends up as that of the span's lowest seq.
         while first > floor and (
             paid := await self._store.paid_before(self._payer, first, min(_PAGE_MAX, first - floor))
         ):

@@ -44,6 +44,9 @@ hold:
 
 The first condition is not enough. A key determines its payment's nonce, so we may have signed the
 very payment that another device made long ago, and received its old receipt.
+
+`Endpoints.repeat` retries an attempt, with backoff and failover. With `is_retryable_or_unproven`,
+it also retries after every error that an endpoint reports, so that a liar cannot make us give up.
 """
 
 import contextlib
@@ -131,6 +134,8 @@ class Sender:
         """
         if earlier := await self._earlier(requests, claims):
             return earlier, True
+        # The first lock queues this connection's tasks in order. The second excludes all other
+        # users of the journal, including other processes.
         async with self._endpoints.session().lock(self.payer), self.store.lock_account(self.payer):
             while not (earlier := await self._earlier(requests, claims)):
                 next_seq, nonces, found = await self._plan(requests, period, deadline)
@@ -141,8 +146,9 @@ class Sender:
                     and last.outcome not in (None, VOID)
                 )
                 if found:
-                    # The journal cannot store another device's payment at a seq where it has a void
-                    # payment of its own. A later call then finds the payment by searching again.
+                    # Copy the other devices' payments into the journal. It cannot store one at a
+                    # seq where it has a void payment of its own. A later call then finds that
+                    # payment by searching again.
                     await self.store.adopt(found)
                     return found, True
                 is_run = (
@@ -164,6 +170,7 @@ class Sender:
                     )
                     if key is None:
                         self.store.claim(record.id, claims)
+                # `record` stores nothing if a seq or a key is already taken. We then start over.
                 if await self.store.record(entries):
                     return entries, False
             return earlier, True
@@ -330,6 +337,7 @@ class Sender:
                 entries += [entry for entry in keyless if entry.record.terms == requests[None]]
             for entry in entries:
                 seq = entry.record.seq
+                # `paid_before(payer, seq + 1, 1)` returns the receipt of `seq`, if there is one.
                 is_certainly_unpaid = (
                     entry.outcome == VOID
                     or next_seq <= seq
@@ -342,6 +350,7 @@ class Sender:
                     "payment"
                 )
                 if entry.idempotency_key is None:
+                    # The payment is no longer open after this, so a repeated request passes.
                     await old.close(entry)
                     advice = "Repeating the request makes a second payment"
                 message = (
@@ -360,11 +369,14 @@ class Sender:
         """
         last = await self.store.last(self.payer)
         if last and last.outcome is None:
+            # If the deadline passes, `explain` rewrites the timeout error.
             deadline.explain = functools.partial(_blocked_error, last)
+            # Resubmit the earlier payments that may be pending too, because they block `last`.
             delivery = self.delivery([last], await self.store.unsettled(self.payer))
             await self._endpoints.repeat(
                 lambda: self._finish_last(delivery, last), deadline, is_retryable_or_unproven
             )
+            # Store the proven outcomes. The payments stay open until a caller receives them.
             await self.store.settle(delivery.outcomes())
             deadline.explain = None
         proven = last.record.seq + 1 if last else 0
@@ -374,6 +386,7 @@ class Sender:
             nonlocal proven
             reported = await account(self._endpoints, self.address, proven)
             if reported.next_seq > proven:
+                # Fetch and verify an account proof (rule 3).
                 proven = max(proven, await self.evidence.next_seq())
             # If another device has just paid from this account, the proof lags by an epoch.
             if reported.next_seq != proven:
@@ -390,6 +403,7 @@ class Sender:
     async def _finish_last(self, delivery: Delivery, last: Entry) -> None:
         """Makes one attempt to finish the journal's last payment, which blocks new ones."""
         try:
+            # Submit the payments once. This raises an error unless `last` gets a proven outcome.
             await delivery.attempt()
         except SmtError as error:
             # Nodes eventually prune the record of which payment used a seq. A proof that the seq is

@@ -84,6 +84,7 @@ class AsyncStream(Generic[_T]):
     async def close(self) -> None:
         """Ends the stream, which also stops an `async for` loop over it."""
         self._ended = StopAsyncIteration()
+        # If nothing has been read in this event loop, there is nothing to stop here.
         if self._loop is not asyncio.get_running_loop():
             return
         if pending := list(self._pending):
@@ -109,6 +110,7 @@ class AsyncStream(Generic[_T]):
                 "the stream belongs to another process or event loop: start a new one here",
             )
         if self._ended is None:
+            # `within` interrupts the wait when the deadline passes or the connection closes.
             async with self._endpoints.within(deadline):
                 if not self._pending:
                     self._pending.append(asyncio.create_task(_next(self._source)))

@@ -13,6 +13,12 @@ A payment without an idempotency key must be returned to only one caller, or two
 it as theirs. So the caller that sends it holds a lock on it, the *claim*.
 
 An object responds to a payment with a *reply*, which has its answer or its refusal.
+
+`Endpoints.within` interrupts its block when the deadline passes or the connection closes, and
+`Endpoints.repeat` retries an attempt with backoff and failover. `Endpoints.insist` retries one
+request in that way, and parses its reply with the given function. Calls such as
+`t.u64.read(value, "")` and `t.choice(…).write(value, "")` only validate a value, and raise
+`invalid_value`. Their second argument is an address prefix, which these types ignore.
 """
 
 import asyncio
@@ -131,10 +137,13 @@ class AsyncWallet:
         """
         async with self._endpoints.within(Deadline(timeout)) as deadline:
             address, genesis = await self._identify(deadline)
+            # All seqs below `used` are known to be used. `unsettled` lists the journal's payments
+            # after the last one with a proven outcome.
             used, store = 0, self._journal.store(genesis) if genesis else None
             if store and (last := await store.last(self._payer)):
                 unsettled = await store.unsettled(self._payer) if last.outcome is None else []
                 used = unsettled[0].record.seq if unsettled else last.record.seq + 1
+            # `account` fails with a retryable error while the endpoint's next seq is below `used`.
             return (
                 await self._endpoints.repeat(
                     lambda: account(self._endpoints, address, used), deadline
@@ -222,7 +231,8 @@ class AsyncWallet:
             sender = await self._sender(deadline)
         requests = list(self._requests(payouts, sender.network.prefix).items())
         try:
-            # `_run` checks only its own group, so check a longer list as a whole before signing.
+            # `_run` checks only its own group, so check a longer list as a whole before signing:
+            # the account must afford it, and no idempotency key may have been used on other terms.
             if len(requests) > RUN_MAX:
                 async with self._endpoints.within(Deadline(timeout)) as deadline:
                     await sender.check(dict(requests), period, deadline)
@@ -300,6 +310,7 @@ class AsyncWallet:
         with contextlib.ExitStack() as claims:
             async with self._endpoints.within(deadline):
                 sender = await self._sender(deadline)
+                # Take the open payments, and claim those without an idempotency key.
                 entries = await sender.unclaimed(claims)
             # Handle the payments with and without a stored outcome concurrently. If the nodes have
             # pruned an outcome or a reply, waiting for it must not use up the other group's time.
@@ -335,6 +346,8 @@ class AsyncWallet:
         if _needs_reply(payment, wait):
             async with self._endpoints.within(Deadline(timeout)) as deadline:
                 network = await self._endpoints.network(deadline)
+                # Fetch and verify the reply. No error from an endpoint ends the retries, because
+                # the endpoint could be lying.
                 reply = await self._endpoints.repeat(
                     lambda: evidence.reply_to(self._endpoints, network, payment),
                     deadline,
@@ -367,6 +380,7 @@ class AsyncWallet:
         t.u64.read(amount, "")
         async with self._endpoints.within(Deadline(timeout)) as deadline:
             address, _ = await self._identify(deadline)
+            # Only connecting is retried. A node accepts a wait of at most 60 seconds.
             await self._endpoints.repeat(self._endpoints.channel, deadline)
             await self._endpoints.ask(
                 "smt_faucet",
@@ -424,6 +438,7 @@ class AsyncWallet:
         async with self._endpoints.within(deadline):
             prefix = (await self._endpoints.network(deadline)).prefix
         beside = holder if is_object(address_bytes(holder, prefix)) else near
+        # Find the registry in the shard of `beside`, or for None the connection's default.
         registry = await self._connection._registry.address(
             deadline, None if beside is None else address_bytes(beside, prefix)
         )
@@ -527,6 +542,8 @@ class AsyncWallet:
         }:
             with contextlib.ExitStack() as claims:
                 async with self._endpoints.within(deadline):
+                    # `replayed` is true if the payments existed already, and so were not signed
+                    # now.
                     entries, replayed = await sender.prepare(left, period, claims, deadline)
                 progress.owes_results |= not replayed
                 conclusions = await self._conclude(
@@ -564,6 +581,8 @@ class AsyncWallet:
         `replayed` tells whether an earlier call has signed the payments. With `resend_earlier`,
         unfinished payments with lower seqs are submitted too, because they would block these.
         """
+        # Each `delivery.attempt` submits the payments once, and collects their verified outcomes in
+        # `delivery.proven`.
         delivery, cause = sender.delivery(entries), None
         try:
             if any(entry.outcome is None for entry in entries):
@@ -572,6 +591,8 @@ class AsyncWallet:
                         delivery = sender.delivery(
                             entries, await sender.store.unsettled(self._payer)
                         )
+                    # Retry after any error but a failure of our own journal, or a closed
+                    # connection.
                     await self._endpoints.repeat(
                         delivery.attempt,
                         deadline,
@@ -618,6 +639,7 @@ class AsyncWallet:
                 return
             try:
                 async with self._endpoints.within(deadline):
+                    # `sender.reply` reads the verified reply from the journal, or waits for it.
                     conclusion.result = _with_reply(
                         payment, await sender.reply(conclusion.entry, payment, deadline)
                     )
@@ -696,6 +718,7 @@ def _conclusion_of(
     receipt from the journal is verified again.
     """
     payment = proven.get(entry.record.seq)
+    # `VOID` is empty, so this branch is taken only for a stored receipt.
     if entry.outcome:
         try:
             payment = sender.network.verify_own(entry.outcome, entry.signed)
@@ -734,6 +757,7 @@ async def _report(sender: Sender, conclusions: list[_Conclusion]) -> list[_Concl
         if conclusion.outcome is not None
     ]
     try:
+        # The journal returns, for each payment, whether it was still open.
         are_first = iter(await sender.store.report(closing))
     except SmtError as error:
         return [

@@ -15,6 +15,10 @@
 //! However, an earlier attempt to send the same call may have been accepted, and the call could
 //! then still run. So being turned away is final only if there was no such attempt, or once the
 //! call has expired. Other errors that concern only the last attempt leave such a call open.
+//!
+//! Three methods of `Connection` manage time here. `deadline(default)` applies the user's timeout,
+//! or `default` if there is none. `since(start)` returns a handle whose timeout is reduced by the
+//! time since `start`. `within` awaits a future until a deadline.
 
 mod journal;
 
@@ -154,6 +158,8 @@ impl Connection {
     ) -> Result<Outcome> {
         let (start, caller) = (Instant::now(), signer.public()?);
         check_length(arguments)?;
+        // This mutex holds the lane of the key's last call to the object, and makes its calls take
+        // turns.
         let lane = self.objects().shared(object).lane(*caller.as_bytes(), self.payer);
         // Without a timeout from the user, wait indefinitely for the key's earlier calls, because
         // they have their own timeouts.
@@ -182,6 +188,7 @@ impl Connection {
         arguments: &[u8],
     ) -> Result<(SignedOperation, Lane)> {
         let (start, network) = (Instant::now(), self.network().await?);
+        // Fail if the address has another network's prefix.
         let raw = object.within(network.prefix())?;
         let lane = match last.filter(Lane::is_recent) {
             Some(lane) => lane,
@@ -195,6 +202,7 @@ impl Connection {
             seq: Seq(lane.next),
             expires_us: (now_us() + CALL_US).saturating_add_signed(lane.ahead_us),
             fuel: FUEL,
+            // The caller's own gas always pays for a call of the registry.
             payer: if raw == registry_of(raw.shard(network.genesis().level)) {
                 Payer::Caller
             } else {
@@ -239,6 +247,8 @@ impl Connection {
         let start = Instant::now();
         let record = match self.network().await {
             Ok(network) => {
+                // `claim` locks the call's file, so that other processes do not list the call as
+                // open.
                 self.call_journal(&network).and_then(|journal| journal.claim(&call.signed))
             }
             Err(error) => return (Sent::Open(outcome_unknown(&call.signed, &error)), None),
@@ -296,19 +306,24 @@ impl Connection {
                 error
             })
         };
+        // `repeat` retries while the error is `retryable`, and fails over if that may help.
         let outcome = self.repeat(deadline, attempt).await;
         // Remember the ordinal, so that later reads of the object reflect this call.
         self.objects().shared(object).saw(ordinal(&outcome).unwrap_or(0));
         let Err(error) = outcome else { return Sent::Settled(outcome) };
         let cannot_run = !may_be_accepted.into_inner() || error.is(&["operation_expired"]);
         match lock(&turned_away).take() {
+            // The call was turned away and can no longer run, so report why it was turned away.
             Some(why) if cannot_run => Sent::Settled(Err(why)),
+            // The attempts were cut short, for example by the deadline, so the call may still run.
             why if error.retryable || error.is(UNSENT) => {
                 Sent::Open(outcome_unknown(signed, &why.unwrap_or(error)))
             }
+            // The endpoints have forgotten the outcome, so resending would not reveal it.
             _ if error.is(&["outcome_unknown", "pruned"]) => {
                 Sent::Settled(Err(outcome_unknown(signed, &error)))
             }
+            // The error concerns only the last attempt, and an earlier one may have been accepted.
             _ if was_in_doubt.load(SeqCst) && !is_conclusive(&error) => {
                 Sent::Open(outcome_unknown(signed, &error))
             }

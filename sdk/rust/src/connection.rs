@@ -243,7 +243,9 @@ impl Connection {
     pub async fn call(&self, method: &str, params: &Value) -> Result<Value> {
         let send =
             |link: Arc<Link>, login| async move { link.socket.call(method, params, login).await };
-        // If the user has set no timeout, only the socket's own timeouts apply.
+        // If the user has set no timeout, only the socket's own timeouts apply. With `false`,
+        // `logged_in` signs a login only if the endpoint asks for one, and then sends the call
+        // again.
         self.within(self.deadline(TIMEOUT_MAX), self.logged_in(false, send)).await
     }
 
@@ -420,8 +422,8 @@ impl Connection {
     }
 
     /// Returns the endpoint to try, and advances the index to the next endpoint. The index advances
-    /// before the attempt is made. Otherwise a caller with a short timeout, whose attempt is
-    /// cancelled, would retry the same silent endpoint for ever.
+    /// before the attempt is made. If it advanced afterwards, a caller with a short timeout, whose
+    /// attempt is cancelled, would retry the same silent endpoint for ever.
     fn next_endpoint(&self) -> (usize, &Uri) {
         let mut route = lock(&self.inner.route);
         let index = route.next;
@@ -434,6 +436,7 @@ impl Connection {
     async fn open(&self, index: usize, url: &Uri) -> Result<Link> {
         let socket = Socket::open(url).await?;
         let no_params = json!({});
+        // `within_rate_limit` retries for up to five seconds if the rate limit refuses the call.
         let info =
             round::within_rate_limit(|| socket.call("smt_nodeInfo", &no_params, None)).await?;
         let genesis = digest_field(&info, "genesis_hash")?;
@@ -512,8 +515,8 @@ impl Connection {
     }
 
     /// Gets the genesis from the current endpoint, and verifies it against the hash that this
-    /// endpoint has reported. Uses the user's copy of the file if there is one. Otherwise a short
-    /// file comes with the first reply, and a long file is downloaded in parts.
+    /// endpoint has reported. Uses the user's copy of the file if there is one. Without such a
+    /// copy, a short file comes with the first reply, and a long file is downloaded in parts.
     async fn download_network(&self) -> Result<Network> {
         let link = self.link().await?;
         // Report any error as `bad_reply`, so that the endpoint cannot choose the error's kind.

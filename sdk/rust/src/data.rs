@@ -60,10 +60,14 @@ plain!(Bytes => |value| value.0.as_slice(), value.into_bytes().ok().map(Bytes));
 plain!(char => |value| value.to_string(), value.as_text().and_then(|text| text.parse().ok()));
 plain!(f32 => |value| f64::from(*value), value.as_float().map(|wide| wide as f32));
 // A number outside CBOR's integer range is encoded as a big-endian string of 16 bytes.
-plain!(u128, i128 => |value| Integer::try_from(*value).map_or_else(|_| Cbor::Bytes(value.to_be_bytes().into()), Cbor::Integer), match value {
-    Cbor::Bytes(bytes) => bytes.try_into().ok().map(Self::from_be_bytes),
-    other => integer(&other),
-});
+plain!(
+    u128, i128 => |value| Integer::try_from(*value)
+        .map_or_else(|_| Cbor::Bytes(value.to_be_bytes().into()), Cbor::Integer),
+    match value {
+        Cbor::Bytes(bytes) => bytes.try_into().ok().map(Self::from_be_bytes),
+        other => integer(&other),
+    }
+);
 plain!(() => |_value| Cbor::Null, _value.is_null().then_some(()));
 
 impl<const LEN: usize> Data for ByteArray<LEN> {
@@ -155,7 +159,10 @@ macro_rules! tuple {
                 Ok(Cbor::Array(vec![$(self.$place.write(prefix)?),+]))
             }
             fn read(value: Cbor, prefix: Prefix) -> Result<Self> {
-                or_invalid(value.as_array().filter(|parts| parts.len() == $count), concat!("list of ", $count))?;
+                or_invalid(
+                    value.as_array().filter(|parts| parts.len() == $count),
+                    concat!("list of ", $count)
+                )?;
                 let mut next = fields(value)?;
                 Ok(($($part::read(next(), prefix)?,)+))
             }
@@ -221,7 +228,10 @@ macro_rules! data {
         }
     };
     ($(#[$more:meta])* pub enum $name:ident {
-        $($case:ident $({ $($field:ident: $type:ty),* })? $(($($part:ident: $of:ty),*))? = $place:literal,)*
+        $(
+            $case:ident $({ $($field:ident: $type:ty),* })? $(($($part:ident: $of:ty),*))?
+                = $place:literal,
+        )*
         _ => $unknown:ident,
     }) => {
         #[derive(Clone, Debug, PartialEq)]
@@ -238,7 +248,10 @@ macro_rules! data {
                     $(Self::$case $({ $($field),* })? $(($($part),*))? => {
                         $crate::write_variant($place, &[$($($field),*)? $($($part),*)?], _prefix)
                     })*
-                    Self::$unknown => Err($crate::Error::new("invalid_value", "an unknown variant cannot be sent")),
+                    Self::$unknown => Err($crate::Error::new(
+                        "invalid_value",
+                        "an unknown variant cannot be sent"
+                    )),
                 }
             }
             fn read(value: $crate::Cbor, prefix: $crate::Prefix) -> $crate::Result<Self> {

@@ -67,7 +67,11 @@ impl Query<'_> {
             Query::SubmitAll(all, wait, timeout) => {
                 let payments: Vec<_> =
                     all.iter().map(|signed| hex::encode(signed.to_bytes())).collect();
-                let params = json!({ "payments": payments, "wait": wait.word(), "timeout_ms": wait_ms(timeout) });
+                let params = json!({
+                    "payments": payments,
+                    "wait": wait.word(),
+                    "timeout_ms": wait_ms(timeout)
+                });
                 ("smt_submitTransactions", params)
             }
             Query::Receipt(id) => ("smt_getReceipt", json!({ "id": id.0.to_hex() })),

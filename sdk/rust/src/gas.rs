@@ -87,12 +87,19 @@ impl SharedObject {
         arguments: &[u8],
     ) -> Result<Simulation<Vec<u8>>> {
         let arguments = hex::encode(check_length(arguments)?);
-        let params = &json!({ "object": self.address.to_string(), "method": method, "arguments": arguments });
+        let params = &json!({
+            "object": self.address.to_string(),
+            "method": method,
+            "arguments": arguments
+        });
         let send = |link: Arc<Link>, login| async move {
             link.socket.call("smt_simulate", params, login).await
         };
         let attempt = || async {
+            // With `true`, the client logs in without waiting for the endpoint to ask.
             let reply = self.connection.logged_in(true, send).await?;
+            // `read_answer` fails only for a malformed reply. The method's own error goes into
+            // `answer`.
             let (answer, price) =
                 (read_answer(&reply)?, optional_field(&reply, "price")?.unwrap_or(0));
             Ok(Simulation {

@@ -236,9 +236,12 @@ impl Inbox {
             return Err(Error::new("invalid_value", "`after` must be the cursor of a payment"));
         }
         let network = self.connection.network().await?;
+        // Fail if the address has another network's prefix.
         self.address.within(network.prefix())?;
         let (mut retry, mut failing_since, mut pruned) = (Retry::default(), None, 0);
         loop {
+            // `turn` counts the connection's failovers. Passing it below prevents a second failover
+            // if another request has already left this endpoint.
             let turn = self.connection.turn();
             let error = match self.step(&network).await {
                 Ok(Some(payment)) => {
@@ -272,6 +275,7 @@ impl Inbox {
                 return Err(Error { retryable: !error.is(&["invalid_params"]), ..error });
             }
             self.connection.fail_over(turn);
+            // Sleep, with exponential backoff.
             retry.after(&self.connection, turn, &error).await;
         }
     }
@@ -336,6 +340,7 @@ impl Inbox {
         let params = json!({ "id": id, "address": self.address.to_string() });
         let receipt =
             hex_field(&self.connection.call("smt_getHistoryReceipt", &params).await?, "receipt")?;
+        // `Network::credit` verifies the receipt, and returns its certified header and the credit.
         let (header, credit) = network.credit(&receipt)?;
         let is_expected = credit.id == id && credit.payer.raw().is_object() && !credit.is_reply();
         let has_arrived = is_expected && header.shard.contains(&self.address.raw());

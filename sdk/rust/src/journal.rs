@@ -153,7 +153,11 @@ pub enum JournalError {
         reason: String,
     },
     /// A later release has written the journal.
-    #[error("{} has format version {found}, but this release reads version {known}: install a newer release", path.display())]
+    #[error(
+        "{} has format version {found}, but this release reads version {known}: install a newer \
+         release",
+        path.display()
+    )]
     Version {
         /// The network's directory.
         path: PathBuf,

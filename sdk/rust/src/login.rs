@@ -37,6 +37,7 @@ impl Connection {
         F: Future<Output = Result<T>>,
     {
         let link = self.link().await?;
+        // The reader is the signer that the user has set for logins.
         let Some(signer) = self.reader() else { return send(link, None).await };
         let key = *signer.public()?.as_bytes();
         let known = lock(&link.logins).get(&key).cloned();

@@ -136,6 +136,7 @@ impl Network {
             .check_shape()
             .and_then(|()| genesis.supply())
             .map_err(|_| unreadable("file"))?;
+        // A network without recursive proofs has no verifying key, and hashes zero in its place.
         let key = &reply["verifying_key_hash"];
         let key = if key.is_null() { Field::ZERO } else { decode(key, "verifying_key_hash", 32)? };
         let hash =
@@ -212,6 +213,8 @@ impl Network {
         let bad = |why: String| Error::new("bad_receipt", why);
         let record = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)
             .map(|receipt| receipt.record);
+        // `is_one` recognises a history receipt by its first bytes. Unless it proves a signed
+        // payment, it must prove a credit.
         if HistoryReceipt::is_one(receipt) && !matches!(record, Ok(Record::Payment(_))) {
             return self
                 .credit(receipt)
@@ -258,6 +261,7 @@ impl Network {
         receipt: &[u8],
     ) -> Result<Payment> {
         let (header, reply) = self.credit(receipt)?;
+        // A reply's id is derived from the id of the payment that it answers.
         let is_expected =
             reply.id == id.reply().0.to_hex() && reply.payer == object && reply.is_reply();
         if !is_expected || !header.shard.contains(&object.raw()) {

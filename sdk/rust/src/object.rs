@@ -159,14 +159,19 @@ impl SharedObject {
             let text = || {
                 format!("the arguments of a call with money have at most {MAX_SENT_BYTES} bytes")
             };
+            // A call with money is a payment whose memo encodes the method and its arguments.
             let memo = call_memo(method, &arguments?)
                 .ok_or_else(|| Error::new("invalid_value", text()))?;
+            // `unchecked` returns the user's signer without our wrapper that verifies its
+            // signatures. The wallet adds such a wrapper itself.
             let wallet = Wallet::new(
                 &object.connection,
                 object.signer()?.unchecked(),
                 object.connection.journal(),
             );
             let wallet = wallet.with_idempotency_period(pay.idempotency_period);
+            // With `None` as the stage to wait for, the wallet waits for the object's verified
+            // reply.
             let paid = wallet
                 .send(pay.idempotency_key.as_deref(), object.address, pay.amount, &memo, None)
                 .await?;
@@ -199,6 +204,8 @@ impl SharedObject {
     async fn read_once(&self, method: u32, arguments: &str, confirmed: bool) -> Result<Vec<u8>> {
         let mut params =
             json!({ "object": self.address.to_string(), "method": method, "arguments": arguments });
+        // Before a confirmed read, set aside the highest ordinal seen so far. `Shared::confirmed`
+        // later replaces it with the read's ordinal, whereas `saw` can only raise it.
         let unconfirmed = confirmed.then(|| self.shared.begin_confirmed_read());
         match unconfirmed {
             Some(_) => params["read"] = json!("confirmed"),
@@ -325,6 +332,7 @@ impl<T: Data> Answer<T> {
     /// Both must have the same object and the same signer, or reading the pair gives
     /// `invalid_value`.
     pub fn and<U: Data>(self, other: Answer<U>) -> Answer<(T, U)> {
+        // A connection's `reader` is the signer with which it logs in.
         let reader = |client: &SharedObject| {
             (client.address, client.connection.reader().map(Checked::public))
         };
@@ -402,7 +410,11 @@ impl Topic for OperationsTopic {
     /// Returns the parameters for subscribing from where the stream left off, and the lowest
     /// acceptable ordinal.
     fn start(&self) -> (Vec<Value>, u64) {
-        let params = json!({ "topic": "object", "address": self.client.address.to_string(), "from": self.next.to_string() });
+        let params = json!({
+            "topic": "object",
+            "address": self.client.address.to_string(),
+            "from": self.next.to_string()
+        });
         (vec![params], self.next)
     }
 
@@ -413,6 +425,7 @@ impl Topic for OperationsTopic {
         }
         let operation = Operation::read(event)?;
         self.next = ordinal.saturating_add(1);
+        // Record the ordinal, so that later reads are at least this new.
         self.client.shared.saw(ordinal);
         Ok(operation)
     }
@@ -434,7 +447,13 @@ impl Topic for AnswersTopic {
     fn start(&self) -> (Vec<Value>, u64) {
         let params = |Getter { method, arguments, .. }: &Getter| {
             let (address, arguments) = (self.client.address.to_string(), hex::encode(arguments));
-            json!({ "topic": "answer", "address": address, "method": method, "arguments": arguments, "patches": true })
+            json!({
+                "topic": "answer",
+                "address": address,
+                "method": method,
+                "arguments": arguments,
+                "patches": true
+            })
         };
         (self.getters.iter().map(params).collect(), self.client.shared.newest())
     }
@@ -445,6 +464,7 @@ impl Topic for AnswersTopic {
     /// this subscription. If we have a signer, the first `login_required` becomes a retryable outer
     /// error, so that `follow` resubscribes with a login.
     fn read(&mut self, ordinal: u64, event: &Value) -> Result<Self::Item> {
+        // A connection's `reader` is the signer with which it logs in.
         let can_log_in = !self.needs_login && self.client.connection.reader().is_some();
         let mut answers = Vec::new();
         for (index, getter) in self.getters.iter().enumerate() {
@@ -452,6 +472,7 @@ impl Topic for AnswersTopic {
             answers
                 .push(read_answer(part)?.map(|answer| [vec![PAIR; getter.pairs], answer].concat()));
         }
+        // Record the ordinal, so that later reads are at least this new.
         self.client.shared.saw(ordinal);
         match answers.into_iter().collect::<Result<Vec<_>>>().map(|answers| answers.concat()) {
             Err(error) if can_log_in && error.is(&["login_required"]) => {

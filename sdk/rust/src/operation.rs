@@ -133,6 +133,7 @@ impl Operation {
 /// inner error is the method's failure. The outer error means that the endpoint's message is
 /// malformed.
 pub(crate) fn read_answer(record: &Value) -> Result<Result<Vec<u8>>> {
+    // `check` returns the error in the record's field `error`, or `bad_reply` if that is malformed.
     match check(record) {
         Ok(()) => hex_field(record, "answer").map(Ok),
         Err(error) if error.is(&["bad_reply"]) => Err(error),

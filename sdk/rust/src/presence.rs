@@ -180,6 +180,7 @@ impl<T: Data> SessionState<T> {
             None => u64::from_le_bytes(random()),
         };
         let (signed_at, arguments) = (Instant::now(), arguments(&[&session], address.prefix())?);
+        // Sign the call without sending it. `None` gives it a new lane of its own.
         let (signed, _) = connection.sign_call(signer, None, *address, LEAVE, &arguments).await?;
         let params =
             json!({ "name": session.to_string(), "operation": hex::encode(signed.to_bytes()) });

@@ -19,6 +19,7 @@ impl Connection {
         let start = Instant::now();
         let network = self.network().await?;
         if let Some(near) = self.near {
+            // `within` returns the address's bytes, and fails if it has another network's prefix.
             let shard = near.within(network.prefix())?.shard(network.genesis().level);
             return Ok(Address::new(network.prefix(), registry_of(shard)));
         }
@@ -29,6 +30,7 @@ impl Connection {
             }
             Ok(Address::new(network.prefix(), claimed))
         };
+        // `since` deducts the time already spent from the timeout. `fetch` retries if `read` fails.
         self.since(start).fetch("smt_nodeInfo", &json!({}), read).await
     }
 
@@ -123,6 +125,7 @@ impl Connection {
         owner: Address,
         signer: &dyn Signer,
     ) -> Result<()> {
+        // Use the registry of the object's shard.
         let connection = self.near(object);
         let registry = Registry::of(&connection, None, signer).await?;
         registry.call(RegistryMethod::HandOver, &[&object, &owner]).await.map(drop)
@@ -130,6 +133,7 @@ impl Connection {
 
     /// Transfers gas to `object` from the signer's gas balance in the object's shard.
     pub async fn give_gas(&self, object: Address, gas: u64, signer: &dyn Signer) -> Result<()> {
+        // Use the registry of the object's shard.
         let connection = self.near(object);
         Registry::of(&connection, None, signer)
             .await?

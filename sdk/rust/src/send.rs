@@ -135,8 +135,8 @@ struct Prepared {
 /// Sends an account's payments on behalf of one call.
 ///
 /// Once the caller has received an outcome, which is a [`Sent`] or a [settled](SendError::settled)
-/// error, it must call [`Journal::reported`]. Otherwise the payment stays open, and the next equal
-/// request is treated as a retry.
+/// error, it must call [`Journal::reported`]. Until it does, the payment stays open, and the next
+/// equal request is treated as a retry.
 pub struct Sender<'a> {
     /// Where to send payments.
     pub endpoint: &'a dyn Endpoint,
@@ -165,9 +165,11 @@ impl Sender<'_> {
         patience: Patience,
     ) -> Result<Sent> {
         let (signer, mut run) = (Checked::new(signer), Run::default());
+        // Refuse a malformed request, such as one with an amount of 0, before anything is signed.
         request.check(&signer.public().map_err(SendError::Signer)?.address())?;
         let first = cap_stage_for_object(&request.payee, patience);
         Box::pin(self.send_run(&signer, slice::from_ref(request), first, &mut run)).await?;
+        // There was one request, so there is one outcome.
         let (_, sent) = run
             .outcomes
             .pop_first()
@@ -256,6 +258,7 @@ impl Sender<'_> {
                 let outcomes =
                     self.resume(accepted, Patience { wait: Progress::Final, ..patience }).await;
                 outcomes.into_iter().try_for_each(|(_, sent)| sent.map(drop))?;
+                // Close the first payment, so that it no longer matches this request.
                 self.journal.reported(seq)?;
             }
         }
@@ -300,9 +303,10 @@ impl Sender<'_> {
                 .push(entry);
             }
         }
-        // Process both groups concurrently, and wait for all replies concurrently too. Otherwise
-        // one payment about which no node can answer would use up the time of the others.
+        // Process both groups concurrently, and wait for all replies concurrently too. If they took
+        // turns, one payment about which no node can answer would use up the time of the others.
         let finished = [unsettled, settled].map(|entries| async move {
+            // `deliver` submits the payments until each is paid or dead, or until the deadline.
             let delivered =
                 self.deliver(entries, Patience { wait: Progress::Final, ..patience }).await;
             let answered = |(entry, sent)| async move {
@@ -443,6 +447,8 @@ impl Sender<'_> {
                 amount: request.amount,
                 memo: Bounded::new(request.memo.clone())
                     .map_err(|memo| FormError::MemoTooLong(memo.len()))?,
+                // Derive the nonce from the key, so that another device's search can recognise the
+                // payment.
                 nonce: key.map_or_else(
                     || u64::from_le_bytes(crate::key::random()),
                     |key| search::nonce(&public, key),
@@ -479,7 +485,11 @@ impl Sender<'_> {
             self.choose_seq(&payer, first.seq, &self.journal.recent()?, patience).await?;
         let (sign_at, has_resent) = (plan.sign_at, !plan.resend.is_empty());
         let resent = self.settle_earlier(plan.resend, patience).await?;
+        // If the network was restarted with a new genesis, refuse a request that may have been paid
+        // before the restart.
         self.check_ancestors(requests, sign_at)?;
+        // A payment does not contain its key, but its nonce is derived from the key. So `search`
+        // looks for these nonces among the account's earlier payments on the network.
         let nonce_of =
             |request: &&Request| Some(search::nonce(&public, request.idempotency_key.as_ref()?));
         let mut searched = BTreeMap::new();
@@ -492,6 +502,8 @@ impl Sender<'_> {
         for request in requests {
             match nonce_of(request).and_then(|nonce| searched.remove(&nonce)) {
                 Some((signed, receipt)) => {
+                    // `accept` fails if the key's payment differs from the request, for example in
+                    // the amount.
                     found.push((
                         request.accept(Entry { signed, key: request.idempotency_key.clone() })?,
                         receipt,
@@ -552,6 +564,8 @@ impl Sender<'_> {
         let write = move || {
             let held = lock.record_all(&wanted)?;
             if !receipts.is_empty() {
+                // Sync the payments and index them by their keys. `finish` then stores the
+                // receipts, which marks the payments as paid.
                 journal.make_durable(&held).and_then(|()| journal.finish(&receipts))?;
             }
             Ok(held)
@@ -588,6 +602,9 @@ impl Sender<'_> {
         let (mut proven_next, mut backoff) = (None, Backoff::new(patience));
         loop {
             let reported = self.fetch_account(payer, patience).await?;
+            // `plan` picks `asked`, or else the first seq that is neither known to be settled nor
+            // in `held`. It fails with `Gap` if the journal has a later payment, but none at that
+            // seq (`missing`). A proof may yet show that seq as settled.
             let plan = plan(proven_next.unwrap_or_default(), asked, held);
             let (sign_at, may_resend_settled) = match &plan {
                 Ok(Plan { resend, sign_at }) => {
@@ -660,6 +677,7 @@ impl Sender<'_> {
                 );
                 return Err(SendError::Refused { kind: "unknown_account", message });
             }
+            // `fail_over` returns whether a retry is worthwhile, and `pause` whether time is left.
             if !self.endpoint.fail_over() || error.is(&["wrong_network"]) || !backoff.pause().await
             {
                 return Err(SendError::Call(error));

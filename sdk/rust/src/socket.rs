@@ -255,9 +255,10 @@ impl Subscription {
                         .iter()
                         .filter_map(|part| field::<u64>(part, "ordinal").ok())
                         .max();
-                    return Ok(
-                        json!({ "ordinal": ordinal.map(|ordinal| ordinal.to_string()), "parts": self.parts }),
-                    );
+                    return Ok(json!({
+                        "ordinal": ordinal.map(|ordinal| ordinal.to_string()),
+                        "parts": self.parts
+                    }));
                 }
                 (event, Some(part), _) => self.parts[part] = event,
             }
@@ -325,6 +326,7 @@ impl State {
         let pending = message["id"].as_u64().and_then(|id| self.pending.remove(&id));
         let pending =
             pending.ok_or_else(|| bad_reply("the endpoint has sent a reply to no call"))?;
+        // `check` turns the message's JSON-RPC error, if it has one, into `Err`.
         let result = check(&message).and_then(|()| {
             message.get_mut("result").map(Value::take).ok_or_else(|| unreadable("result"))
         });
@@ -493,6 +495,7 @@ fn connect_error(error: Box<dyn std::error::Error + Send + Sync>) -> Error {
     };
     let reply =
         serde_json::from_slice(response.body().as_deref().unwrap_or_default()).unwrap_or_default();
+    // `check` fails with the body's JSON-RPC error, or with `bad_reply` if that error is malformed.
     match check(&reply) {
         Err(refusal) if !refusal.is(&["bad_reply"]) => disconnected(refusal),
         _ if response.status().is_server_error() || response.status() == 429 => disconnected(error),

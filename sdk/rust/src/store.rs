@@ -320,7 +320,8 @@ pub(crate) mod crash {
     #[cfg(test)]
     thread_local! {
         /// The number of crash points that this thread may still pass before its writes fail.
-        pub(crate) static AFTER: std::cell::Cell<Option<u32>> = const { std::cell::Cell::new(None) };
+        pub(crate) static AFTER: std::cell::Cell<Option<u32>> =
+            const { std::cell::Cell::new(None) };
     }
 
     /// Marks a point in a write at which a test can simulate a crash. It fails once the countdown

@@ -5,6 +5,10 @@
 //! Each payment is stored in a *journal* before it is sent. It stays *open* there until a caller
 //! has received its outcome, and is then *closed*. Repeating an interrupted call resumes the open
 //! payment instead of paying again.
+//!
+//! `Connection::since(start)` returns a handle whose timeout is reduced by the time since `start`,
+//! so that several steps share one timeout. `Address::within` returns an address's bytes, and fails
+//! if the address has another network's prefix.
 
 mod payouts;
 mod relay;
@@ -226,6 +230,7 @@ impl Wallet {
     /// `memo_suffix`, which is `" gas"` for gas and empty for storage.
     async fn buy(&self, holder: Address, amount: u64, memo_suffix: &str) -> Result<Payment> {
         holder.within(self.connection.network().await?.prefix())?;
+        // `near` makes `registry` below return the registry of the holder's shard.
         let connection = if holder.raw().is_object() {
             self.connection.near(holder)
         } else {
@@ -425,10 +430,14 @@ impl OpenPayment {
 impl From<JournalError> for Error {
     fn from(error: JournalError) -> Error {
         match error {
+            // Another call has held the account's lock until the deadline.
             JournalError::Busy => Error::transient("timeout", error.to_string()),
+            // `OtherPayment` means that the journal already has a different payment at the seq.
             JournalError::File { .. } | JournalError::OtherPayment { .. } => {
                 Error::transient("store", error.to_string())
             }
+            // Retrying cannot mend a damaged file, an unknown format version, or a payment of
+            // another account or network (`Foreign`).
             JournalError::Damaged { .. }
             | JournalError::Version { .. }
             | JournalError::Foreign { .. } => Error::new("store", error.to_string()),
@@ -454,11 +463,13 @@ fn into_caller_result(
             let paid = paid.expect("a payment that has reached `final` has a receipt");
             (entry.seq(), Ok(Payment { idempotency_key: entry.key, replayed: resumed, ..paid }))
         }
+        // An object has refused the payment, and returns the amount.
         Err(SendError::Returned { seq, id, refusal, receipt }) => {
             let mut refused = with_payment_details(refusal.into(), seq, &id.0.to_hex(), key);
             refused.details.insert("reply_receipt".into(), hex::encode(receipt));
             (seq, Err(refused))
         }
+        // The seq is proven to be void or used by another payment, so nothing was paid.
         Err(error @ SendError::Dead { seq, id, .. }) => {
             let advice = if key.is_some() {
                 "To pay, use the same idempotency key"
@@ -476,6 +487,7 @@ fn into_caller_result(
             )
         }
         Err(error) => {
+            // An error names a payment only if one was signed.
             let Some((seq, id)) = error.payment() else {
                 return Err(error_before_signing(error, endpoint));
             };
@@ -501,27 +513,35 @@ fn into_caller_result(
 fn error_before_signing(error: SendError, endpoint: &WalletEndpoint) -> Error {
     let text = error.to_string();
     match error {
+        // `Refused` is the sender's own verdict that the request cannot succeed. An unknown account
+        // has never been paid, so it has no funds.
         SendError::Refused { kind: "unknown_account", .. } => {
             Error::new("insufficient_funds", text)
         }
         SendError::Refused { kind, .. } => Error::new(kind, text),
         SendError::Signer(error) => error,
+        // The idempotency key belongs to a payment with another payee, amount or memo.
         SendError::Mismatch { seq, id } => with_payment_details(
             Error::new("idempotency_mismatch", text),
             seq,
             &id.0.to_hex(),
             None,
         ),
+        // No seq could be chosen.
         SendError::Plan(error) => Error::new(error.kind(), text),
         SendError::Journal(error) => error.into(),
         _ if endpoint.is_closed() => {
             Error::new("closed", "the connection was closed; nothing was signed")
         }
+        // The search of earlier payments stopped at `seq`, so another device may already have paid
+        // with the idempotency key.
         SendError::Unsearched { seq, .. } => Error {
             details: [("unsearched_seq".into(), seq.to_string())].into(),
             ..Error::transient("outcome_unknown", text)
         },
+        // A request to the endpoint has failed.
         SendError::Call(error) if error.is(&["unreachable", "wrong_network"]) => error,
+        // The earlier payment `id` has no outcome yet, and holds up this one.
         SendError::InTheWay { id, .. } => Error {
             details: [("earlier_id".into(), id.0.to_hex())].into(),
             ..Error::transient("timeout", text)

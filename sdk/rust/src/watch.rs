@@ -178,6 +178,7 @@ impl<T: Topic> Subscriber<T> {
             }
             let (turn, is_stale) = (open.turn, open.is_stale);
             drop(open);
+            // Fail over if another endpoint might not return this error, and sleep for the backoff.
             retry.after(connection, turn, &error).await;
             if is_stale {
                 self.topic.recheck_ordinal().await;

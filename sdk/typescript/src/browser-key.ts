@@ -21,6 +21,8 @@ export class BrowserKey implements Signer {
     readonly publicKey: Uint8Array,
     secret: CryptoKey,
   ) {
+    // Keep the methods working if a framework such as Vue wraps this object in a `Proxy`, which
+    // lacks the private fields.
     bindMethods(this);
     this.#secret = secret;
   }

@@ -18,6 +18,11 @@
 //
 // This file also tracks the highest ordinal seen for each object, so that reads never go back in
 // time.
+//
+// `new Deadline(options, ms)` ends after the user's timeout. If none is set, it ends after `ms`,
+// which defaults to `PATIENCE_MS` (30 seconds). `Link.until` awaits a promise, but fails at the
+// deadline or when the connection closes. `FORGOTTEN` lists the errors of an endpoint that no
+// longer has a call's outcome.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 import { shardOf } from "./committee.js";
@@ -263,8 +268,8 @@ export class Calls {
       lane.mayBeGuest = outcome.isGuest && network.prices !== undefined;
       return outcome;
     } catch (error) {
-      // An error has an ordinal only if the call has run. Otherwise its seq might stay unused, so
-      // the next call begins a new lane, and measures the shard's time again.
+      // An error has an ordinal only if the call has run. If it has none, the call's seq might stay
+      // unused, so the next call begins a new lane, and measures the shard's time again.
       const hasRun = this.recordOrdinal(call.object, error as SmtError);
       if (!hasRun && queue.lane === lane) queue.lane = clock.last = undefined;
       throw error;
@@ -363,6 +368,7 @@ export class Calls {
     );
     overallDeadline.check();
     const signedAt = Date.now() + aheadMs;
+    // Encode the operation. `little(n, value)` writes a little-endian integer of n bytes.
     const record = concatBytes(
       little(4, network.network),
       object,
@@ -430,6 +436,7 @@ export class Calls {
   async #aheadMs(clock: Clock, deadline: Deadline): Promise<number> {
     if (clock.last && Math.abs(Date.now() - clock.last.at) <= CALL_LIFETIME_MS / 2)
       return clock.last.aheadMs;
+    // `distrust` makes every error that the endpoint sends retryable, because none is proven.
     const aheadMs = await this.#connection.repeat(() => clock.measure().catch(distrust), deadline);
     if (aheadMs > AHEAD_MS_MAX) {
       const advice = "if it is right, use another node or tell the operators";
@@ -451,6 +458,7 @@ export class Calls {
     const measure = async () =>
       Number(u64Field(await this.#connection.call("smt_getTime", { object }), "time_us") / 1000n) -
       Date.now();
+    // `shared` lets concurrent callers share one pending request.
     const clock = this.#clocks.get(shard) ?? { measure: shared(measure) };
     this.#clocks.set(shard, clock);
     return clock;

@@ -58,6 +58,7 @@ export class Certifier {
       replica: u32Field(signed, "replica"),
       signature: bytesOf(signed.ed25519, 64),
     }));
+    // This checks the quorum's signatures. From a closed committee it accepts only the last header.
     this.#succession.certify(header, signatures);
     return header;
   }
@@ -79,6 +80,8 @@ export class Certifier {
       const known = this.#succession.handOvers;
       const next = await this.#handOvers.get(`${this.#shard}-${known.length}`);
       if (next === undefined) return;
+      // `follow` verifies the chain of hand-overs, and adds the new committee. `verifying` turns
+      // its failure into an error of the kind `store`.
       verifying("store", "a hand-over in the journal is damaged", () =>
         this.#succession.follow([...known, whole(next, readHandOver)]),
       );

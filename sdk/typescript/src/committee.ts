@@ -77,18 +77,25 @@ export interface HandOver {
 export function readHeader(reader: Reader): Header {
   const start = reader.at;
   const [home, epoch] = [reader.take(9), reader.u64()];
+  // Skip the previous header's digest.
   reader.take(32);
   const [stateRoot, supply] = [reader.take(32), reader.u64()];
+  // Skip the vector clock and the Lamport stamp.
   reader.take(32 + 8);
   const timeUs = reader.u64();
+  // Skip the rest of the dense time.
   reader.take(9);
   const [committee, next] = [bytesToNumberBE(reader.take(32)), bytesToNumberBE(reader.take(32))];
+  // Skip the number of the rules.
   reader.take(2);
   const level = home[4]!;
+  // A reserved field must be zero, and the list that follows must have one item for each level.
   need(
     reader.take(32).every((byte) => byte === 0) && reader.number(4) === level,
     "a header is malformed",
   );
+  // Skip that list, which has the money exchanged at each level, and the digest of the epoch's
+  // changes to channels.
   reader.take(80 * level + 32);
   return {
     digest: digest("smt 2026-11-20 snapshot header", reader.since(start)),

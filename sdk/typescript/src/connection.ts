@@ -106,6 +106,8 @@ export class Connection {
    * or `https`.
    */
   constructor(endpoints: string | string[], options: ConnectionOptions = {}) {
+    // Keep the methods working if a framework such as Vue wraps this object in a `Proxy`, which
+    // lacks the private fields.
     bindMethods(this);
     const urls = [...new Set([endpoints].flat().map(socketUrl))];
     if (urls.length === 0)
@@ -127,6 +129,9 @@ export class Connection {
     const genesis = this.#network?.hash ?? options.genesis;
     this.#genesis =
       genesis === undefined ? undefined : bytesToHex(hex32(genesis, "a genesis hash"));
+    // Subscriptions restart whenever a socket has `opened`. `notified` passes them an event, and
+    // `patched` a patch to a getter's answer. `notify` calls the user's callback, and keeps its
+    // exceptions from interrupting us.
     this.#link = new Link(urls, Socket as typeof WebSocket, this.#genesis, {
       opened: () => {
         this.#subscriptions.opened();
@@ -159,8 +164,12 @@ export class Connection {
     params: object = {},
     options: WaitOptions & LoginOptions = {},
   ): Promise<T> {
+    // `check` and `race` fail once the user's timeout, if any, has passed or the user has
+    // cancelled.
     const deadline = new Deadline(options, Infinity);
     deadline.check();
+    // `request` sends the call, and logs in if the endpoint requires it. It returns `withdraw`,
+    // which drops the call if it is still waiting for a socket.
     let withdraw = () => {};
     return deadline
       .race(
@@ -239,6 +248,7 @@ export class Connection {
       throw new SmtError("no_genesis", `this is no development network, so ${advice}`);
     }
     this.#network ??= network;
+    // From now on, use only endpoints that report this genesis.
     this.#link.genesis = this.#network.hash;
     return this.#network;
   }
@@ -250,6 +260,8 @@ export class Connection {
     const ask = (params: object) => this.call("smt_getGenesis", params).catch(distrust);
     const { genesisFile } = this.#options;
     const head = await ask({});
+    // `generation` counts the moves to the next endpoint, so this index is the current endpoint's.
+    // `finish` fetches the file in parts if it was too large for the first reply.
     const download = (this.#downloads[this.#link.generation % this.endpoints] ??=
       new GenesisDownload());
     const reply = genesisFile ? { ...head, file: genesisFile } : await download.finish(head, ask);
@@ -369,6 +381,7 @@ export class Connection {
 
   /** Returns the gas of an object, or the gas that a key has in the endpoint's shard. */
   async gas(address: Address, options?: WaitOptions): Promise<Gas> {
+    // Called only to validate the address.
     addressBytes(address);
     return this.repeat(async () => readGas(await this.call("smt_getGas", { address })), options);
   }

@@ -34,6 +34,8 @@ export class GenesisDownload {
     const parts = this.#parts;
     for (let offset = parts.length * PART_BYTES; offset < length; offset += PART_BYTES) {
       const { part } = await ask({ offset });
+      // `bytesOf` decodes hex, and throws unless it has this many bytes. `verifying` turns that
+      // exception into an error with the given kind and message.
       const read = () => bytesOf(part, Math.min(PART_BYTES, length - offset));
       parts[offset / PART_BYTES] = verifying(
         "wrong_network",

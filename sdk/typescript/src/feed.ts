@@ -50,6 +50,8 @@ export class Feed<T> {
       if (this.#last && this.#last.ordinal < this.#wanted && this.#last.ordinal < ordinal)
         this.#receive(this.#last.value, ordinal);
     };
+    // `versions` subscribes, and passes each answer with its ordinal. It calls `confirmed` with
+    // later ordinals at which the last answer is known to be unchanged.
     this.#unsubscribe = answer.versions(
       (value, ordinal) => this.#receive(value, ordinal),
       interrupted,

@@ -63,6 +63,7 @@ export function readHistoryReceipt(
   } = (tag === SIGNED ? readSigned : readCredit)(reader, slot.valueOf);
   reader.end();
 
+  // `home` consists of the network's number (4 bytes), its level (1) and the shard's index (4).
   const shard = new Reader(header.home.subarray(5)).number(4);
   need(tag !== SIGNED || shardOf(payer, level) === shard, "the payer is in another shard");
   need(
@@ -70,6 +71,9 @@ export function readHistoryReceipt(
     "it is of another shard",
   );
   const succession = authority.succession(shard);
+  // `follow` verifies the hand-overs, and returns the committees from the genesis onwards. The last
+  // must be the one that the header names (`owns`). It must also be the one that served in the
+  // header's epoch according to all known hand-overs, of which the receipt could omit some.
   const chain = succession.follow(handOvers);
   const committee = chain.at(-1)!;
   need(committee.owns(header), "it is of another committee");
@@ -106,6 +110,8 @@ export function splitHistoryReceipt(receipt: Uint8Array) {
   need(equalBytes(reader.take(MARK.length), MARK), "it is no history receipt");
   const [header, signatures] = [readHeader(reader), readSignatures(reader)];
   const handOvers = reader.list(HAND_OVERS_MAX, () => readHandOver(reader));
+  // This verifies that an epoch's trie is in the header's history. `slot.valueOf` later verifies
+  // the path within that trie.
   const slot = readSlotProof(reader, header);
   const tag = reader.number(1);
   return { header, signatures, handOvers, slot, tag, reader };

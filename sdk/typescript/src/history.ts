@@ -3,6 +3,10 @@
 //
 // Both page through `smt_getAccountHistory`. Here an *entry* is one item of that list, and a
 // *cursor* is a hex string that gives an entry's position. Later entries have greater cursors.
+//
+// `connection.repeat` retries an attempt until the deadline. `distrust` rethrows an endpoint's
+// error or a failed check as retryable, so that another endpoint can be tried. `addressBytes` and
+// `bytesOf` throw on invalid input, and are sometimes called only for that.
 import { distrust, type Endpoints, isKind } from "./distrust.js";
 import { SmtError } from "./error.js";
 import type { Address } from "./form.js";
@@ -131,6 +135,7 @@ export async function* incoming(
   if (!isCursor(after))
     throw new SmtError("invalid_value", "`after` must be the `cursor` of a payment");
   addressBytes(address);
+  // `Infinity` is the timeout unless the options have one.
   const network = await connection.network(new Deadline(options, Infinity));
   addressBytes(address, network.address_prefix);
   const payee = address.toLowerCase();

@@ -7,6 +7,8 @@
 //
 // No message from an endpoint makes an event handler throw. A message that no honest node would
 // send is treated like a failure of the socket.
+//
+// The third argument of `SmtError` says whether the error is retryable.
 import { badReply, SmtError } from "./error.js";
 import { type Frame, readFrame } from "./patch.js";
 import { type Deadline } from "./wait.js";
@@ -350,7 +352,7 @@ export class Link {
     if (!this.#requests.get(message?.id)?.isSent)
       return this.#dropSocket("it has sent something that answers no request");
     const { done, failed } = this.#take(message.id)!;
-    // The handshake's reply does not reset the backoff. Otherwise an endpoint that always fails
+    // The handshake's reply does not reset the backoff. If it did, an endpoint that always fails
     // right after the handshake would be retried in a tight loop.
     if (this.isOpen) this.#failures = 0;
     if (message.error !== undefined) failed(SmtError.from(message.error));

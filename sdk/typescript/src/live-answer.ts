@@ -66,11 +66,14 @@ function createStore<T>(answer: Answer<T>, key: string): Store<AnswerState<T>> {
   const store = new Store<AnswerState<T>>(LOADING, () => {
     const show = (error: SmtError | undefined) =>
       store.set({ value: overlay.value, error, isLoading: !overlay.hasValue && !error });
+    // The overlay calls the first function when its updates change. It calls the second when a call
+    // has succeeded, to request an answer at that call's ordinal or later.
     const overlay: Overlay<T> = new Overlay(
       () => show(store.state.error),
       (ordinal) => feed.catchUp(ordinal),
     );
     const received = (value: T, ordinal: bigint) => {
+      // The overlay takes a range of ordinals, but a single answer is read at just one.
       overlay.receive({ value, from: ordinal, to: ordinal });
       show(undefined);
     };

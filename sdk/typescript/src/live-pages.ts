@@ -46,14 +46,18 @@ export class LivePages<T> {
 
   constructor(query: PagedQuery<T>, options: PagesOptions<T> = {}) {
     bindMethods(this);
+    // The overlay calls the first function when its updates change. It calls the second when a call
+    // has succeeded, to request pages at that call's ordinal or later.
     this.#overlay = new Overlay(
       () => this.#publish(),
       (ordinal) => this.#pager.catchUp(ordinal),
     );
     this.#pager = new Pager(query, options, (version) => {
+      // `version` is the new list. It is absent if only the pager's error may have changed.
       if (version) this.#overlay.receive(version);
       this.#publish();
     });
+    // The store runs this function for its first listener, and the returned one after its last.
     this.#store = new Store<PagesState<T>>(FIRST_PAGE, () => {
       watchedLists.set(this.#overlay, queryKey(query));
       this.#pager.load();
@@ -76,6 +80,7 @@ export class LivePages<T> {
    * a page is being loaded.
    */
   more(): void {
+    // The list's own `loads` counts the requested pages that have arrived.
     if (!this.state.hasMore || this.#overlay.value?.loads !== this.#loads) return;
     this.#loads++;
     this.#pager.load();

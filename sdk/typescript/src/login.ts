@@ -77,10 +77,12 @@ export class Logins {
       this.#byKey.set(key, login);
       try {
         login.hex = await login.signing;
+        // This throws if the socket has changed meanwhile, because a login is valid on only one.
         this.#link.expect(login.generation);
         send(login, failed);
       } catch (error) {
         this.#forget(key, login);
+        // Any exception that is not an `SmtError` is reported as the signer's failure.
         failed(signerError(error));
       }
     };
@@ -110,10 +112,12 @@ export class Logins {
     const [{ generation }, host] = [this.#link, utf8ToBytes(this.#link.host)];
     const { hash } = await this.#connection.network();
     const challenge = bytesField(await this.#connection.call("smt_getChallenge"), "challenge");
+    // This throws if the socket has changed, in which case `host` may not fit the challenge.
     this.#link.expect(generation);
     if (challenge.length !== CHALLENGE_BYTES || !bytesToHex(challenge).startsWith(hash))
       throw badReply("it has no challenge for this network");
     const record = concatBytes(challenge, publicKeyOf(signer), little(4, host.length), host);
+    // Wait for the signer without a time limit, but give up if the connection is closed.
     return bytesToHex(
       await this.#link.until(signRecord(signer, DOMAIN, record), new Deadline({}, Infinity)),
     );

@@ -106,6 +106,8 @@ export class Network {
     this.network = reader.number(4);
     const purpose = reader.number(1);
     need(purpose < KINDS.length, "its purpose is unknown");
+    // Purpose 2 always has verifying keys, and a test network (3) has them if a flag byte says so.
+    // Another flag byte precedes the optional key of `Join`.
     if (purpose === 2 || (purpose === 3 && reader.number(1) === 1)) {
       const [step, join] = [
         reader.take(VERIFYING_KEY_BYTES),
@@ -129,16 +131,19 @@ export class Network {
       this.#members.length === shards && this.#members.every(({ length }) => length >= 3),
       "a shard has no committee",
     );
+    // Each account is an address and a balance. Only the balances are needed, for the supply.
     const balances = reader.list(ACCOUNTS_MAX, () => {
       reader.take(32);
       return reader.u64();
     });
     const skipAddresses = () => reader.list(REPLICAS_MAX * 3 ** LEVEL_MAX, () => reader.take(32));
+    // Skip the faucets' accounts, the rules, and the limits on fuel, bytes and waiting messages.
     skipAddresses();
     reader.take(2 + 8 + 8 + 4);
     if (reader.number(1) === 1)
       this.prices = { fee: reader.u64(), unitPrice: reader.u64(), unitsMax: reader.number(4) };
     this.fee = this.prices?.fee ?? 0n;
+    // Skip the accounts that collect fees.
     skipAddresses();
     // Optional sections follow in the order of their tags: 1 marks a closed network, 2 is the
     // currency, 3 is the shielded pool, and 4 describes a restart.
@@ -153,6 +158,7 @@ export class Network {
     const fourth = third === 3 ? nextTag() : third;
     need(fourth === undefined || fourth === 4, "it has more than it should");
     if (fourth === 4) {
+      // Each ancestor is a network's number, which is skipped, and its genesis hash.
       this.ancestors = reader.list(ANCESTORS_MAX, () =>
         bytesToHex(reader.take(4 + 32).subarray(4)),
       );
@@ -169,6 +175,7 @@ export class Network {
     reader.end();
 
     const supply = balances.reduce((sum, balance) => sum + balance, 0n);
+    // A digest does not fit into one field element, so `halves` splits it into two.
     const fileDigest = halves(digest("smt 2026-11-20 genesis file", file));
     const hash = poseidon([
       BigInt(this.network),
@@ -210,6 +217,7 @@ export class Network {
   succession(shard: number): Succession {
     let succession = this.#successions.get(shard);
     if (!succession) {
+      // `home` identifies the network and the shard that the committee serves.
       const home = concatBytes(little(4, this.network), little(1, this.level), little(4, shard));
       succession = new Succession(new Committee(home, this.#members[shard]!));
       this.#successions.set(shard, succession);

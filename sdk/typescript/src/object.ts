@@ -151,6 +151,7 @@ export class SharedObject {
     { ownGas }: ClientOptions = {},
   ) {
     bindMethods(this);
+    // Decoding throws if the address is invalid.
     addressBytes(address);
     this.#connection = connection;
     this.#address = address.toLowerCase();
@@ -357,6 +358,7 @@ export class SharedObject {
     };
     return this.#connection.repeat(async () => {
       const reply = await this.#connection.call("smt_getObjectProof", params, this.#login);
+      // `textField` throws if a field is missing, which makes `repeat` try again.
       for (const name of ["epoch", "header", "proof"]) textField(reply, name);
       return reply;
     }, options);
@@ -440,6 +442,8 @@ export class SharedObject {
    */
   async #readOnce(request: object, isConfirmed: boolean): Promise<Uint8Array> {
     const [calls, object] = [this.#connection.calls(), this.#address];
+    // The ordinal of a confirmed read replaces the recorded one, whereas any other can only raise
+    // it. An error can carry an ordinal too.
     const recordOrdinal = isConfirmed
       ? calls.beginConfirmedRead(object)
       : (seen: bigint | SmtError) => calls.recordOrdinal(object, seen);
@@ -465,7 +469,8 @@ export class SharedObject {
       let last: string | Uint8Array | undefined;
       let oldest = 0n;
       // A confirmed read corrects the recorded ordinal, in case that is false. Its errors can be
-      // ignored, because the next stale answer triggers another read.
+      // ignored, because the next stale answer triggers another read. `shared` keeps at most one
+      // such read in flight.
       const recheckOrdinal = shared(() => this.#readOnce(request, true).catch(() => {}));
       const start = () => {
         oldest = calls.newest(address);
@@ -499,6 +504,8 @@ export class SharedObject {
         last = undefined;
         failed(error);
       };
+      // `follow` subscribes, and calls `start` again for each restart. It calls `check` as soon as
+      // an answer arrives, and `event` once the object's other watched answers are ready too.
       return this.#connection.follow({
         request: start,
         event,
@@ -559,6 +566,7 @@ export class SharedObject {
 
   /** Validates a method's number and arguments, and encodes them as an unsigned call. */
   #encode<A>(method: number, form: Form<A>, values: A): Unsigned {
+    // Encoding checks that `method` is a valid u32. The empty address prefix is not used.
     t.u32.write(method, "");
     return unsigned(this.#address, method, form.write(values, addressPrefix(this.#address)));
   }

@@ -102,6 +102,7 @@ export function readOperation(record: any): Operation {
 export function readOutcome(record: any): { answer: Uint8Array } | { error: SmtError } {
   if (record.error === undefined) return { answer: bytesField(record, "answer") };
   const error = SmtError.from(record.error);
+  // `SmtError.from` returns `bad_reply` if the error itself is malformed.
   if (error.is("bad_reply")) throw error;
   return { error };
 }

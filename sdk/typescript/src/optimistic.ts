@@ -29,6 +29,7 @@ export function optimistic<R>(
   target: PagedQuery<unknown> | Answer<unknown>,
   update: (value: any) => any,
 ): Promise<R> {
+  // A query is a function, so this is a single answer. If nobody watches it, nothing is updated.
   if (typeof target !== "function") {
     watchedAnswers.get(target.key)?.overlay.add(update, target.boundsOf(call));
     return call;

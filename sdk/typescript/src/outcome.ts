@@ -35,7 +35,8 @@ export function fetchReply(
     const { receipt } = await connection.call("smt_getOutcome", params, deadline);
     const reply = verifyReply(network, payment, receipt);
     // Refuse a header from a committee that has closed. Its keys may have leaked, and a forged
-    // refusal would make the user pay again.
+    // refusal would make the user pay again. `served.until` is set only for such a committee, and
+    // `certify` then throws for any header but the one in its hand-over.
     if (reply.served.until !== undefined) {
       const { header, signatures } = splitHistoryReceipt(bytesOf(receipt));
       const shard = shardOf(addressBytes(payment.payee), network.level);
@@ -43,6 +44,7 @@ export function fetchReply(
     }
     return reply;
   };
+  // `distrust` makes an endpoint's error or an invalid receipt retryable, so `repeat` tries again.
   return connection.repeat(() => attempt().catch(distrust), deadline);
 }
 
@@ -68,6 +70,7 @@ export function withReply<T extends FinalPayment & { idempotencyKey?: string }>(
 ): T | SmtError {
   if (!refusal) return { ...payment, stage: "credited", answer, replyReceipt: receipt };
   const { id, idempotencyKey: key } = payment;
+  // After the message come `retryable`, the details, the payment's stage, and `refused`.
   return new SmtError(
     refusal.kind,
     refusal.text || refusal.kind,

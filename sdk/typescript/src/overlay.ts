@@ -2,8 +2,8 @@
 //
 // A *version* is the value as the node has sent it, with the ordinals at which it was read. An
 // *update* is a function that imitates the effect of a pending call. It must be applied to exactly
-// those versions that do not include the call. Otherwise the effect would show twice, or not at
-// all.
+// those versions that do not include the call. Applied to any other version, it would show the
+// effect twice.
 //
 // A version can arrive before the reply that gives the call's ordinal. So each version is held back
 // until it is known, for every update, whether the version includes that update's call.

@@ -157,11 +157,14 @@ export class Pager<T> {
       show({ items, next: isSameCursor(next, range.until) ? null : next }, ordinal);
     };
     stopWatching(watcher);
+    // A `Feed` subscribes to the getter, and passes on each answer with its ordinal.
     watcher.feed = new Feed(this.#query(range), received, failed);
   }
 
   /** Watches the pages that should be live, and no others. */
   #updateWatches(): void {
+    // Besides the first and the last page, a window of `width` pages is live. It begins at `first`,
+    // and is centred on the focused page as far as the ends of the list allow.
     const [last, width] = [
       this.#pages.length - 1,
       Math.min(this.#options.livePages - 2, this.#pages.length),

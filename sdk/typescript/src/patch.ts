@@ -46,6 +46,8 @@ export function applyPatch(old: Uint8Array, patch: Uint8Array): Uint8Array {
   const [view, parts] = [viewOf(patch), [] as [Uint8Array, number][]];
   let total = 0;
   for (let at = 0; at < patch.length;) {
+    // A step is a tag byte and a big-endian u32. `COPY` then has a second u32, and `INSERT` its
+    // bytes.
     const [step, number] = [patch[at], view.getUint32(at + 1)];
     const [from, offset, length] =
       step === COPY ? [old, number, view.getUint32(at + 5)] : [patch, at + 5, number];

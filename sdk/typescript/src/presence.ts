@@ -69,6 +69,7 @@ export class Presence<T> {
   async join(value: T, options: JoinOptions = {}): Promise<PresenceSession<T>> {
     const write = (value: T) => this.#form.write(value, addressPrefix(this.#parts.address));
     const keeper = new SessionKeeper(this.#parts, write(value), options.status);
+    // `overall` makes all steps share the user's timeout, if there is one.
     await keeper.start(overall(options));
     return {
       update: async (value) => keeper.update(write(value)),
@@ -187,6 +188,7 @@ class SessionKeeper {
       clearTimeout(this.#timer);
       if (this.#leaving) return;
       const value = this.#value;
+      // `signerError` turns any exception into an `SmtError`.
       const error = await this.#join({}).then(() => undefined, signerError);
       const isRefused = value !== this.#accepted && (error?.refused || error?.is("invalid_value"));
       if (isRefused && value === this.#value)
@@ -235,10 +237,12 @@ class SessionKeeper {
     if (this.#will && Math.abs(signedAt - this.#will.signedAt) < RENEWAL_MS)
       return this.#will.session;
     const session = this.#will?.session ?? crypto.getRandomValues(new BigUint64Array(1))[0]!;
+    // `signAlone` signs the call in a lane of its own, and does not send it.
     const signing = connection
       .calls()
       .signAlone(this.#signer, { ...unsigned(address, LEAVE, [session]), payer }, options);
     const operation = await signing.catch((error) => Promise.reject(signerError(error)));
+    // This throws a retryable error if the socket has changed during the signing.
     this.#link.expect(generation);
     await connection.call("smt_setWill", { name: String(session), operation });
     this.#will = { session, generation, signedAt };
@@ -253,8 +257,8 @@ class SessionKeeper {
   }
 
   /**
-   * Asks the node to drop the will, and forgets the session. Errors are ignored, because a leftover
-   * will only ends a session that is already over.
+   * Asks the node to drop the will, and forgets the session. Errors are ignored, because a will
+   * that stays at the node can only end a session that is already over.
    */
   #withdrawWill(): void {
     if (this.#will?.generation === this.#link.generation)

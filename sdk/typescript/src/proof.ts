@@ -55,6 +55,7 @@ export function provenEntry(
   const value = reader.number(1) === 0 ? undefined : reader.take(reader.number(4));
   const path = reader.take(reader.number(4));
   reader.end();
+  // The trie of objects holds no money, and its keys share no prefix, so its sum and depth are 0.
   const shown = provenValue(
     path,
     { hash: objects, sum: 0n, depth: 0 },
@@ -101,6 +102,8 @@ export function readSlotProof(
   header: State,
 ): { epoch: bigint; valueOf(key: Uint8Array): Uint8Array | undefined } {
   const { history } = readState(reader, header);
+  // `transactions` is the root of the epoch's trie, and `count` the number of its transactions.
+  // `inclusion` leads from the history's root to that epoch, and `path` continues in the trie.
   const [epoch, count, transactions] = [reader.u64(), reader.take(4), reader.take(32)];
   const [inclusion, path] = [reader.take(reader.number(4)), reader.take(reader.number(4))];
 
@@ -108,6 +111,7 @@ export function readSlotProof(
     "smt 2026-11-20 epoch transactions",
     concatBytes(little(8, epoch), transactions, count),
   );
+  // The history has one entry for each epoch from 1 on, so its size is the header's epoch.
   const root = historyRoot(inclusion, entry, epoch - 1n, header.epoch);
   need(
     equalBytes(
@@ -129,8 +133,10 @@ export function readSlotProof(
 function readState(reader: Reader, { stateRoot }: State) {
   const start = reader.at;
   const [accounts, supply] = [reader.take(32), reader.u64()];
+  // Skip the roots of the channels' outboxes and cursors.
   reader.take(32 + 32);
   const [history, objects] = [reader.take(32), reader.take(32)];
+  // Skip the log point.
   reader.take(40);
   need(
     equalBytes(digest("smt 2026-11-20 shard state", reader.since(start)), stateRoot),

@@ -97,14 +97,17 @@ export function readReceipt(
   authority: Authority,
   own?: Uint8Array,
 ): FinalPayment {
-  // An archive keeps no batches, so it proves a payment with a history receipt instead.
+  // An archive keeps no batches, so it proves a payment with a history receipt instead. The last
+  // argument accepts only a payment that its payer has signed, not a credit.
   if (isHistoryReceipt(receipt)) return readHistoryReceipt(receipt, authority, undefined, true);
   const { network, address_prefix, level } = authority;
   const reader = new Reader(receipt);
   need(reader.number(4) === network && reader.number(1) === level, "it is of another network");
   const [shard, committeeDigest, gateway] = [reader.number(4), reader.take(32), reader.number(1)];
+  // Skip the batch's number.
   reader.take(8);
   const [root, count] = [reader.take(32), reader.number(2)];
+  // Skip the batch's stamp.
   reader.take(8 + 17);
   const header = headerDigest(reader.since(0));
 
@@ -144,6 +147,7 @@ export function readReceipt(
     "the payer has not signed",
   );
 
+  // `follow` verifies the hand-overs, and returns the committees from the genesis onwards.
   const chain = authority.succession(shard).follow(handOvers);
   const newest = chain.at(-1)!;
   // The signers are the committee that the last hand-over appoints, or the one that it closes.
@@ -151,6 +155,7 @@ export function readReceipt(
     .slice(-2)
     .find((candidate) => equalBytes(candidate.digest, committeeDigest));
   need(committee && gateway < committee.members.length, "it is of another committee");
+  // This throws unless exactly a quorum has signed, each replica its own applied record.
   committee.checkQuorum(parts, (place) => parts[place]!.applied);
   const epoch = parts.reduce(
     (latest, { openEpoch }) => (openEpoch > latest ? openEpoch : latest),

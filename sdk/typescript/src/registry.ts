@@ -1,6 +1,8 @@
 // Implements the methods of `Connection` that call a shard's registry: publishing programs,
 // creating objects, transferring their ownership and giving them gas. See "The registry" in
 // `docs/reference/formats.md`.
+//
+// Each of them takes several steps, and `overall` makes those steps share the user's timeout.
 import { bytesToHex, isBytes } from "@noble/hashes/utils.js";
 import { decode, encode, type Plain } from "./cbor.js";
 import { shardOf } from "./committee.js";
@@ -26,6 +28,7 @@ const [UPLOAD, PUBLISH, CREATE, HAND_OVER, GIVE_GAS] = [1, 2, 3, 12, 13];
 const MODULE_BYTES_MAX = 512 << 10;
 /** A module is uploaded in parts of this size, so that each fits into a call's arguments. */
 const PART_BYTES = 64_000;
+/** The fuel limit of a call of the registry, which is enough to publish the largest module. */
 const FUEL = 60_000_000;
 
 /** Returns the hash that identifies a program, in hex. */
@@ -42,6 +45,7 @@ export async function publish(
   signer: Signer,
   options?: WaitOptions,
 ): Promise<string> {
+  // Every WebAssembly module begins with the bytes "\0asm".
   if (!isBytes(module) || bytesToHex(module.subarray(0, 4)) !== "0061736d") {
     throw new SmtError(
       "invalid_value",
@@ -79,6 +83,7 @@ export async function create(
   const near = options?.near === undefined ? undefined : addressBytes(options.near, address_prefix);
   const call = await registryCaller(connection, signer, wait, near);
   const values = init(address_prefix);
+  // The last two arguments are optional, but `near` can only follow the initialiser's arguments.
   const answer = await call(
     CREATE,
     name,
@@ -115,6 +120,7 @@ export async function giveGas(
   signer: Signer,
   options?: WaitOptions,
 ): Promise<void> {
+  // Encoding checks that `gas` is a valid u64. The empty address prefix is not used.
   const [amount, wait] = [t.u64.write(gas, ""), overall(options)];
   const holder = addressBytes(object, (await connection.network(wait)).address_prefix);
   await (

@@ -48,6 +48,8 @@ export async function repeat<T>(
     for (let pauseMs = 50; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
       if (link.isClosed) throw closed();
       deadline.check();
+      // `generation` identifies the socket. `until` waits for a promise, but throws if the deadline
+      // passes or the link is closed.
       const { generation } = link;
       const outcome = await link.until(settle(attempt), deadline);
       if (!(outcome instanceof SmtError)) return outcome.value;

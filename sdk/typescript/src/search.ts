@@ -117,6 +117,8 @@ export class Search {
     const failed = (error: unknown) => {
       if (isKind(error, "pruned") && ++pruned >= PRUNED_TRIES)
         throw new SmtError("unsearched", error.message);
+      // `unsearched` ends the search, unless an endpoint has sent it. `distrust` makes an
+      // endpoint's error or a failed check retryable, so that `repeat` tries again.
       return isKind(error, "unsearched") && !isOfEndpoint(error)
         ? Promise.reject(error)
         : distrust(error);
@@ -160,6 +162,7 @@ export class Search {
    * seq is left, or the remaining seqs are at least `epochs` epochs old.
    */
   async #walk(next: number, epochs: number): Promise<void> {
+    // All seqs below `#reached` were consumed by the epoch `settledBy`. `at` indexes `#spans`.
     let [settledBy, passed, hasEpoch, at] = [UNKNOWN_EPOCH, 0, false, 0];
     for (
       this.#reached = next;
@@ -230,6 +233,7 @@ export class Search {
     const end = this.#reached;
     let [first, receipt] = [end, ""];
     for (let [run, outcomes] = [this.last, new Map<Entry, string>()]; first > floor; first--) {
+      // Find the run that would contain the next lower seq. An outcome is a receipt or `VOID`.
       const holder = await this.log.runAt(BigInt(first - 1), run);
       if (!holder) break;
       if (holder !== run || first === end)
@@ -284,6 +288,8 @@ export class Search {
       if (this.#wanted.has(spans.at(-1)!.nonce)) this.#fetched.set(first, { payment, receipt });
     }
     if (spans.length > 0) return spans;
+    // Verify the header's signatures, and then the proof under it. `provenConsumer` returns the id
+    // of the payment that has used the seq, or undefined if the slot is void.
     const header = await this.certifier.header(reply.void, this.deadline);
     need(
       !provenConsumer(bytesOf(reply.void.proof), header, this.account, BigInt(before - 1)),

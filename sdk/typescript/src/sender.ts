@@ -13,6 +13,9 @@
 //
 // Here an *entry* is a signed payment in the journal, and a *run* is a group of entries with
 // consecutive seqs that were signed together. The parameter `last` is the journal's last run.
+//
+// `connection.repeat` retries an attempt until the deadline. `distrust` rethrows an endpoint's
+// error or a failed check as retryable, so that another endpoint can be tried.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { Certifier } from "./certifier.js";
@@ -94,6 +97,7 @@ export class Sender {
   readonly ancestors: PaymentLog[];
   readonly #connection: Endpoints;
   readonly #account: Uint8Array;
+  /** Verifies the headers of the payer's shard, and fetches the hand-overs that this needs. */
   readonly #certifier: Certifier;
 
   constructor(
@@ -120,6 +124,7 @@ export class Sender {
   /** Fetches the account from an endpoint that has applied the journal's finished payments. */
   async account(deadline: Deadline): Promise<Account> {
     const last = await this.log.last();
+    // `unsettled` lists the entries whose seqs may still be unused. All lower seqs are consumed.
     const settled = (await this.log.unsettled(last))[0]?.payment.seq ?? seqAfter(last);
     return this.#connection.repeat(
       () => this.#fetchAccount(settled, deadline).catch(distrust),
@@ -150,6 +155,7 @@ export class Sender {
       );
     };
     const account = await this.#connection.repeat(() => attempt().catch(distrust), deadline);
+    // Store any newly verified hand-overs in the journal.
     await this.#certifier.keep();
     return account;
   }
@@ -248,6 +254,8 @@ export class Sender {
         return undefined;
       throw error;
     };
+    // Make the entries durable before sending them, since their writer may have died before
+    // syncing.
     await this.log.sync();
     try {
       await this.#connection.repeat(
@@ -301,6 +309,7 @@ export class Sender {
           else isStuck = true;
         }
       }
+      // Store any newly verified hand-overs in the journal.
       await this.#certifier.keep();
       await this.log.storeOutcomes(
         new Map(
@@ -390,6 +399,7 @@ export class Sender {
     ]) {
       try {
         const reply = await this.#connection.call("smt_getSeqProof", { id }, deadline);
+        // This is the id of the payment that has used the seq, or undefined if the slot is void.
         const consumer = provenConsumer(
           bytesOf(reply.proof),
           await this.#certifier.header(reply, deadline),
@@ -417,6 +427,7 @@ export class Sender {
 
   /** Verifies that a receipt (in hex) proves exactly this payment, and returns what it proves. */
   #verify({ id, bytes }: SignedPayment, receipt: string): FinalPayment {
+    // Passing our own `bytes` saves verifying the payer's signature again.
     const paid = verifying("bad_receipt", "the receipt proves nothing", () =>
       readReceipt(bytesOf(receipt), this.network, bytes),
     );

@@ -97,6 +97,7 @@ function tryWebLock(name: string): Promise<Release | undefined> {
     const ended: Promise<unknown> = locks
       .request(name, { ifAvailable: true }, (lock) => {
         if (!lock) return resolve(undefined);
+        // The browser holds the lock until this promise resolves.
         return new Promise<void>((release) =>
           resolve(async () => {
             release();

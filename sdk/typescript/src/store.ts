@@ -19,6 +19,7 @@ export class Store<S extends object> {
 
   /** Adds a listener, and starts the source if necessary. Returns a function that unsubscribes. */
   subscribe(listener: (state: S) => void): () => void {
+    // `notify` calls the listener, and keeps its exceptions from interrupting the other listeners.
     const entry = () => notify(listener, this.state);
     this.#listeners.add(entry);
     this.#stop ??= this.#start();

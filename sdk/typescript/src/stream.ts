@@ -47,6 +47,7 @@ export function streamOf<T>(open: () => Source<T>, { newestOnly = false } = {}):
       const stop = open()(
         (value) => {
           hasShown = true;
+          // `notify` calls the user's function, and keeps its exceptions out of the library.
           if (!isStopped) notify(show, value);
         },
         (error) => isStopped || notify(failed ?? log, error),
@@ -83,6 +84,7 @@ async function* iterate<T>(
   };
   try {
     for (;;) {
+      // Each value gets its own timeout, which is unlimited unless the options have one.
       const deadline = new Deadline(options, Infinity);
       if (waiting.length === 0) {
         stop ??= source(
@@ -91,6 +93,7 @@ async function* iterate<T>(
         );
         await deadline.race(new Promise<void>((done) => (wake = done)));
       } else if (deadline.signal?.aborted) {
+        // This throws `cancelled`, although values are still buffered.
         deadline.check();
       }
       const next = waiting.shift()!;

@@ -141,6 +141,8 @@ export class Subscriptions {
     const subscription = this.#byId.get(id);
     // The client has ended the subscription while the notification was in flight.
     if (!subscription) return;
+    // `finished` means that no more events can come, as when the node has deleted the requested
+    // operations. Other reasons, such as a slow reader or a node that stops, allow a restart.
     if (reason === "finished")
       return this.#end(
         subscription,
@@ -221,6 +223,7 @@ export class Subscriptions {
     const request: { topic?: unknown; address?: unknown } = subscription.request();
     subscription.object =
       request?.topic === "answer" ? String(request.address).toLowerCase() : undefined;
+    // This sends the request, and logs the signer in if that is required.
     this.#logins.request("smt_subscribe", request, subscription.login, done, failed);
   }
 
@@ -246,6 +249,7 @@ export class Subscriptions {
   /** Stops a subscription and starts it again after a pause, perhaps at another endpoint. */
   #restart(subscription: Subscription, cause: SmtError): void {
     this.#stop(subscription);
+    // `recover` switches endpoints if that might help, and returns how long to pause.
     const pauseMs = recover(this.#link, cause, RESTART_MS);
     if (this.#all.has(subscription))
       subscription.timer = setTimeout(() => this.#start(subscription), pauseMs);

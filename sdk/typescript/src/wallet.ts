@@ -18,6 +18,10 @@
 // For each request, the wallet first looks for an earlier payment in the journal. If the request
 // has a key, it then searches the payments that other devices have made from the account. It signs
 // a new payment only if it finds none. Then it submits the payment and reports the outcome.
+//
+// `connection.repeat` retries an attempt until the deadline. `distrust` rethrows an endpoint's
+// error or a failed check as retryable, so that another endpoint can be tried. The arguments of
+// `SmtError` are its kind, its message, whether it is retryable, details, and a payment's stage.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, isBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Connection } from "./connection.js";
@@ -365,6 +369,7 @@ export class Wallet {
       }
     } catch (error) {
       if (!progress.owesResults) throw error;
+      // Any exception that is not an `SmtError` is reported as the signer's failure.
       cause = signerError(error);
     }
     return requests.map(([key]) => payoutResultOf(progress.results.get(key) ?? cause!));
@@ -404,9 +409,12 @@ export class Wallet {
           entries.push(entry);
         }
       });
+      // Make the entries durable before sending them, since their writer may have died before
+      // syncing.
       await log.sync();
-      // Finish the entries with and without a stored outcome concurrently. Otherwise an entry whose
-      // outcome or reply no node has any more would use up the time of the other entries.
+      // Finish the entries with and without a stored outcome concurrently. If they ran in sequence,
+      // an entry whose outcome or reply no node has any more would use up the time of the other
+      // entries.
       const stored = await log.outcomes(entries);
       const groups = [false, true].map((isSettled) =>
         entries.filter((entry) => stored.has(entry) === isSettled),
@@ -415,6 +423,7 @@ export class Wallet {
         this.#resultsOf(
           sender,
           group,
+          // Submit the entries until their outcomes are proven, with no others ahead of them.
           await sender.settle(group, [], deadline),
           true,
           undefined,
@@ -447,6 +456,7 @@ export class Wallet {
     if (wait === "final") return payment;
     const deadline = new Deadline(options);
     if (isObject(addressBytes(payment.payee))) {
+      // `withReply` adds the object's answer to the payment, or returns its refusal as an error.
       const result = withReply(
         payment,
         await fetchReply(
@@ -510,6 +520,7 @@ export class Wallet {
 
   /** Requests money from the faucet of a development or test network. Does not retry. */
   async faucet(amount?: bigint, options?: WaitOptions): Promise<void> {
+    // Encoding checks that `amount` is a valid u64. The empty address prefix is not used.
     if (amount !== undefined) t.u64.write(amount, "");
     const deadline = new Deadline(options);
     await this.#connection.call(
@@ -666,6 +677,8 @@ export class Wallet {
     const settle = async (chosen: Chosen) => {
       try {
         if (chosen.cause) throw chosen.cause;
+        // An earlier call's entries may be blocked by pending entries with lower seqs, which are
+        // then submitted too. They also need a sync, because their writer may have died before it.
         const ahead = chosen.replayed ? await log.unsettled(await log.last()) : [];
         if (chosen.replayed) await log.sync();
         return { ...chosen, settled: await sender.settle(chosen.entries, ahead, deadline) };
@@ -701,6 +714,7 @@ export class Wallet {
         await this.#plan(
           sender,
           last,
+          // This finishes the pending payments, and returns the balance and the next seq.
           await sender.prepare(last, deadline),
           requests,
           periodMs,
@@ -828,6 +842,7 @@ export class Wallet {
       const earlier = await this.#findEarlier(sender, last, requests);
       if (earlier) return earlier;
 
+      // Finish the pending payments of the last run, and get the balance and the next seq.
       const account = await sender.prepare(last, deadline);
       if ((await log.last())?.number !== last?.number) continue;
       const { nonces, found } = await this.#plan(
@@ -842,6 +857,7 @@ export class Wallet {
       freshness.isCurrent &&=
         before?.payment.seq === account.nextSeq - 1n &&
         isPaid((await log.outcomes([before])).get(before));
+      // `adopt` stores the other devices' payments in this journal, with their receipts.
       if (found.length > 0) return { entries: await log.adopt(found), replayed: true };
       const canSignSeveral =
         freshness.isCurrent &&
@@ -868,6 +884,7 @@ export class Wallet {
         return signed;
       };
       const signed = await this.#connection.until(sign(), deadline);
+      // A run also records the numbers of the earlier runs that still have open entries.
       const run = runOf(last ? last.number + 1 : 0, signed, [
         ...new Set((await log.open(last)).map(({ number }) => number)),
       ]);
@@ -979,6 +996,7 @@ function termsOf(
   key?: string,
 ): Terms {
   const address = addressBytes(payee);
+  // Encoding checks that `amount` is a valid u64. The empty address prefix is not used.
   t.u64.write(amount, "");
   if (amount === 0n) throw new SmtError("amount_zero", "the amount is 0");
   if (typeof given !== "string" && !isBytes(given))

@@ -116,6 +116,7 @@ fn turn_at(node: &Block, path: &KeyPath) -> Option<Option<u8>> {
     // Byte 97 of a block is the node's depth, and byte 98 the length of its skip. The skipped trits
     // are at the end of the block.
     let [depth, len, ..] = *node.get(97..)? else { return None };
+    // The skip must fit into a node, and leave a trit of the path to branch on.
     check_skip(len, depth).ok()?;
     let is_on_path = node.ends_with(&Skip::of_path(path, depth, len).packed);
     Some(is_on_path.then(|| path.trit(depth.saturating_add(len))))

@@ -193,6 +193,7 @@ impl Chunk {
         let entries = (0..count).map(|_| read_entry(&mut reader)).collect::<Result<Vec<_>, _>>()?;
         reader.finish()?;
         let chunk = Self { root_depth, levels, entries };
+        // Check the rules for entries from this module's header, and add up their sums.
         let sum = subtree::check(chunk.slot(), &chunk.entries)?;
         // A slot with one entry holds a leaf, and a slot with more holds an inner node. Check that
         // the levels are possible above such a node.
@@ -215,6 +216,7 @@ impl Chunk {
         // All keys of the chunk have the same path down to the slot, so any of them will do.
         let path =
             self.entries.first().map_or(KeyPath::new(&[0; 32]), |entry| KeyPath::new(&entry.key));
+        // Hash from the slot up through the levels, which gives the root's hash.
         let hash = Level::climb(&self.levels, slot, &path, subtree.hash)?;
         let got = Root { hash, sum: self.levels.first().map_or(subtree.sum, |top| top.sum) };
         if got != *root {

@@ -414,6 +414,8 @@ fn skip_bytes(len: u8) -> usize {
 /// Reads a skip's length and its packed trits, and checks that they are canonical.
 fn read_skip(reader: &mut Reader<'_>) -> Result<Skip, DecodeError> {
     let len = reader.u8()?;
+    // The node's depth is not known yet, so this checks only the length. `End::check_shape` repeats
+    // the check with the real depth.
     check_skip(len, 0)?;
     let mut packed = [0; SKIP_BYTES];
     let bytes = reader.bytes(skip_bytes(len))?;

@@ -65,6 +65,8 @@ fn hash_blocks_on(platform: Platform, blocks: &[Block], hashes: &mut [Hash]) {
         let mut refs = [&[0; NODE_BYTES]; GROUP];
         refs.iter_mut().zip(blocks).for_each(|(to, block)| *to = block);
         let out = hashes[..count].as_flattened_mut();
+        // Each preimage is a separate message, so its chunk counter is 0 and does not advance. The
+        // three sets of flags are for both halves, for the first half, and for the second.
         platform.hash_many(
             &refs[..count],
             &IV,

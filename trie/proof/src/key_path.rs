@@ -259,7 +259,10 @@ mod tests {
         fn heads_trits_and_bytes(key: Key, len in 0u8..200, trit in 0u8..3) {
             let path = KeyPath::new(&key);
             prop_assert_eq!(KeyPath::from_bytes(&path.to_bytes()), Some(path));
-            let head = trits(&path).into_iter().enumerate().map(|(i, t)| if i < usize::from(len) { t } else { 0 });
+            let head = trits(&path)
+                .into_iter()
+                .enumerate()
+                .map(|(i, t)| if i < usize::from(len) { t } else { 0 });
             prop_assert_eq!(trits(&path.head(len)), head.collect::<Vec<_>>());
             let mut changed = trits(&path);
             if let Some(position) = changed.get_mut(usize::from(len)) {

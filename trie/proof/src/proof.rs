@@ -227,6 +227,8 @@ impl Level {
             OffPath::Midstate(midstate) if turn == 2 => (on_path, Some(midstate)),
             _ => return Err(ProofError::LevelForm { depth: slot }),
         };
+        // Write the second half, with `last` as child 2. That leaves a gap for the skipped trits,
+        // which `pack_trits` fills from the key's path.
         let skip = write_inner_tail(second_half_mut(block), slot, self.skip_len, last, self.sum);
         pack_trits(path, slot, self.skip_len, skip);
         Ok(midstate)

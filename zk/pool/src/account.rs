@@ -187,6 +187,8 @@ impl Scanner<'_> {
                 Note::decrypt(output, self.key).inspect(|(note, _)| self.keep(note, position)),
             );
         }
+        // If the transfer spends our notes, we are its payer. If not, each new note of ours is a
+        // payment to us, whose attachment is the memo, padded with zeros.
         if spent != Amount::ZERO {
             return outgoing(spend, spent, entry, &own);
         }
@@ -228,7 +230,8 @@ fn outgoing(
         sum(events.iter().map(|(_, withdrawn)| *withdrawn).chain([kept, Amount(entry.fees)]));
     if let Some(sent) = spent.checked_sub(known).filter(|sent| *sent != Amount::ZERO) {
         // The payer's wallet attaches the payee's address to the change note. Accept that address
-        // only if it reproduces the hash of the payee's note.
+        // only if it reproduces the hash of the payee's note. `payment` derives that note from the
+        // change note, as the payer's wallet did.
         let payee = own.last().and_then(|(change, attachment)| {
             let ([paid, _], payee) =
                 (spend.outputs.as_ref()?, PrivateAddress::from_bytes(attachment)?);

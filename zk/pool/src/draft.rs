@@ -146,6 +146,7 @@ impl Draft {
         let spend = Spend {
             anchor,
             expires_min,
+            // This is how often the price of storage has doubled, which determines the fee.
             doublings: pool.doublings,
             nullifiers,
             outputs,
@@ -157,11 +158,13 @@ impl Draft {
         let number = |amount: Amount| Field::from_u64(amount.0);
         let inputs = Inputs(vec![
             ("root", vec![tree.root()]),
+            // This is the amount by which the spent notes exceed the new ones.
             ("released", vec![number(sum([plan.withdrawn(), plan.fees]))]),
             ("binding", vec![Field::from_bytes(binding).expect("a binding has 31 bytes")]),
             ("secret", vec![key.element()]),
             ("amount", spent.map(|note| number(note.amount)).into()),
             ("blinding", spent.map(|note| note.blinding).into()),
+            // The spent notes' Merkle paths give a position and two siblings for each level.
             ("trit", paths.trits),
             ("sibling", paths.siblings),
             (
@@ -212,6 +215,8 @@ impl Plan {
     ) -> Result<(Plan, Amount), DraftError> {
         // The value of the two largest notes.
         let at_hand = account.at_hand();
+        // This fee covers the pool's storage and gas. An exit stores no notes and pays only for
+        // gas. A withdrawal or exit also pays `pool.fee`, the network's fee for a public payment.
         let transfer_fee = pool.transfer_fee();
         // A merge pays 0 to the payer, so that all money except the fee ends up in the change.
         let merge = Plan {
@@ -270,6 +275,8 @@ impl Plan {
     ) -> Result<Option<NewNotes>, DraftError> {
         let Some((payee, amount, memo)) = &self.payment else { return Ok(None) };
         let change = new_note(own, change)?;
+        // The payee's note derives its blinding from the change note, so the payer can recompute
+        // it.
         let paid = change.payment(payee, *amount);
         let outputs = [
             paid.encrypt(payee, memo, random()?),

@@ -22,6 +22,7 @@ use std::sync::LazyLock;
 pub fn proof_of(claim: Field) -> Vec<u8> {
     static KEY: LazyLock<VerifyingKey> = LazyLock::new(VerifyingKey::development);
     let (key, mut random) = (&KEY.points, Seeded::new(&artefacts::INSECURE_SEED));
+    // Draw the secrets in the same order as the key's setup.
     let [_alpha, _beta, delta] = [(); 3].map(|()| Fr::rand(&mut random));
     let terms = key.gamma_abc_g1.iter().zip([Fr::ONE, claim.to_ark()]);
     let c: G1Projective = terms.map(|(point, factor)| *point * (-factor / delta)).sum();
@@ -36,6 +37,7 @@ pub fn proof_of(claim: Field) -> Vec<u8> {
 #[must_use]
 pub fn forge(pool: &Pool, log: &Log, spend: Spend) -> Transfer {
     let field = |bytes: [u8; 32]| Field::from(Fr::from_be_bytes_mod_order(&bytes));
+    // `anchor` is the index of the log entry with the root of the tree of notes.
     let root =
         log.entries().get(spend.anchor as usize).and_then(|entry| entry.root).unwrap_or_default();
     let [first, second] = spend.nullifiers.map(field);
@@ -44,6 +46,8 @@ pub fn forge(pool: &Pool, log: &Log, spend: Spend) -> Transfer {
         // A transfer without outputs counts as creating two notes of amount 0.
         None => [poseidon(&[Field::ZERO; 2]); 2],
     };
+    // `released` is the fees plus any withdrawal, and `binding` is the hash that ties the proof to
+    // this spend, pool and network.
     let released = Field::from_u64(spend.released(&pool.terms, pool.fee.0).unwrap_or_default());
     let binding = field(spend.binding(&pool.terms, &smt_object::Address(pool.address.0)));
     Transfer {

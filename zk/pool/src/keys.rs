@@ -244,7 +244,8 @@ mod tests {
     fn a_seed_always_gives_the_same_address_and_deposits() {
         assert_eq!(
             key().address().to_bech32(Hrp::Main),
-            "smtz1pg9fryu5tau8dcnqp6q27gss0wj237uq25uq65xcan7cyhrl5324y77vpt932phc9plguguaqgwcenswx0n0ht0suhzpysfv5t75qusjwxk9r"
+            "smtz1pg9fryu5tau8dcnqp6q27gss0wj237uq25uq65xcan7cyhrl5324y77vpt932p\
+             hc9plguguaqgwcenswx0n0ht0suhzpysfv5t75qusjwxk9r"
         );
         assert_eq!(
             key().deposit_memo(&Address([3; 32]), &[2; 32], 1),

@@ -70,8 +70,8 @@ impl Log {
     /// Returns the status of a transfer.
     ///
     /// `time_ms` decides whether the transfer has expired. It must not be later than the shard's
-    /// time when the pool had this log's head. Otherwise a transfer that ran after that head, and
-    /// so is missing from this log, could be reported as expired.
+    /// time when the pool had this log's head. With a later time, a transfer that ran after that
+    /// head, and so is missing from this log, could be reported as expired.
     #[must_use]
     pub fn status(&self, Transfer { spend, .. }: &Transfer, time_ms: u64) -> Status {
         let decides = |entry: &Entry| match &entry.action {

@@ -97,6 +97,8 @@ impl Prover {
         let r1cs = constraints();
         let make = || {
             let key = solo::key(&r1cs, &mut |_| {})?;
+            // `keep` writes both keys under a name with the verifying key's hash, and returns the
+            // path of the `.vk` file. The proving key lies beside it.
             Ok((artefacts::keep(folder, CIRCUIT, &key, &recursion::vk_hash(&key.vk)?)?, key))
         };
         let (file, key) = make().map_err(ProverError::Setup)?;

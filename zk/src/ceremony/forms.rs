@@ -35,6 +35,7 @@ fn terms_at(list: &[Form], index: usize) -> &[(Fr, usize)] {
 /// (0 for left, 1 for right), its constraint and its signal. The factor follows, multiplied by
 /// 2^512 in the field, as snarkjs expects.
 pub(super) fn factors([left, right, _]: &[Vec<Form>; 3]) -> Vec<u8> {
+    // `montgomery` returns 2^256.
     let by = points::montgomery::<Fr>().square();
     let number = |number: usize| u32::try_from(number).unwrap_or(u32::MAX).to_le_bytes();
     let (mut all, mut count) = (Vec::new(), 0usize);

@@ -67,6 +67,7 @@ impl Zkey {
         }
         let sizes =
             [number(rest), number(rest), number(rest)].map(|size| u64::from(size.unwrap_or(0)));
+        // `public` does not count the constant 1. `domain` is the size of the prover's FFTs.
         let [signals, public, domain] = sizes;
         let short = || Format("the header is too short");
         let mut g1 =

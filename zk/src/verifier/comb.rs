@@ -275,6 +275,7 @@ impl Claim for Comb {
     /// set others.
     fn weight(&self, words: usize) -> Weight {
         let honest = Comb { bits: vec![1; self.bits.len()], ..self.clone() };
+        // A weight counts the terms that are products of 0, 1, 2 and 3 words, so this is one word.
         let words = vec![Weight([0, 1, 0, 0]); words];
         honest.relations(&words).into_iter().fold(Weight::default(), |sum, weight| sum + weight)
     }
@@ -285,6 +286,7 @@ impl Claim for Comb {
     fn transcript(&self, words: &[Word]) -> Transcript {
         let mut transcript = Transcript::new(Self::TAG);
         transcript.absorb(&self.key.iter().flat_map(Word::limbs).map(Fr::from).collect::<Vec<_>>());
+        // `elements` packs the words into elements of the circuit's field.
         let mut section = Word::elements(words);
         section.push(self.h);
         section.extend(self.packs());

@@ -89,6 +89,7 @@ impl Constants {
     /// Computes the constants for the loop that `lines` describes. Gamma is always G2's generator.
     pub(super) fn new(lines: &TwistLines) -> Constants {
         let generator = G2Affine::generator();
+        // The closure lets tests falsify a slope. Here it changes nothing.
         let gamma = lines.lines([generator.x, generator.y], |_, slope| slope).unwrap_or_default();
         let gamma = gamma.iter().map(|line| [line.slope, line.intercept]).collect();
         Constants { gamma, images: fp12::images() }
@@ -117,7 +118,8 @@ impl<T: Ring> Terms<T> {
         z: &T,
         define: &mut dyn FnMut(T) -> T,
     ) -> Identities<T> {
-        // `low` holds z^0 to z^11, and `high` holds the powers of z^12.
+        // `low` holds z^0 to z^11, and `high` holds as many powers of z^12 as Q needs, which has
+        // `quotient_words` coefficients.
         let mut low = vec![T::small(1), z.clone()];
         for i in 2..12 {
             low.push(define(low[i - 1].clone() * z.clone()));

@@ -30,6 +30,7 @@ fn power(base: Fq12, exponent: &BigUint) -> Fq12 {
 #[must_use]
 pub(super) fn factor([one, two]: [i64; 2]) -> Fq12 {
     let mut out = Fq12::ZERO;
+    // In arkworks' layout, these are the coefficients of 1, w^2 and w^4.
     out.c0.c0.c0 = Fq::from(1 - one - two);
     out.c0.c1.c0 = Fq::from(one);
     out.c0.c2.c0 = Fq::from(two);
@@ -67,6 +68,8 @@ pub(super) fn residue(f: Fq12) -> Option<(Fq12, [i64; 2])> {
     let cube = power(f, &(&e / 3u8).modinv(&final_exponent)?);
     let rest = &order / 27u8;
     let mut c = power(cube, &BigUint::from(3u8).modinv(&rest)?);
+    // So far c is a cube root only up to a 27th root of 1, and the powers of `zeta` are those
+    // roots.
     let zeta = power(factor([1, 0]), &rest);
     let mut tries = 0..27;
     while c.square() * c != cube {

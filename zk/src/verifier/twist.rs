@@ -348,6 +348,7 @@ impl Claim for TwistLines {
         }
         if self.whole {
             add_relations(&next_line(None), Some([pair(words, 6), pair(words, 8)]));
+            // Only the x coordinate of psi^3(B) is needed here, so any line will do.
             let (third, _) = end(&b, &[zero(), zero(), zero()]);
             let line = next_line(Some(third));
             add_relations(&line, Some([pair(words, 10), b[1].clone()]));

@@ -89,6 +89,7 @@ impl Shape {
     /// Returns the slope and the intercept of each line in the Miller loop of `point`, or `None`
     /// for the point at infinity.
     fn lines_of(&self, point: &G2Affine) -> Option<Lines> {
+        // The closure lets tests falsify a slope. Here it changes nothing.
         let lines = self.lines.lines([point.x()?, point.y()?], |_, slope| slope)?;
         Some(lines.iter().map(|line| [line.slope, line.intercept]).collect())
     }
@@ -103,6 +104,7 @@ impl Shape {
             return None;
         }
         let beta = self.lines_of(&key.beta_g2)?;
+        // With c = c' = 1, this is the plain Miller loop.
         let (_, t) = miller::values(&self.lines, &[(uv(&key.alpha_g1), &beta)], [Fq12::ONE; 2]);
         let mut out = fp12::coefficients(&t).map(Word::from).to_vec();
         let delta = self.lines_of(&key.delta_g2)?;
@@ -165,6 +167,7 @@ impl Verification {
     #[must_use]
     pub fn new(shape: &Shape, key: &[Word], proof: &Proof<Bn254>, h: Fr) -> Option<Verification> {
         Verification::make(shape, key, proof, h, |f| {
+            // `residue` finds c and the flags for i, and `false` says that there is a proof.
             residue(f).map(|(c, factor)| (c, factor, false))
         })
     }
@@ -182,6 +185,8 @@ impl Verification {
         h: Fr,
         factor: [i64; 2],
     ) -> Option<Verification> {
+        // The short loop runs over this number, whose binary digits follow an implied leading 1.
+        // `residue::factor` is w^(2i), and `residue_of_few` takes the root for that loop.
         let number = shape.lines.digits().iter().fold(1, |sum, digit| 2 * sum + i64::from(*digit));
         let root = |f| residue_of_few(f * residue::factor(factor), u64::try_from(number).ok()?);
         Verification::make(shape, key, proof, h, |f| Some((root(f)?, factor, false)))
@@ -231,6 +236,7 @@ impl Verification {
         h: Fr,
         root: impl Fn(Fq12) -> Option<(Fq12, [i64; 2], bool)>,
     ) -> Option<Verification> {
+        // The key's last 34 words are the comb's points. The comb's hints end with V and U of vk_x.
         let comb = Comb::fitting(shape.columns, &key[key.len() - 34..], h)?;
         let sums = comb.words()?;
         let [v, u] = [sums[sums.len() - 2].value(), sums[sums.len() - 1].value()];
@@ -265,7 +271,9 @@ impl Verification {
         Terms {
             base: self.base,
             factor: self.factor,
+            // These are U and V of -A, of vk_x (the comb's last two words) and of C.
             points: [point(0, 1), point(roots - 1, roots - 2), point(4, 5)],
+            // Of each line's six words, the first four are its slope and its intercept.
             lines: words[20..]
                 .chunks(6)
                 .take(self.shape.lines.count())
@@ -329,6 +337,7 @@ impl Verification {
         // relations. The circuit counts the first tangent like all others, although it has no
         // previous line, and this result must match the circuit's.
         let exact = self.shape.lines.relations(&all(self.words.len())).len();
+        // The first six relations check A and C, and the next `exact` are those of B and its lines.
         let others =
             relations[..6].iter().chain(&relations[6 + exact..]).chain(&identities.list).copied();
         others.fold(self.shape.lines.weight(0) + identities.multiple, |sum, weight| sum + weight)
@@ -344,6 +353,8 @@ impl Verification {
     /// relations still hold. Tests use this to try attacks.
     pub fn altered(&self, attacker: impl Attacker) -> (Inputs, bool) {
         let (inputs, equation) = self.equation(attacker);
+        // `close` computes the closing equation's hints, which `after` appends to the inputs. If a
+        // relation is false, `nearest` holds hints that solve the equation up to a remainder.
         match equation.close() {
             Ok(closing) => (closing.after(inputs), true),
             Err(open) => (open.nearest.after(inputs), false),
@@ -362,6 +373,8 @@ impl Verification {
             .enumerate()
             .map(|(i, word)| attacker.word(Section::Points, i, *word))
             .collect();
+        // Absorb the section of points and the digits of h, both packed into field elements, and
+        // then h and the flags.
         let mut section = Word::elements(&words);
         section.extend(self.comb.packs());
         let flags = i64::from(self.base) + 2 * self.factor[0] + 4 * self.factor[1];
@@ -378,6 +391,8 @@ impl Verification {
                     .map(|(i, element)| attacker.challenge(section, i, element.into_bigint()))
                     .collect()
             };
+        // Each drawn number yields two factors. A factor is a polynomial over limbs, whose value at
+        // 2^32 is the number that it stands for.
         let rho = multipliers(&draw(&mut transcript, count.div_ceil(2), Section::Points), count);
         let numbers: Vec<Fq> =
             rho.iter().map(|rho| number(&rho.at(&BigInt::from(1u64 << 32)))).collect();
@@ -418,6 +433,8 @@ impl Verification {
                 .map(|(words, section)| terms(words, section));
         let (relations, identities) =
             self.relations(&constants, &points, &quotients, &Polynomial::word(&z), &at_z);
+        // The last relation states that the combined identities equal `multiple`, which is Q times
+        // Fp12's modulus at z.
         let weighted = identities.list.into_iter().zip(rho).map(|(identity, rho)| rho * identity);
         let last =
             weighted.fold(Polynomial::default() - identities.multiple, |sum, term| sum + term);

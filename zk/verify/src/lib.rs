@@ -167,6 +167,7 @@ pub fn verify_development_within(
     max_gap: MaxGap,
 ) -> Result<Verified, Refused> {
     let state = ProofFile::read(&mut Rest(file))?.state;
+    // Find the built-in circuit that makes the global proof of a network with these keys.
     let circuit = top_circuit(&state.keys).ok_or(Refused::OtherKey)?;
     // Skip the validation of the key's points, because a test validates the built-in keys.
     let key = VerifyingKey::read_built_in(circuit.key).map_err(|_| Refused::OtherKey)?;
@@ -222,9 +223,11 @@ pub fn verify_under_within(
     if state.genesis != *genesis {
         return Err(Refused::Genesis);
     }
+    // Recompute the genesis hash from the opening, the supply and the hash of the keys.
     if !file.opening.opens(&state, &mut poseidon)? {
         return Err(Refused::Opening);
     }
+    // The proof's public input is the hash of the claim that the file makes about the network.
     if !top.verify(&file.proof, file.claim_with(&mut poseidon)?) {
         return Err(Refused::Proof);
     }
@@ -232,6 +235,7 @@ pub fn verify_under_within(
         .then(|| path::verify(rest, &state.global_root, &mut poseidon))
         .transpose()?;
     let time_us = path.as_ref().map_or(state.oldest_us, |path| path.header.time_us);
+    // The default limit depends on the network's size, 3^level shards. Without a path the gap is 0.
     let max_us = max_gap.micros(path.as_ref().map_or(0, |path| path.header.level));
     if time_us.saturating_sub(state.oldest_us) > max_us {
         return Err(Refused::Gap { time_us, oldest_us: state.oldest_us, max_us });

@@ -57,6 +57,7 @@ impl ObjectEntry {
             _ => return Err(Malformed("a value is there or not").into()),
         };
         let proof = Proof::decode(rest.0).map_err(|_| Malformed("no trie proof"))?;
+        // The object trie holds no balances, so its sum is 0.
         let root = Root { hash: state.objects, sum: 0 };
         let shown = proof
             .verify(&root, &hash(KEY_CONTEXT, &[&object, key]))

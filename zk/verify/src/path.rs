@@ -135,6 +135,7 @@ pub(crate) fn verify(
         link = Some(Rest(rest.take(length)?));
         kind = rest.u8()?;
     }
+    // Read the header and the roots of its state, and verify them against the global root.
     let state = State::open(&mut rest, global_root, poseidon)?;
     let shown = match kind {
         1 => Shown::Account(Account::verify(&state, rest)?),

@@ -104,6 +104,7 @@ impl Payment {
         }
         let slot = hash(TRANSACTION_KEY, &[&payer, &seq.to_le_bytes()]);
         let proof = Proof::decode(rest.0).map_err(|_| Malformed("no trie proof"))?;
+        // The trie of transactions holds no balances, so its sum is 0.
         let root = Root { hash: transactions, sum: 0 };
         let proven = proof.verify(&root, &slot).map_err(|_| PathError::History)?;
         // A slot with a payment holds the byte 0 followed by the payment's id. A void slot holds

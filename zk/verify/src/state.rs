@@ -130,6 +130,7 @@ impl Opening {
         if self.padding == 0 {
             return roots;
         }
+        // An empty subtree has the placeholder header in each leaf.
         let mut empty = Header::PADDING.leaf(poseidon);
         for height in 0..SPAN_MAX {
             if self.padding >> height & 1 == 1 {

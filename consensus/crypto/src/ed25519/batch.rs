@@ -87,6 +87,7 @@ impl Engine {
             Engine::Portable => 0,
             #[cfg(target_arch = "x86_64")]
             Engine::Lanes(width) => {
+                // `lanes::bias` covers 64 bits, so repeat it in both halves.
                 u128::from(lanes::bias(width)) << 64 | u128::from(lanes::bias(width))
             }
         }
@@ -175,6 +176,8 @@ impl Sum {
     fn is_small_in_lanes(&self, width: u32) -> bool {
         let keys = self.keys.iter().map(|(key, scalar)| (key.0, scalar));
         let base = (ED25519_BASEPOINT_COMPRESSED.0, &self.base);
+        // The engine takes each coefficient as 64-bit words with the bias added. `biased` adds it
+        // to the 256-bit coefficients, and the nonces' 128 bits already include it.
         let long: Vec<lanes::Term<4>> = keys
             .chain([base])
             .map(|(point, scalar)| (point, lanes::biased(scalar.as_bytes(), width)))

@@ -91,6 +91,7 @@ pub(super) fn table(mut point: EdwardsPoint) -> Option<Table> {
     reason = "a function compiled for more than the baseline may only run where that exists"
 )]
 pub(super) fn is_small_fixed(terms: [(&Table, Scalar); 2], r: &[u8; 32]) -> bool {
+    // The tables are made for digits of 4 bits.
     let terms = terms.map(|(table, scalar)| (table, biased(scalar.as_bytes(), 4)));
     // SAFETY: a `Table` can only have been built on a processor with AVX-512.
     unsafe { fixed::is_small(terms, r) }

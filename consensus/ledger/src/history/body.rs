@@ -65,6 +65,7 @@ impl Body {
     /// Cost: it reads all batches and entries of the cut.
     #[must_use]
     pub fn stored(epoch: Epoch, reader: &dyn Reader) -> Option<Body> {
+        // `contents` returns `None` for a cut without payments and credits, and for a pruned cut.
         let (payments, mut credits) = index::contents(reader, epoch).unwrap_or_default();
         credits.sort_by(history_order);
         let entries = stored::entries_of(reader, epoch)

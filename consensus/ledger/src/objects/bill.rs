@@ -130,7 +130,8 @@ impl Bill {
     /// largest expenses first.
     ///
     /// `allowed` is the maximum fuel that the call could have been given. If it was given less, the
-    /// text points that out. Otherwise, the text advises how to reduce the largest expense.
+    /// text points that out. If it was given the maximum, the text advises how to reduce the
+    /// largest expense.
     pub(super) fn explain(&self, given: u64, allowed: u64) -> String {
         let used = given.saturating_sub(self.unpaid.map_or(0, |(.., left)| left));
         let mut parts = vec![(self.instructions(used), "instructions".to_owned(), COMPUTE_LESS)];

@@ -50,6 +50,7 @@ impl LiveObjects {
     /// Iterates over the objects that the registry has created, in the order of their addresses.
     /// Each comes with its [`instance`](Self::instance), the record of its program and owner.
     pub fn instances(&self) -> impl Iterator<Item = (Address, Instance)> {
+        // The registry keeps each record under the prefix for "object" and the object's address.
         let rows = self.states.with_prefix(full_key(&self.registry, &records::key("object", &[])));
         rows.filter_map(|(key, value)| Some((Address(*key.last_chunk()?), decode(value)?)))
     }

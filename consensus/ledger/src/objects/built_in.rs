@@ -14,8 +14,9 @@ const ARRAY: usize = 0x80;
 /// Decodes a method's arguments, which must be a CBOR array of exactly `count` items. No item may
 /// be an array or a map. `usage` describes the expected arguments in the error.
 ///
-/// The length and the nesting are limited up front. Otherwise a caller could send thousands of tiny
-/// items, and decoding them would take more time than the fuel for their bytes covers.
+/// The length and the nesting are limited up front. Without these limits, a caller could send
+/// thousands of tiny items, and decoding them would take more time than the fuel for their bytes
+/// covers.
 pub(super) fn read<T: DeserializeOwned>(
     mut arguments: &[u8],
     count: usize,

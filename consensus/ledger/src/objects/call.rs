@@ -417,12 +417,14 @@ impl Call {
     /// # Errors
     /// Fails if the key is not valid for a program, or if the fuel runs out.
     pub fn next(&mut self, key: &[u8], prefix: usize) -> Result<Option<StateEntry>, Failure> {
+        // `before_own` sorts before all of the program's keys, and `after_all` sorts after all keys
+        // with a given prefix.
         let first = if key.is_empty() { before_own(&self.base) } else { self.full_key(key)? };
         let prefix = self.begin_search(key, prefix)?;
         let changes =
             self.changes.range::<[u8], _>((Bound::Excluded(&first[..]), Bound::Unbounded));
         // `nearest` merges the stored entries with the uncommitted changes, and counts the removed
-        // entries that it skips.
+        // entries that it skips. With `Less`, it finds the lowest key.
         let (found, skipped) = nearest(self.states.after(&first), changes, Ordering::Less, |key| {
             key.starts_with(&prefix)
         });
@@ -447,6 +449,7 @@ impl Call {
             self.begin_search(key, prefix)?.max([&self.base[..], &[FIRST_KEY_BYTE]].concat());
         let changes =
             self.changes.range::<[u8], _>((Bound::Unbounded, Bound::Excluded(&last[..]))).rev();
+        // Search as in `next`, but for the greatest key, and record the searched range as read.
         let (found, skipped) =
             nearest(self.states.before(&last), changes, Ordering::Greater, |key| *key >= *first);
         self.reads.push((found.as_ref().map_or(first, |(key, _)| key.clone()), last));

@@ -30,9 +30,13 @@ use std::collections::BTreeMap;
 pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Charge> {
     let (object, key) = full.split_first_chunk().map(|(object, key)| (Address(*object), key))?;
     if object == Address::default() {
+        // An object pays for its scheduled calls and pending messages. The ledger's other rows are
+        // free.
         return queue::charge(full, value);
     }
     if object == storage.registry {
+        // The registry's rows are charged to the keys and objects whose programs and records they
+        // hold.
         return records::charge(key, value, row_cost(full.len(), value.len()));
     }
     // These rows track the gas that the object's members have used.
@@ -47,6 +51,7 @@ pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Cha
     // much storage it must reserve for the copies.
     let own = key.strip_prefix(SAVED).unwrap_or(key);
     let state = row_cost(object.0.len().saturating_add(own.len()), value.len());
+    // Keys that begin below `FIRST_KEY_BYTE` are the ledger's bookkeeping, which is free.
     (*own.first()? >= FIRST_KEY_BYTE).then_some((object, Usage { state, ..Usage::default() }))
 }
 
@@ -70,6 +75,7 @@ pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes
         (Tally::default(), Vec::with_capacity(changes.len().saturating_add(1)));
     for (full, value) in changes {
         let mut old = None;
+        // `replace` shows the row's old value, if there is one, to the closure.
         states.replace(&full, value.as_ref(), &mut |value| old = charge(storage, &full, value));
         // The tally reads each holder's old usage from `states`, which this loop is changing. That
         // is safe, because `changes` never contains a usage row.
@@ -89,6 +95,8 @@ pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes
 fn program_rows(storage: &Storage, states: &States, changes: &Changes) -> Changes {
     let mut users: BTreeMap<Digest, Users> = BTreeMap::new();
     for (full, value) in changes.iter().filter(|(full, _)| full.starts_with(&storage.registry.0)) {
+        // Subtract the old record's references and add the new record's. `bytes` is what the
+        // program takes from the object's quota.
         for (value, step) in [(states.get(full), -1), (value.as_deref(), 1)] {
             for (program, bytes) in
                 value.into_iter().flat_map(|value| programs_used(&storage.registry, full, value))
@@ -105,6 +113,7 @@ fn program_rows(storage: &Storage, states: &States, changes: &Changes) -> Change
         let (key, row) = (users_key(&program), size::row(&users));
         // A count of zero is not stored, so `None` means that the last reference is gone.
         if row.is_none() {
+            // `abandoned` returns the keys of the program's rows, unless it still has a publisher.
             rows.extend(
                 records::abandoned(&storage.registry, states, &program)
                     .into_iter()
@@ -150,6 +159,8 @@ fn check(
             continue;
         }
         let key = quota_key(&holder);
+        // Use the quota as the call leaves it. `size::value` decodes the row, and reads a missing
+        // row as an empty quota.
         let quota =
             size::value(changes.get(&key).map_or_else(|| states.get(&key), Option::as_deref));
         let capacity = storage.capacity(&holder, quota);

@@ -37,8 +37,9 @@ pub const NO_ARGUMENTS: &[u8] = &[0x80];
 fn address_in(family: ShardAddress, mut hash: [u8; 32]) -> Address {
     let count = u128::from(ShardAddress::count(family.level()));
     let (first, _) = hash.split_first_chunk_mut().expect("a hash has more than eight bytes");
-    // Keep the value away from both ends of its range. Otherwise, rounding in the division or the
-    // remaining bytes of the hash could push the address into a neighbouring family.
+    // Keep the value away from both ends of its range. Too close to an end, rounding in the
+    // division or the remaining bytes of the hash could push the address into a neighbouring
+    // family.
     let within = u128::from(u64::from_be_bytes(*first).clamp(1 << 16, u64::MAX - (1 << 16)));
     let scaled = (u128::from(family.index()) << 64 | within).checked_div(count);
     *first = scaled.and_then(|scaled| u64::try_from(scaled).ok()).unwrap_or_default().to_be_bytes();
@@ -80,6 +81,8 @@ impl Call {
         if self.read(&object_key(&object))?.is_some() {
             return Err(refuse("exists", "somebody has founded this object already"));
         }
+        // Get the bytes that the program takes from the object's quota. `None` means that no
+        // publisher's deposit covers them.
         let program_bytes = self.program_bytes(&program, None)?;
         let instance =
             Instance { is_sealed: true, program_bytes, ..Instance::new(program, no_owner()) };
@@ -115,9 +118,9 @@ impl Call {
             }
             let creator =
                 self.instance(&self.context.registry, &caller).ok_or_else(unknown_object)?;
-            // If the creator is sealed, the new object is sealed too. Otherwise, the owner could
-            // upgrade the new object and take the money and storage that the sealed creator passes
-            // on to it.
+            // If the creator is sealed, the new object is sealed too. Without this rule, the owner
+            // could upgrade the new object and take the money and storage that the sealed creator
+            // passes on to it.
             let Instance { owner, is_sealed, .. } = creator;
             // A program's bytes count against an object's quota, unless the object's owner has
             // published the program. In that case the publisher's storage deposit covers them, and
@@ -137,6 +140,7 @@ impl Call {
                 program_bytes,
                 ..Instance::new(program, owner)
             };
+            // Take the next number from the creator's counter of calls, which never repeats.
             ((caller, self.count(caller, Counters::next_call)).to_bytes(), instance)
         } else {
             let program_bytes = self.program_bytes(&program, Some(caller))?;
@@ -168,6 +172,8 @@ impl Call {
                 quota_key(&object),
                 size::row(&Quota { units: u32::MAX, ..Quota::default() }),
             );
+            // The outer error ends the whole call, as when the fuel runs out. The inner error is
+            // the failure of `init`.
             self.run_nested(
                 NestedCall { object, caller: self.context.caller, method: INIT },
                 |shard, inner| shard.init(inner, arguments),
@@ -179,6 +185,8 @@ impl Call {
         if storage.prices.is_none() {
             return Ok(());
         }
+        // `tally` has each holder's storage usage before and after this call, including the calls
+        // that it has scheduled. `assign` moves the units.
         let tally = charges::with_requests(storage, &self.states, &self.changes, &self.requests);
         self.assign(&object, units_for(tally.0.get(&object).map_or(0, |(_, usage)| usage.bytes())))
     }

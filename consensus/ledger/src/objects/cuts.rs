@@ -172,8 +172,10 @@ impl Objects {
         (rules, states, end): (Rules, States, LogPoint),
     ) -> Result<Objects, LedgerError> {
         let leaves = states.iter().map(|(key, value)| (row_key(&key), leaf(value)));
+        // `small(0)` gives a trie with a single partition, whose root is at depth 0.
         let mut trie = build_trie(Settings::small(0), leaves)
             .map_err(|source| LedgerError::Accounts { shard, source })?;
+        // Keep this version of the trie readable while later cuts change the trie.
         trie.retain(epoch.0);
         let root = Digest(trie.root().hash);
         let cuts = VecDeque::from([Cut {
@@ -336,6 +338,7 @@ impl Objects {
 
     /// Returns how much of the byte budget has been used by log entries that are in no cut yet.
     pub(crate) fn uncut_bytes(&self) -> u64 {
+        // Each state records the total bytes used since genesis.
         let [live, cut] = [&self.live.states, self.newest()]
             .map(|states| super::queue::budget(states).total.bytes);
         live.saturating_sub(cut)
@@ -386,6 +389,7 @@ impl Objects {
         if changed.is_empty() {
             return Vec::new();
         }
+        // Keep this version of the trie readable, for proofs about this cut.
         self.trie.retain(epoch.0);
         self.budgets = budgets::get(&states, &self.live.limits);
         self.cuts.push_back(Cut { epoch, time_us, end: end.position, states, replaced });

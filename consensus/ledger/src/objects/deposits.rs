@@ -5,6 +5,7 @@
 //!
 //! Each quota is stored as a *row*, a key-value pair in the state of the shard's objects. Another
 //! row, at `units_key`, counts the units that the shard has sold, on which the price depends.
+//! `size::row` encodes such a row, and deletes it if its value is zero.
 //!
 //! When units are moved or released, a proportional share of the deposit goes with them. A holder
 //! thus gets back what was paid, not the current price, and cannot profit from a change of the
@@ -86,6 +87,7 @@ impl Call {
             self.read_accounting_row(&units_key())?,
         );
         let wanted = target.map_or(u32::MAX, |target| target.saturating_sub(quota.units));
+        // Compute how many of the `wanted` units `amount` pays for, and what they cost.
         let (units, cost) = purchase(prices, in_use, wanted, amount).ok_or_else(overflow)?;
         if units == 0 {
             return Err(match () {

@@ -5,7 +5,8 @@
 //! WebAssembly module, on a temporary shard. The request and the reply are CBOR:
 //!
 //! ```text
-//! request  [[object, owner, balance, [[key, value], …]], [caller, time in milliseconds, ordinal, method, arguments]]
+//! request  [[object, owner, balance, [[key, value], …]],
+//!           [caller, time in milliseconds, ordinal, method, arguments]]
 //! reply    [fuel, answer, null or [kind, text]]
 //! ```
 
@@ -54,6 +55,8 @@ pub fn dry_run(module: &[u8], request: &[u8]) -> Outcome {
     let mut changes: Changes = entries.collect();
     changes.insert(instance_key(&live.registry, &object).into(), Some(instance.to_bytes().into()));
     live.apply(changes);
+    // The balance is one of the counters of the object's queue, which `count` edits. `Done` would
+    // collect the changed keys, which are not needed here.
     live.queues(&mut Done::default()).count(&object, |counters| counters.balance = Amount(balance));
 
     let is_query =
@@ -64,6 +67,7 @@ pub fn dry_run(module: &[u8], request: &[u8]) -> Outcome {
     let context = Context { object, caller, ordinal, time_us, seed, ..Context::default() };
     let call = Call { is_query, ..Call::new(context, &live.states, MAX_FUEL) };
     let Called { outcome, fuel, .. } = live.call(call, method, &arguments);
+    // `word` is the failure's machine-readable kind, and `answer` encodes the reply as CBOR.
     let failure =
         outcome.as_ref().err().map(|failure| (failure.word().to_owned(), failure.text.clone()));
     answer(&(fuel, Value::Bytes(outcome.unwrap_or_default()), failure))

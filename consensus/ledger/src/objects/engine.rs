@@ -132,16 +132,19 @@ fn instruction_fuel() -> OperatorCost {
         // following instructions can be chained without that. If a program mixes them in a random
         // order, the CPU mispredicts each of the interpreter's jumps, which a price of 1 would not
         // cover.
-        2: global_get global_set if_ i32_eqz i64_eqz i32_clz i32_ctz i32_popcnt i64_clz i64_ctz i64_popcnt i32_wrap_i64 i64_extend_i32_s
+        2: global_get global_set if_ i32_eqz i64_eqz i32_clz i32_ctz i32_popcnt
+            i64_clz i64_ctz i64_popcnt i32_wrap_i64 i64_extend_i32_s
             i32_extend8_s i32_extend16_s i64_extend8_s i64_extend16_s i64_extend32_s ref_is_null
-            f32_abs f32_neg f64_abs f64_neg i32_reinterpret_f32 i64_reinterpret_f64 f32_reinterpret_i32 f64_reinterpret_i64
+            f32_abs f32_neg f64_abs f64_neg
+            i32_reinterpret_f32 i64_reinterpret_f64 f32_reinterpret_i32 f64_reinterpret_i64
             memory_size table_size ref_func data_drop elem_drop;
         // A load can miss the processor's caches.
         5: i32_load i64_load f32_load f64_load i32_load8_s i32_load8_u i32_load16_s i32_load16_u
             i64_load8_s i64_load8_u i64_load16_s i64_load16_u i64_load32_s i64_load32_u;
         4: br_table table_get table_set
             i32_div_s i32_div_u i32_rem_s i32_rem_u i64_div_s i64_div_u i64_rem_s i64_rem_u
-            f32_ceil f32_floor f32_trunc f32_nearest f64_ceil f64_floor f64_trunc f64_nearest f32_demote_f64 f64_promote_f32
+            f32_ceil f32_floor f32_trunc f32_nearest f64_ceil f64_floor f64_trunc f64_nearest
+            f32_demote_f64 f64_promote_f32
             i32_trunc_f32_s i32_trunc_f32_u i32_trunc_f64_s i32_trunc_f64_u
             i64_trunc_f32_s i64_trunc_f32_u i64_trunc_f64_s i64_trunc_f64_u
             i32_trunc_sat_f32_s i32_trunc_sat_f32_u i32_trunc_sat_f64_s i32_trunc_sat_f64_u
@@ -150,7 +153,8 @@ fn instruction_fuel() -> OperatorCost {
             f64_convert_i32_s f64_convert_i32_u f64_convert_i64_s f64_convert_i64_u;
         // Some processors are slow with subnormal numbers.
         10: f32_mul f32_div f32_sqrt f64_mul f64_div f64_sqrt;
-        10: call_indirect memory_grow memory_fill memory_copy memory_init table_grow table_fill table_copy table_init;
+        10: call_indirect memory_grow memory_fill memory_copy memory_init
+            table_grow table_fill table_copy table_init;
     }
     cost
 }
@@ -168,8 +172,8 @@ impl Module {
         let resettable = if prevents_reset { None } else { resettable(bytes) };
         let compile = |bytes| catch_engine_panic(|| wasmi::Module::new(linker.engine(), bytes));
         let module = compile(resettable.as_deref().unwrap_or(bytes))?.map_err(|error| {
-            let is_exhausted =
-                matches!(error.kind(), ErrorKind::Translation(why) if why.to_string().contains(NO_MEMORY));
+            let is_exhausted = matches!(error.kind(), ErrorKind::Translation(why)
+                if why.to_string().contains(NO_MEMORY));
             panic_if_out_of_memory(is_exhausted);
             Defect::found("not a valid module", error)
         })?;
@@ -250,6 +254,7 @@ impl Program for Module {
     /// Runs a method in a clean instance of the module, and charges its fuel to `call`. Returns the
     /// program's answer, or a failure if the program refuses, traps or runs out of fuel.
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
+        // `pay` charges a fixed amount of fuel, plus the fuel for copying a number of bytes.
         call.pay(self.start_fuel, 0)?;
         let mut is_exhausted = false;
         // Reuse an instance that this thread has kept from an earlier call, or else start a new
@@ -270,6 +275,7 @@ impl Program for Module {
         // A call with a large memory takes more from the shard's budget, so record the size.
         call.bill.note_memory(sandbox.memory_bytes());
         if result.is_ok() {
+            // The method has returned normally, so keep the instance for reuse if it can be reset.
             sandbox.keep();
         }
         call.set_fuel(left);

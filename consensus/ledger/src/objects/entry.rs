@@ -57,6 +57,7 @@ impl LiveObjects {
     pub(crate) fn run(&mut self, entry: &Entry) -> Done {
         let (mut done, _) = self.run_items(entry, usize::MAX);
         let mut budget = done.budget;
+        // Each entry costs a fixed number of bytes on top of its items.
         budget.spend(Cost { fuel: 0, bytes: ENTRY_BYTES }, &self.budgets());
         // Convert the spent gas into fees, and store the new levels of the buckets.
         self.collect(&mut done);
@@ -120,7 +121,9 @@ impl LiveObjects {
     ) -> Option<(OperationId, Called)> {
         let (fuel_before, gas_before, changes_before, rows_before) =
             (done.fuel, done.gas, done.changed.len(), self.states.len());
+        // Find the share of the budget that the item counts against.
         let share = Share::of(item, self.limits.prices.is_some(), |lane| self.share(lane));
+        // `level_ns` is 0 if either bucket is empty.
         let may_run = done.budget.level_ns() > 0 && done.fuel < ENTRY_FUEL;
         let mut called = if may_run { self.execute_item(item, context, done) } else { None };
         let changed = done.changed.get(changes_before..).unwrap_or_default();
@@ -173,6 +176,7 @@ impl LiveObjects {
         let id = item.id(context.ordinal);
         let mut called = match *item {
             Item::Operation(ref signed) => self.run_operation(&signed.operation, context, done)?,
+            // This reserved call number stands for the next step of the object's upgrade.
             Item::Due { object, call: UPGRADE_STEP } => {
                 self.upgrade(Context { object, ..context }, done);
                 return None;
@@ -180,6 +184,8 @@ impl LiveObjects {
             Item::Due { object, call } => {
                 self.run_due(call, Context { object, ..context }, done)?
             }
+            // Move arrived messages into their objects' queues. There is a result only if some of
+            // them are refused.
             Item::Deliver { epoch } => self.deliver(epoch, done)?,
         };
         self.commit(&mut called, done);
@@ -215,8 +221,11 @@ impl LiveObjects {
         done: &mut Done,
     ) -> Option<Called> {
         let (object, caller) = (operation.object, operation.caller.address());
+        // `lane` has the changes that mark the seq as used. There are none if the operation has
+        // expired or is not the next. An object is *open* if it exists and no upgrade blocks it.
         let lane = lanes::advance(&self.states, operation, context.time_us)
             .filter(|_| self.is_open(&object))?;
+        // A network without prices has no purses. The 0 says that no gas was paid in advance.
         done.tab = self
             .purse(&object, &caller, operation.payer)
             .map(|purse| Tab::new(purse, 0, &self.states, context.time_us));
@@ -226,6 +235,7 @@ impl LiveObjects {
         let context =
             Context { object, caller, behalf: caller, expires_us: operation.expires_us, ..context };
         let call = Call::new(context, &self.states, operation.fuel);
+        // `require_gas` turns the call into a failure if it costs more than the allowance.
         let mut called =
             self.require_gas(self.run_method(call, operation.method, &operation.arguments), done);
         called.changes.extend(lane);

@@ -70,6 +70,7 @@ impl Description {
         });
         let old_ids: BTreeMap<&str, u32> =
             old.methods.iter().map(|was| (was.name.as_str(), was.id)).collect();
+        // Clients call neither the upgrade method nor `init`, so these may change freely.
         let methods = old
             .methods
             .iter()
@@ -156,6 +157,8 @@ fn field_misfit(old: &Field, new: &Field) -> Option<Misfit> {
     if !is_kept_alike || old.key.is_some() != new.key.is_some() {
         return Some(Misfit::Change(format!("it was {old} and is {new}")));
     }
+    // `key_misfit` checks that a table's keys still fit the stored rows. Report an insertion first,
+    // then a change of the keys, and then any other change of the values.
     match misfit(&old.of, &new.of, Reader::NewProgram) {
         found @ Some(Misfit::Insertion(_)) => found,
         found => new.key_misfit(old).map(Misfit::Change).or(found),
@@ -276,8 +279,8 @@ fn fields_misfit(
 ) -> Option<Misfit> {
     let (reads, writes) = reader.order(old, new);
     let is_optional = |field: &Named| matches!(field.of, Type::Option { .. });
-    // This is `None` if the writer has more fields than the reader. Otherwise it holds the first
-    // required field that the writer lacks, if any.
+    // This is `None` if the writer has more fields than the reader. In all other cases it holds the
+    // first required field that the writer lacks, if any.
     let missing =
         reads.get(writes.len()..).map(|rest| rest.iter().find(|field| !is_optional(field)));
     let is_renamed = old.iter().zip(new).any(|(was, now)| was.name != now.name);
@@ -352,6 +355,7 @@ fn is_wider(types: (&Type, &Type)) -> bool {
         | (Type::Plain(Plain::String), Type::Plain(Plain::Char))
         | (Type::Plain(Plain::Bytes), Type::Bytes { .. }) => true,
         (Type::Plain(reader), Type::Plain(writer)) => {
+            // `integers` returns the minimum and maximum of an integer type.
             let both = reader.integers().zip(writer.integers());
             both.is_some_and(|((min, max), (from, to))| min <= from && to <= max)
         }
@@ -382,7 +386,10 @@ mod tests {
                 .trim_end_matches('?')
                 .split_once(':')
                 .unwrap_or((word.trim_end_matches('?'), "u8"));
-            json!({ "name": name, "type": if word.ends_with('?') { json!({ "option": of }) } else { json!(of) } })
+            json!({
+                "name": name,
+                "type": if word.ends_with('?') { json!({ "option": of }) } else { json!(of) }
+            })
         };
         list.split_whitespace().map(one).collect()
     }
@@ -396,11 +403,17 @@ mod tests {
     }
 
     fn variant(fields: &str) -> Value {
-        json!({ "choice": "Status", "cases": ["Open", { "name": "Closed", "fields": named(fields) }] })
+        json!({
+            "choice": "Status",
+            "cases": ["Open", { "name": "Closed", "fields": named(fields) }]
+        })
     }
 
     fn method(id: u32, name: &str, arguments: &str, returns: Value) -> Value {
-        json!({ "id": id, "name": name, "kind": "mutator", "text": "", "arguments": named(arguments), "returns": returns })
+        json!({
+            "id": id, "name": name, "kind": "mutator", "text": "",
+            "arguments": named(arguments), "returns": returns
+        })
     }
 
     fn program(part: &str, items: &[Value]) -> Description {

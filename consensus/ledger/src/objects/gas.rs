@@ -15,7 +15,7 @@
 //!
 //! The data is stored in the following *rows*, which are key-value pairs in the objects' state.
 //! Each key is the concatenation of the listed parts. A *holder* is a user or an object that has
-//! gas.
+//! gas. `size::row` and `size::value` encode and decode a row, which is absent if it is all zero.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -213,6 +213,8 @@ impl Purse {
     /// returns the reason to give the client if the call costs more.
     pub(super) fn allowance(&self, states: &States, time_us: u64) -> (u64, Shortage) {
         let (balance, rate) = self.read(states);
+        // Choose the reason for a low balance: a user's own gas is used up, a guest has reached the
+        // reserve, or the object's gas is used up.
         let empty = match self.role {
             Role::Owner if !self.holder.is_object() => Shortage::CallerEmpty,
             Role::Guest if get(states, &self.holder).balance >= CALL_GAS => {

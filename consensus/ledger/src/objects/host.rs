@@ -71,6 +71,8 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         .func_wrap("smt", "seed", bytes32(|call| Ok(call.seed().0)))?
         .func_wrap("smt", "program", bytes32(|call| Ok(call.context.program.0)))?
         .func_wrap("smt", "registry", bytes32(|call| Ok(call.context.registry.0)))?
+        // `volatile_context` records that a getter's answer can change without any write. The
+        // deadline is the latest time at which the call could have run.
         .func_wrap("smt", "time", number(|call| call.volatile_context().time_us / 1_000))?
         .func_wrap("smt", "deadline", number(|call| call.volatile_context().deadline_us() / 1_000))?
         .func_wrap("smt", "ordinal", number(|call| call.volatile_context().ordinal))?
@@ -132,6 +134,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         .func_wrap("smt", "log", |mut caller: Caller<'_, Run>, at: u32, length: u32| {
             with_call(&mut caller, |call| call.spend(Expense::Host, HOST_FUEL, length as usize))?;
             let line = read_text(&caller, at, length, MAX_VALUE_BYTES)?;
+            // Append the line to the call's debug log.
             caller.data_mut().call.note(&line);
             Ok::<_, Error>(())
         })?
@@ -179,10 +182,12 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             "then",
             |mut caller: Caller<'_, Run>, method: u32, at: u32, length: u32| {
                 let arguments = copy_from_module(&caller, at, length, MAX_ARGUMENT_BYTES)?;
+                // Name the method that handles the reply to the call's latest payment or message.
                 with_call(&mut caller, |call| call.then(method, arguments))
             },
         )?
         .func_wrap("smt", "declare_gas", |mut caller: Caller<'_, Run>, gas: u64| {
+            // Set how much gas goes with the message that the call has just sent.
             with_call(&mut caller, |call| call.declare_gas(gas))
         })?
         .func_wrap("smt", "gas", |mut caller: Caller<'_, Run>| {
@@ -190,10 +195,12 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         })?
         .func_wrap("smt", "sponsor", |mut caller: Caller<'_, Run>, member: u32, is_member: u32| {
             let member = read_address(&caller, member)?;
+            // Add or remove a member, whose gas the object sponsors at a rate of its own.
             with_call(&mut caller, |call| call.name_member(&member, is_member != 0))
         })?
         .func_wrap("smt", "amount", number(|call| call.context.amount.0))?
         .func_wrap("smt", "destroy", |mut caller: Caller<'_, Run>| {
+            // The object is removed if this call succeeds.
             with_call(&mut caller, Call::destroy)
         })?
         .func_wrap("smt", "sha256", sha256)?
@@ -246,6 +253,7 @@ fn invoke(
     let result = match with_call(&mut caller, |call| call.invoke(object, method, &arguments))? {
         Ok(answer) => [vec![0], answer].concat(),
         Err(Failure { kind, text, .. }) => {
+            // The function `answer` encodes the failure's kind and text as CBOR.
             [vec![1], answer(&(kind, text)).map_err(stopped)?].concat()
         }
     };
@@ -416,6 +424,7 @@ fn copy_to_module(
 ) -> Result<i32, Error> {
     let Some(bytes) = bytes else { return Ok(-1) };
     let fitting = bytes.get(..capacity as usize).unwrap_or(bytes);
+    // Charge fuel for the copied bytes, without a base price.
     with_call(caller, |call| call.pay(0, fitting.len()))?;
     memory(caller)?
         .write(&mut *caller, at as usize, fitting)

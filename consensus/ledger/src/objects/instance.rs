@@ -127,6 +127,7 @@ impl Upgrade {
     /// rollback is already under way.
     pub(crate) fn undo(&mut self) -> bool {
         self.step = match self.step {
+            // The state is still untouched, so only the partial copy under `SAVED` must be deleted.
             Step::Save(_) => Step::Clear(vec![SAVED.to_vec()]),
             Step::Index { .. } | Step::Convert(_) => Step::Undo,
             Step::Undo | Step::Restore(_) | Step::Clear(_) | Step::Remove => return false,

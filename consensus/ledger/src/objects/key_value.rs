@@ -39,6 +39,7 @@ impl Program for KeyValue {
     /// 4. `get` returns the value of a key, if any.
     /// 5. `list` returns up to `limit` pairs whose keys sort after `after`.
     fn call(&self, method: u32, arguments: &[u8], call: &mut Call) -> Outcome {
+        // `read` decodes the given number of arguments, and `answer` encodes the result.
         match method {
             1 => {
                 let (key, value): (String, String) =
@@ -75,6 +76,7 @@ impl Program for KeyValue {
                 let (mut after, limit): (String, u32) = read(arguments, 2, usage)?;
                 let mut pairs = Vec::new();
                 for _ in 0..limit.min(LIST_MAX) {
+                    // The 0 means that the next key need not share any prefix with `after`.
                     let Some((key, value)) = call.next(after.as_bytes(), 0)? else { break };
                     after = text(Some(key)).unwrap_or_default();
                     pairs.push((after.clone(), text(Some(value))));

@@ -68,7 +68,9 @@ pub(super) fn advance(states: &States, operation: &Operation, time_us: u64) -> O
     let lane = operation.lane_id().to_bytes();
     let old = stored(states, &lane);
     let before = old.filter(|row| row.until_us > time_us).unwrap_or_default();
+    // `planted` is true only in tests that inject a bug on purpose.
     let is_out_of_order = || before.next != operation.seq && !planted(Bug::IgnoreOperationSeq);
+    // An operation is timely if it has not expired, and does not expire too far in the future.
     if !operation.is_timely(time_us) || is_out_of_order() {
         return None;
     }

@@ -18,8 +18,8 @@ pub(super) struct Limiter {
 
 impl Limiter {
     /// Handles a failed attempt to grow. If the machine is out of memory (`is_exhausted`), this
-    /// records the fact and returns an error, which aborts the module. Otherwise it returns `Ok`,
-    /// and the module sees −1.
+    /// records the fact and returns an error, which aborts the module. For any other failure it
+    /// returns `Ok`, and the module sees −1.
     fn failed(&mut self, is_exhausted: bool) -> Result<(), LimiterError> {
         self.is_exhausted |= is_exhausted;
         if is_exhausted { Err(LimiterError::ResourceLimiterDeniedAllocation) } else { Ok(()) }

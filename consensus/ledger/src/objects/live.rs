@@ -329,6 +329,8 @@ impl LiveObjects {
     pub fn lane(&self, lane: &LaneId) -> Option<LaneState> {
         let is_open = self.is_open(&lane.object);
         let row = lanes::row(&self.states, lane, self.time_us());
+        // `until_us` is the time at which the ledger forgets the lane. A new or forgotten lane
+        // starts at seq 0.
         let (next, until_us) = row.map_or((Seq(0), u64::MAX), |row| (row.next, row.until_us));
         (is_open || self.has(&lane.object)).then_some(LaneState { next, until_us, is_open })
     }
@@ -344,6 +346,8 @@ impl LiveObjects {
         if changes.is_empty() {
             return Vec::new();
         }
+        // `charges::enter` writes the changes, updates the storage accounting, and returns all
+        // written keys.
         let (keys, registry) =
             (charges::enter(&self.storage(), &mut self.states, changes), self.registry);
         for key in keys.iter().filter(|key| key.starts_with(&registry.0)) {

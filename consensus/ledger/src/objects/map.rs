@@ -118,6 +118,7 @@ impl Map {
         &'a self,
         first: &[u8],
     ) -> impl Iterator<Item = Row<'a>> + use<'a> {
+        // `seek` returns the rows of one page from `key` on, and the next page's lower bound.
         let seek = |key: &[u8]| {
             let (page, end) = self.page(key);
             (page.seek(key).rows, end)
@@ -149,6 +150,7 @@ impl Map {
         let earlier =
             std::iter::successors(Some(first), |(_, start)| Some(self.page_before((*start)?)))
                 .skip(1);
+        // `backwards` lists a page's rows in descending order: those below the given key, or all.
         first.0.backwards(Some(key)).chain(earlier.flat_map(|(page, _)| page.backwards(None)))
     }
 
@@ -217,6 +219,7 @@ impl Node {
         match self {
             Node::Leaf(page) => Page::set(page, key, value, on_old),
             Node::Branch(branch) => {
+                // The number of bounds up to `key` is the index of the child to which it belongs.
                 let (index, branch) = (branch.bounds.count_up_to(key), Arc::make_mut(branch));
                 let was_there = branch.children[index].set(key, value, on_old);
                 branch.rebalance(index);
@@ -239,6 +242,7 @@ impl Node {
     fn split_if_large(&mut self) -> Option<(Arc<[u8]>, Node)> {
         match self {
             Node::Leaf(page) if page.weight() > PAGE_BYTES => {
+                // A page with a single row cannot be split, however large it is.
                 let (left, bound, right) = page.split()?;
                 *page = Arc::new(left);
                 Some((bound, Node::Leaf(Arc::new(right))))

@@ -53,8 +53,10 @@ fn with_reply(mut called: Called, message: Credit, method: u32, arguments: Vec<u
     }
     let reply = match &called.outcome {
         Ok(answer) => {
+            // `refund` is the money that goes back with the answer. Only the registry sets it.
             message.reply(called.refund, Content::Answer(Bounded::truncated(answer.clone())))
         }
+        // This deliberate bug loses the refused money. Only tests switch it on.
         Err(_) if planted(Bug::KeepRefusedPayment) => {
             message.reply(Amount::ZERO, Content::refusal("", ""))
         }
@@ -79,6 +81,7 @@ fn receiver_arguments(amount: Amount, memo: &[u8], is_returned: bool) -> Vec<u8>
 /// Encodes the arguments of a reply method. The first is the record of the message's outcome. The
 /// rest are the items of `further`, the array that the program passed to `then`.
 fn reply_arguments(reply: &Credit, further: &[u8]) -> Option<Vec<u8>> {
+    // The outcome is the answer's bytes, or the kind and the text of a refusal.
     let outcome = reply.outcome()?;
     let record =
         answer(&(Value::from(outcome.as_ref().copied().unwrap_or_default()), outcome.err()))
@@ -128,6 +131,8 @@ impl LiveObjects {
             }
         }
         let notes = Notes { sent, ..Notes::default() };
+        // `Called::failed` only supplies empty values for the other fields. Its failure is
+        // replaced.
         (!notes.sent.is_empty()).then(|| Called {
             outcome: Ok(Vec::new()),
             notes,
@@ -191,7 +196,9 @@ impl LiveObjects {
             Ok(called) => called,
             Err(failure) => (Called::failed(failure), 0, Vec::new()),
         };
+        // `require_gas` turns the call into a failure if the tab does not cover its cost.
         let called = with_reply(self.require_gas(called, done), message, method, arguments);
+        // With an allowance of 0, the failed call takes nothing from the purse.
         if let Some(tab) = done.tab.as_mut().filter(|_| called.outcome.is_err()) {
             tab.allowance = 0;
         }
@@ -215,6 +222,7 @@ impl LiveObjects {
             .ok_or_else(|| refuse("no_receiver", "the program takes no plain payments"))?;
         let arguments =
             receiver_arguments(message.amount, message.memo().unwrap_or_default(), false);
+        // Unlike `call`, `enter` also runs methods that are not public, such as this one.
         Ok((self.enter(&found, call, method, &arguments), method, arguments))
     }
 
@@ -228,6 +236,8 @@ impl LiveObjects {
         done: &mut Done,
     ) -> Option<Called> {
         let pending = pending::get(&self.states, &context.object, number)?;
+        // `for_follow_up` lets a reply overdraw the rate further than a new call may, so that a
+        // flood of new calls cannot starve it.
         let purse = self.limits.prices.map(|_| {
             Purse::of(&self.registry, &self.states, &context.object, &pending.behalf)
                 .for_follow_up()
@@ -238,9 +248,11 @@ impl LiveObjects {
         let (called, due) =
             self.call_with_reply(Call::new(context, &self.states, fuel), &pending)?;
         let mut called = match (underfunded_tab, &called.outcome) {
+            // The fuel was limited for lack of gas, so report that shortage as the cause.
             (Some(tab), Err(Failure { cause: Cause::OutOfFuel, .. })) => {
                 called.fail(refuse(tab.shortage.word(), tab.shortage.to_string()))
             }
+            // Fail the call if the tab does not cover its cost.
             _ => self.require_gas(called, done),
         };
         let mut queues = self.queues(done);
@@ -309,8 +321,10 @@ impl LiveObjects {
                 (None, None) => (None, reply_arguments(&reply, NO_ARGUMENTS)?),
             };
         let called = match method {
+            // `enter` runs the method although it is not public.
             Some(method) => self.enter(&found, call, method, &arguments),
             None => {
+                // No program runs. Mention a refusal in the debug log, and complete the call.
                 if let Some(Err((kind, text))) = reply.outcome() {
                     call.note(&format!("message {} was refused: {text} ({kind})", reply.seq));
                 }

@@ -80,7 +80,9 @@ impl LiveObjects {
     /// Returns the purse that pays for an operation, or `None` on a network without prices.
     pub(super) fn purse(&self, object: &Address, caller: &Address, payer: Payer) -> Option<Purse> {
         self.limits.prices.map(|_| match payer {
+            // `planted(..)` is false except in tests that switch on a deliberate bug.
             Payer::Caller if !planted(Bug::ChargeObjectForCaller) => Purse::own(*caller),
+            // The object's sponsor pays, at the rate that applies to this caller.
             _ => Purse::of(&self.registry, &self.states, object, caller),
         })
     }
@@ -102,7 +104,9 @@ impl LiveObjects {
             .and_then(|_| self.purse(&lane.object, &lane.caller_address(), lane.payer));
         match purse {
             Some(Purse { holder, role: Role::Guest, .. }) => Share::Guests(holder),
+            // The owner's operations count towards the members' share.
             Some(Purse { holder, .. }) => Share::Members(holder),
+            // Without prices, all callers of an object have one share together.
             None => Share::Members(lane.object),
         }
     }
@@ -149,7 +153,7 @@ impl LiveObjects {
     /// their queues are served again. `refill` is the gas that the holder has just received.
     ///
     /// Waking an object costs the holder gas. So this wakes only as many as the refill pays for.
-    /// Otherwise, a tiny refill could cost the holder more gas than it adds.
+    /// Without that limit, a tiny refill could cost the holder more gas than it adds.
     pub(super) fn wake(&mut self, holder: &Address, refill: u64, done: &mut Done) {
         let affordable =
             usize::try_from(refill.min(self.gas(holder).balance) / WAKE_GAS).unwrap_or(usize::MAX);

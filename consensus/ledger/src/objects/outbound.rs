@@ -12,6 +12,9 @@
 //!
 //! Programs can read the error texts in this file. So changing a text could make replicas of
 //! different releases diverge.
+//!
+//! `Call::spend` and `Call::pay` charge fuel: a price, plus the cost of copying the number of bytes
+//! in their last argument. An `Expense` only labels that fuel on the call's itemised bill.
 
 use super::bill::Expense;
 use super::call::{Call, Called, Context, READ_FUEL, Shard, WRITE_FUEL};
@@ -116,6 +119,7 @@ impl Call {
             self.latest = Some((payee, None));
             return Ok(());
         }
+        // Refuse a payment to the object itself, and a memo that is too long for the payee.
         let checked = check_form(&self.context.object, &payee, amount, &memo);
         checked.map_err(|error| refuse("bad_payment", error.to_string()))?;
         self.send(payee, amount, Content::Memo(Bounded::truncated(memo)))
@@ -158,15 +162,19 @@ impl Call {
             amount,
             content,
         };
+        // Replies, and messages without money, have no fee.
         self.debit(amount, credit.fee(self.context.fee))?;
+        // A reply has no memo, so this is `Some` exactly for a message that will get a reply.
         let memo = credit.memo().filter(|_| payee.is_object());
         if let Some(memo) = memo {
+            // Keep the memo of a plain payment, which the program gets if the money comes back.
             let memo = if credit.call().is_some() { Vec::new() } else { memo.to_vec() };
             self.add_pending(
                 seq,
                 &Pending { to: payee, behalf: self.context.behalf, memo, ..Pending::default() },
             );
         }
+        // Remember the payee and the pending message's number, for `then` and `declare_gas`.
         self.latest = Some((payee, memo.map(|_| seq)));
         self.notes.sent.push(credit);
         Ok(())
@@ -221,6 +229,7 @@ impl Call {
         match self.notes.sent.last_mut().filter(is_latest).map(|sent| &mut sent.content) {
             Some(content @ Content::Memo(_)) => {
                 if let Content::Memo(memo) = std::mem::take(content) {
+                    // `Declared` is the same method call with its gas attached.
                     *content = Content::Declared(gas, memo);
                 }
                 Ok(())
@@ -256,6 +265,7 @@ impl Call {
             self.changes.insert(key, Some(pending.to_bytes().into()));
             return Ok(());
         }
+        // No message is pending, so make up one that already has its reply, and queue that reply.
         let (seq, call) =
             self.count(object, |counters| (counters.next_message(), counters.next_call()));
         let (payment, content) = (
@@ -354,6 +364,7 @@ impl Call {
                 self.run_nested(nested, |shard, inner| shard.call(inner, method, arguments))?
             }
         };
+        // The calling program sees every failure that does not end the operation as a refusal.
         let Err(failure) = outcome else { return Ok(outcome) };
         Ok(Err(match failure.cause {
             Cause::OutOfFuel => return Err(out_of_fuel()),
@@ -372,12 +383,13 @@ impl Call {
     ///
     /// Objects whose gas is paid by the same sponsor form one application. A call within an
     /// application still runs on behalf of the original caller. A call into another application
-    /// runs on behalf of the calling object. Otherwise, any program could use up its caller's rate
-    /// in other applications.
+    /// runs on behalf of the calling object. Without this rule, any program could use up its
+    /// caller's rate in other applications.
     fn behalf_of(&self, nested: &NestedCall) -> Address {
         let Context { object, behalf, registry, fee, .. } = self.context;
         let sponsor = |object| self.gas_holder(object);
         let is_creating = [object, nested.object].contains(&registry);
+        // A fee of 0 means that the network has no prices, and so no rates.
         if fee == Amount::ZERO || is_creating || sponsor(&object) == sponsor(&nested.object) {
             behalf
         } else {
@@ -416,10 +428,14 @@ impl Call {
             Call { is_query, chain, changes, ..Call::new(context, self.states(), self.fuel) };
         let Called { outcome, changes, reads, fuel, bill, mut notes, requests, .. } =
             enter(self.objects()?, inner);
+        // List a successful nested call before the calls that it has made itself.
         notes.calls.splice(0..0, outcome.is_ok().then_some(nested));
         self.reads.extend(reads);
+        // The bill itemises what the fuel was spent on.
         self.bill.include(&bill);
         self.fuel = std::mem::take(&mut self.fuel).checked_sub(fuel).ok_or_else(out_of_fuel)?;
+        // Take over the nested call's events, log lines and payments. This fails if the events
+        // become too long.
         self.add_notes(notes)?;
         self.requests.extend(requests);
         if outcome.is_ok() {

@@ -55,6 +55,7 @@ impl Call {
         let started = self.spend(Expense::Start, CALL_FUEL, arguments.len());
         let mut answer = started.and_then(|()| program.call(method, arguments, &mut self));
         match &mut answer {
+            // The host function `destroy` sets `is_last`.
             Ok(_) if self.is_last => answer = self.remove_own_object().and(answer),
             Err(failure) if failure.cause == Cause::OutOfFuel && failure.text.is_empty() => {
                 failure.text = self.bill.explain(fuel, program.fuel_max());

@@ -1,6 +1,9 @@
 //! Keeps the compiled module of every program that is published in a shard's registry, so that no
 //! call has to compile. The live state (`live.rs`) adds and removes modules as the registry
 //! changes.
+//!
+//! `Call::spend` and `Call::pay` both charge fuel. Their last argument is a number of copied bytes
+//! to charge for as well.
 
 use super::bill::Expense;
 use super::call::Call;

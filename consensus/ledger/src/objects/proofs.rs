@@ -2,8 +2,8 @@
 //! hash, and Groth16 verification over the curve BN254.
 //!
 //! Both charge their fuel before they do any work. Both refuse numbers that are not below the
-//! field's modulus. Otherwise, a nullifier (the value that marks a private note as spent) would
-//! have several encodings, and a program would let the note be spent once with each.
+//! field's modulus. Without that check, a nullifier (the value that marks a private note as spent)
+//! would have several encodings, and a program would let the note be spent once with each.
 //!
 //! The fuel for a verification always includes checking the verifying key. Caching keys could not
 //! lower that price, because an attacker could use a new key each time. Public inputs are priced by
@@ -65,6 +65,7 @@ impl Call {
         inputs: &[[u8; 32]],
     ) -> Result<bool, Failure> {
         let bits: u64 = inputs.as_flattened().iter().map(|byte| u64::from(byte.count_ones())).sum();
+        // `spend` and `pay` each charge a price, plus the fuel for copying the given bytes.
         self.spend(Expense::Proof, PROOF_FUEL, key.len().saturating_add(proof.len()))?;
         self.pay(INPUT_FUEL.saturating_mul(inputs.len() as u64), size_of_val(inputs))?;
         self.pay(INPUT_BIT_FUEL.saturating_mul(bits), 0)?;

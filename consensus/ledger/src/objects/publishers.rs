@@ -89,6 +89,7 @@ impl Call {
         for number in 0..PARTS_MAX {
             self.write(&part_key(program, &caller, number), None)?;
         }
+        // The call has changed nothing, so there was nothing to remove.
         if self.changes.is_empty() {
             return Err(refuse(
                 "unknown_program",

@@ -401,6 +401,8 @@ pub(super) fn purse(
     object: &Address,
     head: &Head,
 ) -> Option<Purse> {
+    // `for_follow_up` lets the call overdraw the rate further than a new operation may, so that a
+    // flood of operations cannot starve it.
     (head.track > 0).then(|| Purse::of(registry, states, object, &head.behalf).for_follow_up())
 }
 
@@ -567,6 +569,7 @@ impl Queues<'_> {
     fn set(&mut self, key: Bytes, value: Option<Bytes>) {
         let [old, new] =
             [self.states.get(&key), value.as_deref()].map(|value| charge(&key, value?));
+        // The tally turns the difference between the two charges into updated rows of usage.
         let mut tally = Tally::default();
         tally.change(self.states, old, new);
         self.changed.extend(apply(self.states, tally.rows().chain([(key, value)]).collect()));
@@ -578,8 +581,8 @@ impl Queues<'_> {
     }
 
     /// Begins a log entry with the timestamp `stamp_us`, and returns the entry's time. This is
-    /// never earlier than the previous entry's time. Otherwise, a false timestamp could make
-    /// something valid again after its deadline has passed.
+    /// never earlier than the previous entry's time. Without that rule, a false timestamp could
+    /// make something valid again after its deadline has passed.
     pub(super) fn begin(&mut self, stamp_us: u64) -> u64 {
         let now = self.now().max(stamp_us);
         self.put(ledger_key(TIME_KEY, &[]), &now);
@@ -596,6 +599,7 @@ impl Queues<'_> {
         // Backdate the inherited messages. Queues are ordered by time, and these messages must run
         // before those of any cut that the new network made before this entry.
         let time_us = now.saturating_sub(BACKDATE_US);
+        // The new genesis has stored these messages as arrivals of epoch 0.
         let inherited: Vec<Arrival> =
             rows(self.states, ledger_key(b'a', &[&0u64.to_be_bytes()])).collect();
         for arrival in inherited {
@@ -675,6 +679,7 @@ impl Queues<'_> {
     pub(super) fn apply_request(&mut self, object: &Address, request: &Request) {
         match request {
             Request::Schedule(queued) => self.add_to_track(object, Queued::clone(queued)),
+            // Recomputing the turn below is all that it takes to wake this object.
             Request::Wake(_) => {}
             Request::Cancel(call) => self.cancel(object, *call),
             Request::Retry => {
@@ -752,6 +757,7 @@ impl Queues<'_> {
                         },
                     );
                 }
+                // The period is 0, so the call runs only once.
                 None => self.cancel(object, first.head.call),
             }
         }
@@ -887,6 +893,7 @@ impl Queues<'_> {
         if let Some(sponsor) = new.sleeps_under {
             self.put(sleeper_key(sponsor), object);
         }
+        // `size::row` is `None` for the default `Turn`, which an empty queue has.
         match size::row(&new) {
             Some(row) => self.set(ledger_key(b'o', &[&object.0]), Some(row)),
             None => self.remove(ledger_key(b'o', &[&object.0])),

@@ -87,11 +87,14 @@ impl LiveObjects {
         let (storage, nothing) = (self.storage(), States::new());
         let (mut tally, mut users) = (Tally::default(), BTreeMap::<Digest, Users>::new());
         for (key, value) in self.states.iter() {
+            // Add the row's cost to its holder's usage, which starts at zero in the empty state.
             tally.change(&nothing, None, charge(&storage, &key, value));
+            // If the row is an object's record, count that object as a user of its programs.
             for (program, bytes) in programs_used(&self.registry, &key, value) {
                 users.entry(program).or_default().count(bytes, 1);
             }
         }
+        // A removed object keeps its record (`instance`) until its rows have been deleted.
         let exists = |holder: &Address| {
             !holder.is_object() || self.has(holder) || self.instance(holder).is_some()
         };
@@ -144,7 +147,8 @@ impl LiveObjects {
         })?;
         let held = queue::counters(&self.states, &self.registry).balance;
         // `FEE_GAS` gas costs one fee. So multiply all amounts of money by `FEE_GAS` here, and the
-        // price of gas needs no rounding.
+        // price of gas needs no rounding. The row at `fraction_key` has the rounding remainder that
+        // the registry still owes to the fee account, in the same scale.
         let mut owed = deposits
             .saturating_mul(FEE_GAS.into())
             .saturating_add(size::value(self.states.get(&fraction_key())));

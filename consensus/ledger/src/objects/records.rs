@@ -171,6 +171,7 @@ pub(super) fn charge(key: &[u8], value: &[u8], cost: u64) -> Option<Charge> {
             let instance: Instance = decode(value)?;
             let bytes =
                 instance.programs().map(|(_, bytes)| bytes).fold(OBJECT_BYTES, u64::saturating_add);
+            // An upgrade is open during its final cleanup, for which no space is reserved.
             let reserved = instance
                 .upgrade
                 .filter(|upgrade| !upgrade.is_open())

@@ -41,9 +41,9 @@ impl Call {
 
     /// Moves gas from the caller's balance to that of `holder`.
     ///
-    /// The caller must keep enough gas to pay for the most expensive call. Otherwise it could give
-    /// everything away before this call is charged, and two keys could pass their gas back and
-    /// forth for free.
+    /// The caller must keep enough gas to pay for the most expensive call. Without this rule, it
+    /// could give everything away before this call is charged, and two keys could pass their gas
+    /// back and forth for free.
     pub(super) fn give_gas(&mut self, holder: &Address, gas: u64) -> Result<(), Failure> {
         let key = gas_key(&self.context.caller);
         let own: Gas = self.read_accounting_row(&key)?;
@@ -99,6 +99,7 @@ impl Call {
         if price <= prices.fee {
             return Err(refuse("too_little", "the gas is not worth the fee of its payment"));
         }
+        // `kept` is the part of the balance that is reserved for the owner and the members.
         self.set_row(gas_key(holder), size::row(&Gas { balance: 0, kept: 0, ..row }))?;
         self.pay_out(prices, price, "gas: released")
     }
@@ -134,6 +135,7 @@ impl Call {
     /// function.
     pub(super) fn gas_left(&mut self) -> Result<u64, Failure> {
         let key = gas_key(&self.gas_holder(&self.context.object));
+        // Record the read, so that a watched getter runs again when the balance changes.
         self.reads.push((key.to_vec(), key.to_vec()));
         Ok(self.read_accounting_row::<Gas>(&key)?.balance)
     }
@@ -141,9 +143,11 @@ impl Call {
     /// Adds or removes a member of the called object. Adding an existing member again does not
     /// reset the gas that it has recently used.
     pub(super) fn name_member(&mut self, member: &Address, is_member: bool) -> Result<(), Failure> {
+        // Charge the fuel. This fails in a read-only call and during an upgrade.
         self.begin_effect(WRITE_FUEL, size_of::<Address>())?;
         let key = member_key(&self.context.object, member);
         if self.get(&key).is_some() != is_member {
+            // A member's row holds its `Debt`, the gas that it has recently used.
             self.changes.insert(key, is_member.then(|| Debt::default().to_bytes().into()));
             // The address's role has changed, so a call that was scheduled on its behalf may no
             // longer have to wait for the guests' gas. Wake the object's queue.

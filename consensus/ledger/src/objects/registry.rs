@@ -123,6 +123,7 @@ impl Registry {
     ) -> Outcome {
         let has_init =
             self.programs.get(program).is_some_and(|module| module.description.init().is_some());
+        // With prices, this also moves the storage that the object needs from the caller's quota.
         call.initialise(&self.storage, object, has_init, arguments)?;
         answer(&Value::Bytes(object.0.to_vec()))
     }
@@ -131,10 +132,12 @@ impl Registry {
     /// the shard, the program, the arguments and `guests`, the gas per second that the object pays
     /// for its guests.
     fn found(&self, call: &mut Call, program: Digest, arguments: &[u8], guests: u64) -> Outcome {
+        // Charge fuel for the bytes of the arguments, which are hashed into the address.
         call.pay(0, arguments.len())?;
         let object = founded_address(self.shard, &program, arguments, guests);
         call.add_founded(object, program)?;
         if self.storage.prices.is_some() {
+            // `false` skips the check that a sealed object's rates only rise.
             call.set_rates(&object, false, Rates { guests, ..Rates::default() })?;
         }
         self.start(call, object, &program, arguments)
@@ -214,6 +217,7 @@ impl Registry {
         // quota, the new owner could keep the publisher from ever getting that storage deposit
         // back.
         let program_bytes = call.program_bytes(&found.program, None)?;
+        // Without an `ancestor`, the object pays its own gas too.
         let instance = Instance { owner, creator, ancestor: None, program_bytes, ..found };
         if owner == object {
             return Err(invalid_arguments("an object cannot own itself. To give it up, seal it"));
@@ -268,6 +272,7 @@ impl Registry {
             u64::try_from(compare_fuel.saturating_add(scheduled_fuel)).unwrap_or(u64::MAX),
             0,
         )?;
+        // List the reasons why the new description cannot replace the old one.
         let mut incompatibilities = new.description.against(&old.description);
         let scheduled = scheduled_methods(call.states(), &object);
         // The new version must still offer every method that has a scheduled call. The SDK's own
@@ -294,6 +299,9 @@ impl Registry {
         instance.error.clear();
         // The new program may fix a scheduled call that keeps failing, so end that call's back-off.
         call.requests.push((object, Request::Retry));
+        // If the new program must convert the state or build an index, the first step saves a copy
+        // of the state. If not, at most one step is needed, which deletes the dropped fields and
+        // indexes.
         let step = if new.description.converts(&old.description) {
             Some(Step::Save(Vec::new()))
         } else {
@@ -305,6 +313,7 @@ impl Registry {
         let reserved = usage(call.states(), &object).state.saturating_mul(2);
         instance.upgrade = step.map(|step| Upgrade { program, step, reserved, program_bytes });
         if instance.upgrade.is_some() {
+            // This marker makes the sequencer put the upgrade's steps into the log.
             call.write(&key("upgrade", &[&object.0]), Some(&[]))?;
         }
         call.write(&object_key(&object), Some(&instance.to_bytes()))?;
@@ -348,6 +357,7 @@ impl Registry {
                 if holder.is_object() {
                     Registry::find(call, &holder)?;
                 }
+                // Buy until the quota has `target` units, if given, and pay back the rest.
                 call.buy(&prices, &holder, target, Amount(amount))?;
             }
             Goods::Gas => {
@@ -402,12 +412,14 @@ impl Registry {
                 format!("the object has a balance of {balance}: pay it out first"),
             ));
         }
+        // `heads` yields the calls at the front of the object's queue.
         if heads(call.states(), &object).next().is_some() {
             let text = "calls wait in the object's queue: cancel its scheduled calls, and let the \
                         others run";
             return Err(refuse("not_empty", text));
         }
         call.set_row(counters_key(&object), None)?;
+        // Charge the fuel here, because `remove_object` charges none for its writes.
         call.pay(WRITE_FUEL.saturating_mul(3), 0)?;
         call.remove_object(&object, instance);
         answer(&())
@@ -459,6 +471,7 @@ impl Program for Registry {
             decode_bytes32(value)
                 .ok_or_else(|| invalid_arguments("programs and objects have 32 bytes"))
         };
+        // `read` decodes a CBOR array with exactly the given number of items.
         match method {
             1 => {
                 let usage = "upload takes [program, number, part]: bytes, a number, bytes";
@@ -483,6 +496,7 @@ impl Program for Registry {
                     two.or_else(|_| read(arguments, 3, usage))?;
                 let arguments = arguments.into_bytes().map_err(|_| invalid_arguments(usage))?;
                 let program = Digest(hash(program)?);
+                // The new object joins the family of `near`, or by default that of the caller.
                 let object =
                     call.add_object(self.shard, program, near.map(hash).transpose()?.map(Address))?;
                 self.start(call, object, &program, &arguments)
@@ -510,6 +524,7 @@ impl Program for Registry {
                     read(arguments, 2, "release takes [holder, units]: bytes and a number")?;
                 let holder = Address(hash(holder)?);
                 let prices = self.check_release(call, &holder)?;
+                // The answer is the deposit that the caller gets back.
                 answer(&call.release(&prices, &holder, units)?.0)
             }
             9 => {
@@ -519,6 +534,7 @@ impl Program for Registry {
             10 => {
                 let (program,): (Value,) =
                     read(arguments, 1, "remove_program takes [program]: bytes")?;
+                // The caller stops paying for the program, which is deleted unless objects use it.
                 call.remove_program(&Digest(hash(program)?))?;
                 answer(&())
             }
@@ -532,6 +548,7 @@ impl Program for Registry {
                     read(arguments, 2, "give_gas takes [holder, gas]: bytes and a number")?;
                 let holder = Address(hash(holder)?);
                 self.check_gas_holder(call, &holder)?;
+                // The gas comes from the caller's own balance.
                 call.give_gas(&holder, gas)?;
                 answer(&())
             }
@@ -550,6 +567,8 @@ impl Program for Registry {
                 let object = Address(hash(object)?);
                 let is_sealed =
                     self.prices().and_then(|_| Registry::find_owned(call, &object))?.is_sealed;
+                // Set the gas per second that the object pays for each member, and for all guests
+                // together. A sealed object's rates can only rise.
                 call.set_rates(&object, is_sealed, Rates { member, guests })?;
                 answer(&())
             }

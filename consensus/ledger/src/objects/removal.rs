@@ -45,6 +45,7 @@ impl Call {
 
     /// Marks the called object for removal when this call succeeds, and charges the fuel for that.
     pub(super) fn destroy(&mut self) -> Result<(), Failure> {
+        // This charges the fuel, and fails in a read-only call and during an upgrade.
         self.begin_effect(SEND_FUEL, 0)?;
         // `chain` is the call stack. The registry calls an object only to run its constructor,
         // `init`.
@@ -54,6 +55,7 @@ impl Call {
                 "`init` cannot destroy its object. Return an error instead",
             ));
         }
+        // This flag makes `Call::run` call `remove_own_object` once the method has succeeded.
         self.is_last = true;
         Ok(())
     }

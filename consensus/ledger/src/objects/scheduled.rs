@@ -45,8 +45,10 @@ impl LiveObjects {
     /// log entry. Returns at most `limit` items.
     pub(crate) fn tasks_from(&self, first: &Item, time_us: u64, limit: usize) -> Vec<Item> {
         match *first {
+            // Each copy of this item runs one more step of the upgrade.
             Item::Due { call: UPGRADE_STEP, .. } => vec![first.clone(); ENTRY_STEPS.min(limit)],
             Item::Due { object, call } => {
+                // Predict which of the object's calls can run now, in their likely order.
                 let due = queue::due(&self.registry, &self.states, &object, time_us, limit);
                 // A change in gas may have reordered the queue since the object's turn was
                 // recorded, so that `call` is no longer first. In that case, list only `call`.
@@ -139,10 +141,12 @@ impl LiveObjects {
             self.queues(done).set_turn(&object, time_us.saturating_add(UPGRADE_RETRY_US));
             return None;
         }
+        // Take the call out of the queue. A periodic call is queued again for its next time.
         self.queues(done).pop(&object, &first);
         Some(match (first.source, unavailable) {
             (Source::Schedule { .. }, Some(_)) => return None,
             (Source::Message(message), Some(_)) => refuse_message(message, unknown_object()),
+            // Run the method that handles the message, and send its reply.
             (Source::Message(message), None) => self.receive(message, context, done),
             (Source::Reply(number), _) => self.run_reply(number, context, done)?,
             (Source::Schedule { method, arguments, failures, .. }, None) => {
@@ -151,7 +155,9 @@ impl LiveObjects {
                     &self.states,
                     MAX_FUEL,
                 );
+                // `require_gas` turns the call into a failure if the tab does not cover its cost.
                 let mut called = self.require_gas(self.call(own, method, &arguments), done);
+                // Record what was called, so that clients can look it up.
                 called.notes.due = Some(DueCall { credit: None, method, arguments });
                 let mut queues = self.queues(done);
                 match called.outcome.as_ref().err().cloned() {
@@ -160,13 +166,16 @@ impl LiveObjects {
                     // no code left that could cancel the call, so cancel it here.
                     Some(failure) if method >= INIT && failure.cause == Cause::UnknownMethod => {
                         queues.apply_request(&object, &Request::Cancel(call));
+                        // Delete any record of an earlier failure of this method.
                         queues.succeeded(&object, method, None);
                     }
                     Some(failure) => {
+                        // Record the failure. A periodic call then backs off.
                         let (failures, ordinal) = (failures.saturating_add(1), context.ordinal);
                         queues
                             .failed(&object, &Failing { call, method, failures, ordinal, failure });
                     }
+                    // Delete any record of a failure, and end the call's back-off if it had one.
                     None => queues.succeeded(&object, method, (failures > 0).then_some(call)),
                 }
                 called

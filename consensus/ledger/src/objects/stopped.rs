@@ -87,8 +87,8 @@ impl Stopped {
     }
 
     /// Advances an object's message counter past `number`, which a log entry used before that entry
-    /// was lost with the old network. Otherwise, the reply to that message could be mistaken for
-    /// the reply to a new message with the same number.
+    /// was lost with the old network. If the counter stayed behind, the reply to that message could
+    /// be mistaken for the reply to a new message with the same number.
     pub fn skip_message(&mut self, object: &Address, number: Seq) {
         if self.live.has(object) {
             let mut counters = queue::counters(&self.live.states, object);
@@ -133,6 +133,8 @@ impl Stopped {
         // Handle the first child last, because its registry gets all the money that is left after
         // the other children's deposits and gas.
         while let Some((shard, mut changes)) = children.pop_last() {
+            // Store the waiting messages as if a cut of epoch 0 had brought them at time 0. The new
+            // network's first log entry adjusts their times, and those of the scheduled calls.
             changes.extend(queue::arrivals(
                 Epoch(0),
                 0,
@@ -176,6 +178,7 @@ impl Stopped {
             children.entry(shard).or_default().insert(key.into(), row);
         };
         if object == self.live.registry {
+            // An object's record follows the object, and each child gets a copy of each program.
             let homes = match records::subject(key) {
                 records::Subject::Object(object) => vec![object.shard(level)],
                 records::Subject::Program => self.shard.shards(level).collect(),
@@ -230,8 +233,10 @@ impl Stopped {
         let convert = |gas: u64| {
             u64::try_from(u128::from(gas).checked_mul(old_fee)?.checked_div(new_fee)?).ok()
         };
+        // `kept` is the part of the balance that is reserved for the owner and the members.
         let (balance, kept) =
             convert(gas.balance).zip(convert(gas.kept)).ok_or(TooMuchGas(self.shard))?;
+        // The guests' recent gas use (`Debt`) is reset.
         Ok(Gas { balance, kept, rates: gas.rates, guests: Debt::default() })
     }
 }
@@ -256,6 +261,7 @@ fn build_states(shard: ShardAddress, limits: &Limits, changes: Changes) -> State
     let storage =
         Storage { table: built_in(shard), registry: registry_of(shard), prices: limits.prices };
     let mut states = States::new();
+    // Insert the rows, and compute each holder's usage and each program's number of objects.
     charges::enter(&storage, &mut states, changes);
 
     // Every child gets a copy of every program. A program without a publisher is normally deleted

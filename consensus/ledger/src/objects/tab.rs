@@ -40,8 +40,10 @@ impl Tab {
     /// Otherwise turns the call into a failure, which discards its effects. `states` is the
     /// objects' state before the call.
     pub(super) fn admit(&self, states: &States, called: Called) -> Called {
+        // Estimate the bytes that the call's outcome, messages and changes will be charged.
         let bytes =
             usage::of_call(&called).saturating_add(usage::of_changes(states, &called.changes));
+        // `budget_fuel` is the fuel used, plus any surcharge for a large memory.
         let gas = Cost { fuel: called.budget_fuel(), bytes }.gas().saturating_add(postage(&called));
         if called.outcome.is_err() || gas <= self.prepaid.saturating_add(self.allowance) {
             return called;
@@ -62,7 +64,12 @@ pub(super) fn postage(called: &Called) -> u64 {
     // A program can ask for a reply to any payment. If no program receives the payment, as with a
     // payment to a key, the ledger itself queues a reply at once. A payment of 0 has no fee that
     // would cover this reply, so all such replies are charged here.
-    let is_reply = |request: &Request| matches!(request, Request::Schedule(queued) if matches!(queued.source, Source::Reply(_)));
+    let is_reply = |request: &Request| {
+        matches!(
+            request,
+            Request::Schedule(queued) if matches!(queued.source, Source::Reply(_))
+        )
+    };
     let replies =
         called.requests.iter().filter(|(_, request)| is_reply(request)).map(|_| REPLY_GAS);
     messages.chain(replies).fold(0, u64::saturating_add)

@@ -130,6 +130,7 @@ impl Description {
 fn keeps_keys(old: &Type, new: &Type) -> bool {
     match (old, new) {
         (Type::Plain(was), Type::Plain(now)) => {
+            // An integer type may be widened. `integers` returns its minimum and maximum.
             let both = was.integers().zip(now.integers());
             was == now
                 || both.is_some_and(|((from, to), (new_min, new_max))| {
@@ -152,6 +153,7 @@ fn keeps_keys(old: &Type, new: &Type) -> bool {
         (Type::Record { fields: was, .. }, Type::Record { fields: now, .. }) => {
             keeps_fields(was, now)
         }
+        // An enum may gain variants at its end.
         (Type::Choice { cases: was, .. }, Type::Choice { cases: now, .. }) => {
             was.len() <= now.len()
                 && was.iter().zip(now).all(|(was, now)| {
@@ -179,7 +181,13 @@ mod tests {
 
     /// A program with one table, in which `part` has this value.
     fn table(part: &str, value: Value) -> Result<Description, String> {
-        let mut field = json!({ "name": "jobs", "kind": "table", "key": "u32", "key_fields": ["id"], "type": "u8" });
+        let mut field = json!({
+            "name": "jobs",
+            "kind": "table",
+            "key": "u32",
+            "key_fields": ["id"],
+            "type": "u8"
+        });
         field[part] = value;
         Description::read(
             &json!({ "abi": 1, "name": "", "text": "", "state": [field], "methods": [] })

@@ -98,6 +98,7 @@ impl Trial {
     /// The registry's refusal.
     pub fn create(&mut self, program: &Digest) -> Result<Address, Failure> {
         let answer = self.registry(RegistryMethod::Create, &[bytes(&program.0)]).0?;
+        // The answer is a CBOR byte string, whose last 32 bytes are the address.
         Ok(Address(answer.last_chunk().copied().unwrap_or_default()))
     }
 

@@ -114,7 +114,8 @@ impl LiveObjects {
         let prices = self.limits.prices.filter(|_| !instance.is_removed());
         done.tab = prices
             .map(|_| Tab::new(Purse::own(self.sponsor(&object)), 0, &self.states, context.time_us));
-        // Roll the upgrade back if the payer cannot afford the most expensive call.
+        // Roll the upgrade back if the payer cannot afford the most expensive call. `undo` returns
+        // `false` if it is too late for that, or if a rollback has already begun.
         if done.tab.as_ref().is_some_and(|tab| tab.allowance < CALL_GAS)
             && instance.upgrade.as_mut().is_some_and(|upgrade| upgrade.undo())
         {
@@ -123,10 +124,12 @@ impl LiveObjects {
                 .clone_into(&mut instance.error);
         }
         if instance.is_removed() {
+            // Cancel the next few scheduled calls of the removed object.
             let cancelled = self.queues(done).cancel_some(&object, CANCEL_MAX);
             done.fuel = done.fuel.saturating_add(cancelled.saturating_mul(SEND_FUEL));
         }
         let (mut changes, fuel) = self.step(&object, &mut instance, context);
+        // Record which object had the last step, for the round-robin order of `upgrading`.
         changes.insert(turn_key(&self.registry).into(), Some(object.0.as_slice().into()));
         if instance.upgrade.is_none() {
             changes.insert(upgrade_key(&self.registry, &object.0).into(), None);
@@ -158,6 +161,7 @@ impl LiveObjects {
         let Some(upgrade) = &mut instance.upgrade else { return (Changes::new(), 0) };
         let saved = [&object.0[..], SAVED].concat();
         let (changes, next) = match &upgrade.step {
+            // `from` is the last key that has been copied, here and in `Restore`.
             Step::Save(from) => {
                 let (changes, last) = self.copy(&object.0, &saved, from);
                 (
@@ -203,12 +207,14 @@ impl LiveObjects {
                     let heir = heirs
                         .find(|heir| !heir.is_object() || self.has(heir))
                         .unwrap_or(self.registry);
+                    // The first `hand_back` moves the storage quota, and the second moves the gas.
                     let mut changes = hand_back(&self.states, object, &heir);
                     changes.extend(gas::hand_back(
                         &self.states,
                         object,
                         Some(&heir).filter(|heir| **heir != self.registry),
                     ));
+                    // Delete the object's record, its counters and its last failed scheduled call.
                     let rows = [
                         instance_key(&self.registry, object).into(),
                         counters_key(object),
@@ -223,6 +229,7 @@ impl LiveObjects {
                 }
                 changes => (changes, Some(Step::Remove)),
             },
+            // Delete the state entries under each of these key prefixes, one prefix at a time.
             Step::Clear(prefixes) => match prefixes.split_first() {
                 None => (Changes::new(), None),
                 Some((first, rest)) => {
@@ -277,10 +284,12 @@ impl LiveObjects {
             return (Changes::new(), 0);
         };
         let context = Context { object: *object, caller: instance.owner, ..context };
+        // Fill in the new program, the owner and the parts that depend on the shard.
         let context = self.context(upgrade.program, instance.owner, context);
         let (mut changes, mut fuel) = (Changes::new(), 0);
         let run = |method, arguments: &[u8]| {
             let called = Call::new(context, &self.states, MAX_FUEL).run(&*new, method, arguments);
+            // Turn the call into a failure if it exceeds a storage quota.
             let called = admit(&self.storage(), &self.states, called);
             (fuel, changes) = (called.budget_fuel(), called.changes);
             called
@@ -295,11 +304,13 @@ impl LiveObjects {
             Step::Convert(calls) if new.description.method(UPGRADE).is_some() => {
                 migrate(*calls, run)
             }
+            // The program has no `upgrade` method, so nothing is left to convert.
             _ => Ok(None),
         };
         match next {
             Ok(Some(step)) => upgrade.step = step,
             Ok(None) => {
+                // It remains to delete the dropped fields and indexes, and the saved copy.
                 upgrade.step = Step::Clear(
                     [new.description.obsolete(&old.description), vec![SAVED.to_vec()]].concat(),
                 );
@@ -378,6 +389,7 @@ fn fill_index(
     let arguments =
         answer(&(Value::from(&prefix[..]), Value::from(cursor))).map_err(|failure| failure.text)?;
     let ((reply, _), calls) = (run(FILL_INDEX, &arguments)?, calls.saturating_add(1));
+    // A valid answer has no nested values, so the recursion limit is 0.
     match ciborium::de::from_reader_with_recursion_limit(reply.as_slice().take(CURSOR_BYTES_MAX), 0)
     {
         Ok(Value::Null) => Ok(next_index_step(others.to_vec(), calls)),

@@ -52,6 +52,7 @@ pub fn preview_upgrade(
         Changes::from([object, owner].map(|holder| (quota_key(&holder), unlimited.clone())));
     changes.insert(gas_key(&object), size::row(&Gas { balance: u64::MAX, ..Gas::default() }));
     for (program, module) in [old, new] {
+        // Compile the module, and mark it as published without uploading it.
         live.programs.insert(program, module)?;
         changes.extend(Registry::published(&live.registry, &program));
     }
@@ -94,6 +95,7 @@ pub fn preview_upgrade(
     // Read the converted state back, page by page.
     let (mut state, mut last) = (Vec::new(), Vec::new());
     loop {
+        // The last argument is the approximate size of a page, in bytes.
         let mut page = live.entries(&object, &last, MAX_KEY_BYTES << 10);
         let Some((key, _)) = page.last() else { return Ok(UpgradePreview { state, entries }) };
         last.clone_from(key);

@@ -42,6 +42,7 @@ impl Assembly {
     /// # Errors
     /// As [`Coverage::take`].
     pub fn take(&mut self, chunk: &StateChunk) -> Result<(), SnapshotError> {
+        // `None` accepts a chunk of any range. `Fresh` has what no earlier chunk contained.
         let Fresh { accounts, rows } = self.coverage.take(chunk, None)?;
         self.accounts.extend(accounts);
         self.states.extend(rows.into_iter().map(|(key, value)| (key.as_slice(), value.as_slice())));
@@ -76,6 +77,7 @@ impl Assembly {
             levels: header.levels.clone(),
             objects: (header.rules, states, head.opening.parts.log),
         };
+        // `None` means that the accounts are not in a store yet.
         let ledger = ShardLedger::from_parts(header.shard, accounts, parts, None)?;
         super::same("accounts", ledger.state_root(), header.state)?;
         Ok((head, ledger))

@@ -43,8 +43,8 @@ impl Held {
     /// Sorts the object rows into trie order, and returns the approximate size of all chunks in
     /// bytes.
     ///
-    /// Sorting millions of rows takes seconds, so call this on a clone in another thread. Otherwise
-    /// the first request for a chunk of objects has to do the sorting.
+    /// Sorting millions of rows takes seconds, so call this on a clone in another thread. If this
+    /// is never called, the first request for a chunk of objects has to do the sorting.
     #[must_use]
     pub fn prepare(&self) -> usize {
         self.leaves.saturating_mul(LEAF_BYTES).saturating_add(self.objects.bytes())

@@ -44,6 +44,7 @@ impl ShardLedger {
     pub fn hold(&mut self) {
         assert!(!self.is_executing(), "cut {} is held while the next one is executed", self.epoch);
         self.release();
+        // Keep the account trie's current version readable. `pin` does the same for the objects.
         self.trie.retain(self.epoch.0);
         self.held = Some(Held {
             epoch: self.epoch,
@@ -60,6 +61,7 @@ impl ShardLedger {
     /// the result on another thread.
     pub fn release(&mut self) -> Option<Held> {
         let held = self.held.take()?;
+        // Drop all old versions of the account trie.
         self.trie.prune(u64::MAX);
         self.objects.unpin();
         Some(held)
@@ -99,6 +101,7 @@ impl ShardLedger {
         match tree {
             Tree::Accounts => {
                 let view = self.trie.view(held.epoch.0)?;
+                // Accounts have no rows, so only the number of leaves determines the depth.
                 let chunk = chunk_at(&view, path, chunk_depth(&view, 0), CHUNK_ENTRIES_MAX)?;
                 Some(StateChunk { tree, leaves: chunk.encode(), rows: Bounded::default() })
             }

@@ -98,6 +98,8 @@ impl Backlog {
     /// unchanged.
     pub fn take(&mut self, stretch: &Stretch) -> Result<(), SnapshotError> {
         let mut descent = self.descent;
+        // `Descent::take` follows the hash chain backwards, and returns the parcels that it has
+        // verified. It stops at the parcel with the first unconsumed credit.
         let taken =
             descent.take(stretch, self.consumed).filter(|taken| taken.len() == stretch.0.len());
         taken.map(|_| self.descent = descent).ok_or(SnapshotError::Outbox(self.destination))

@@ -41,8 +41,8 @@ impl Certify {
     /// them after a delay, in case the gateway is gone. The batch is also recorded in `closed`, so
     /// that its receipts can still be completed.
     ///
-    /// A replica adds the payments to its mempool only if it `has_voted` on the batch. Otherwise it
-    /// may never have verified the payers' signatures.
+    /// A replica adds the payments to its mempool only if it `has_voted` on the batch. If it has
+    /// not voted, it may never have verified the payers' signatures.
     pub(super) fn restore_closed(
         &mut self,
         cx: &mut Cx<'_>,
@@ -60,8 +60,12 @@ impl Certify {
         let wait = if header.gateway == cx.me().replica {
             0
         } else {
+            // Wait about as long as a voter waits for a certificate. The jitter differs by replica,
+            // so that they do not all retry at once.
             cx.id.jitter(&digest, cx.wait_us(Wait::Lock))
         };
+        // `cut_seq` is a payer's next seq as of the newest cut, and `admit` runs the mempool's
+        // usual checks. `Timer::Pending` makes this replica retry a payment once the wait is over.
         let mut passed = Bitmap::zeros(header.count);
         for (index, payment) in (0..header.count).zip(payments.into_inner()) {
             let (slot, id) = (payment.payment.slot(), payment.payment.id());
@@ -86,11 +90,13 @@ impl Certify {
     /// Handles an applied record of a committee other than the current one. The record is stored
     /// for receipts if its batch belongs to that same committee.
     pub(crate) fn on_closed_applied(&mut self, cx: &mut Cx<'_>, applied: Applied) {
+        // Record why the message does not affect the current committee's state.
         cx.ignore(Ignored::OtherCommittee);
         let fits = |batch: &Batch| {
             (batch.header.committee, batch.header.count)
                 == (applied.committee, applied.bits.count())
         };
+        // `keep_applied` stores the record, unless it fails to extend its signer's stored one.
         if !stored::batch(cx.reader, &applied.header).is_some_and(|(batch, _)| fits(&batch))
             || !keep_applied(cx, &applied)
         {
@@ -108,6 +114,7 @@ impl Certify {
     /// Returns requests for the batches of closed committees that still lack applied records. These
     /// records have to be fetched, because peers no longer retransmit them.
     pub(crate) fn missing_receipts(&self) -> impl Iterator<Item = Missing> {
+        // `None` means that no particular replica is known to have the records.
         self.closed
             .iter()
             .filter(|(_, closed)| closed.lacks_receipts)

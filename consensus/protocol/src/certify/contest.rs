@@ -109,6 +109,7 @@ impl Certify {
     /// Marks a slot of this shard as contested and, the first time, broadcasts both of its
     /// payments.
     pub(crate) fn note_contested(&mut self, cx: &mut Cx<'_>, slot: Slot) {
+        // A cut has already decided every slot below `cut_seq`.
         if slot.seq < cx.ledger.cut_seq(&slot.payer)
             || !cx.me().shard.contains(&slot.payer)
             || !self.contested.insert(slot)
@@ -164,6 +165,7 @@ impl Certify {
     /// two payments are known there. Two payments prove the conflict, so a third is not kept.
     pub(crate) fn learn_rival(&mut self, cx: &mut Cx<'_>, payment: SignedPayment) {
         let (slot, id) = (payment.payment.slot(), payment.payment.id());
+        // Ignore a slot that a cut has already decided, or that belongs to another shard.
         if slot.seq < cx.ledger.cut_seq(&slot.payer)
             || slot.payer.shard(cx.id.network.level) != cx.me().shard
         {
@@ -182,6 +184,7 @@ impl Certify {
     /// slot, the locks on it reveal the conflict again.
     pub(super) fn forget_contests(&mut self, cx: &Cx<'_>) {
         let mut contested = std::mem::take(&mut self.contested);
+        // `self.slots` has the slots that occur in live batches.
         let matters =
             |slot: &Slot| is_due(cx, slot) || (is_open(cx, slot) && self.slots.contains_key(slot));
         contested.retain(|slot| matters(slot) && self.known_at(slot).len() > 1);
@@ -246,6 +249,7 @@ impl Certify {
         else {
             return Vec::new();
         };
+        // `proofs` are extra certificates, with the second votes of voters that have voted twice.
         let proofs = state.proofs.iter().flat_map(|proof| proof.votes.iter());
         let accepting = state.votes.values().chain(proofs).filter(|part| part.bits.get(index));
         let acceptance = |part: &VotePart| Acceptance {

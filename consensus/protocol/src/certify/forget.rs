@@ -43,6 +43,7 @@ impl Certify {
     pub(crate) fn note_passed(&mut self, cx: &Cx<'_>) {
         let is_passed = |slot: &Slot| slot.seq < cx.ledger.cut_seq(&slot.payer);
         for state in self.batches.values_mut() {
+            // If cuts include all of the batch's payments, no payer has to be looked up.
             if state.decided.is_full() {
                 state.passed.join(&state.decided);
             } else {
@@ -65,6 +66,7 @@ impl Certify {
                 || (planted(Bug::KeepLockedBatches) && state.locked.get(index))
         };
         match state.place {
+            // A guest is needed only for the cut of this epoch.
             Place::Guest(epoch) => decided >= epoch,
             Place::Window if state.passed.is_full() => true,
             Place::Window => {
@@ -95,6 +97,7 @@ impl Certify {
         for (digest, state) in self.batches.iter().filter(|(digest, state)| is_done(digest, state))
         {
             let kept_long = decided.0.saturating_sub(state.decided_at.0) >= KEEP_FOR_RECEIPTS;
+            // `finals` has the payments with a quorum of applied records.
             if kept_long || state.applied_bits().is_subset(&state.finals) {
                 done.push(*digest);
             } else if state.batch.header.gateway != cx.me().replica || state.place != Place::Window
@@ -114,9 +117,12 @@ impl Certify {
         for digest in done {
             self.forget_batch(cx, digest, decided);
         }
+        // Drop the contested slots that no cut will decide soon.
         self.forget_contests(cx);
+        // Our next batch may have been waiting for room in the window, so try to make it now.
         self.flush_if_delayed(cx);
         if decided.0.saturating_sub(cx.id.committee.since().0) >= KEEP_FOR_RECEIPTS {
+            // Peers have had time to complete the receipts of earlier committees' batches.
             self.forget_closed(cx, decided);
         }
     }
@@ -134,8 +140,10 @@ impl Certify {
             load.batches = load.batches.saturating_sub(1);
             load.payments = load.payments.saturating_sub(usize::from(header.count));
         }
+        // Mark the batch as no longer live. It stays in the store until it is pruned.
         cx.effects.writes.extend(stored::forget(&digest, (header.gateway, header.number), decided));
         self.locks.store(cx, &state);
+        // This only loads the slots into the CPU cache.
         self.slots.prefetch_values(&state.slots, SlotState::touch);
         for (index, (slot, id)) in (0u16..).zip(state.slots.iter().zip(&state.ids)) {
             let Some(entry) = self.slots.get_mut(slot) else { continue };
@@ -167,6 +175,7 @@ impl Certify {
         {
             pending.in_batch = false;
         }
+        // Queue the payer, so that our next batch takes those of its payments that are ready.
         self.line_up(cx, slot.payer);
     }
 
@@ -177,14 +186,17 @@ impl Certify {
         let place = if planted(Bug::TakeEveryCertifiedBatch) { Place::Window } else { guest(cx) };
         self.restore_batch(cx, digest, batch, vote.clone(), place);
         if let Some(state) = self.batches.get_mut(&digest) {
+            // This flag keeps the replica from ever voting on the batch.
             state.voted = true;
         }
+        // Store the batch, and mark it to be reloaded after a restart.
         self.keep_batch(cx, &digest, vote);
     }
 
     /// Restores the live batches from the store at startup.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
+        // Schedule retries of the locked payments whose batches were evicted.
         self.locks.restore(cx);
         for (key, value) in stored::rows(cx.reader, Column::Live, &[], &[]) {
             let Ok(bytes) = <[u8; 32]>::try_from(key.as_slice()) else { continue };
@@ -198,6 +210,8 @@ impl Certify {
                     if bool::from_bytes(&value, 1) == Ok(true) { Place::Window } else { guest(cx) };
                 self.restore_batch(cx, digest, batch, vote, place);
             } else {
+                // The batch is of an earlier committee, so it does not become live. Its payments
+                // with open slots can return to the mempool.
                 self.restore_closed(cx, digest, batch, vote.is_some());
             }
         }
@@ -232,9 +246,12 @@ impl Certify {
         // If a gateway has signed several batches with one number, only the one stored under that
         // number may ever get our vote.
         let is_first = cx.numbered(header.gateway, header.number) == Some(digest);
+        // Advance our clocks past the batch's stamp. `limit` selects how far ahead of our wall
+        // clock the stamp may be, which depends on whether we have issued it ourselves.
         let limit = if header.gateway == me { Limit::Own } else { Limit::Merge };
         cx.clocks.merge_within(cx.now, limit, Stamp::new(header.lamport, header.dense));
         let payments = BatchPayments::of(&batch);
+        // Put the batch into memory, and index its payments by slot.
         self.make_live(cx, batch, payments, digest, place);
         if is_first {
             self.numbers.insert((header.gateway, header.number), digest);
@@ -242,6 +259,7 @@ impl Certify {
             state.voted = true;
         }
         if let Some(vote) = vote {
+            // Lock the slots of the payments that our vote has accepted.
             self.lock(cx, &digest, &vote.bits);
             // The voter is not always `me`. A replica whose key has been replaced is a follower,
             // and the vote belongs to its former seat.
@@ -260,6 +278,7 @@ impl Certify {
                 }
             }
             let quorum = cx.id.committee.quorum();
+            // A payment is final if a quorum of the applied records names it.
             state.finals = Bitmap::at_least(
                 state.count(),
                 quorum,
@@ -270,8 +289,11 @@ impl Certify {
             for vote in certificate.votes().filter(|vote| vote.replica != me) {
                 self.merge_vote(cx, vote);
             }
+            // Only a voter's first vote is merged. If the certificate has a different one that
+            // certifies more payments, keep that vote separately.
             self.keep_extra_certificate(cx, &certificate);
         }
+        // Count the votes, and queue the certified payments to be applied.
         self.recount(cx, digest);
     }
 }

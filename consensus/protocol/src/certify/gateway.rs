@@ -16,6 +16,10 @@
 //! The mempool admits only about as many payments as it can process in a quarter of a second. A
 //! longer queue would delay every payment, and under sustained overload just as many would be
 //! refused.
+//!
+//! A voter *locks* a slot for the payment that it accepts. `self.slots` has the lock and the
+//! certified payment of each slot that occurs in a batch in memory. `cx.arm` starts a timer, whose
+//! handler is named after it: `Timer::Batch` runs `on_batch_timer`, and so on.
 
 use super::mempool::Pending;
 use super::thrifty::Spared;
@@ -66,6 +70,7 @@ impl Certify {
                 Stage::Received
             }),
         };
+        // `token` identifies the client's request.
         cx.out(Effect::Reply(token, id, answer));
     }
 
@@ -81,6 +86,7 @@ impl Certify {
         // A payment can be in a cut only if its seq is below the payer's next seq as of the newest
         // cut. Checking this first means that only late resubmissions cost a disk read.
         let is_passed = slot.seq < ledger.cut_seq(&slot.payer);
+        // `joined` looks the payment up among those that cuts have included.
         if is_passed && self.index.joined(reader, id).is_some() {
             return Some(Stage::Snapshotted);
         }
@@ -116,6 +122,7 @@ impl Certify {
         if home != cx.me().shard {
             return Err(Reject::WrongShard { home, here: cx.me().shard });
         }
+        // Refuse an amount of 0, a payment to oneself, and a memo that is too long.
         body.check_form(&slot.payer)?;
         let live = cx.ledger.account(&slot.payer).ok_or(Reject::UnknownAccount)?;
         if slot.seq < live.next_seq {
@@ -138,6 +145,7 @@ impl Certify {
         let qualifies_for_reserve = || slot.seq == cx.ledger.cut_seq(&slot.payer) && !is_held();
         let is_full = self.mempool.room(max) == 0
             && !(qualifies_for_reserve() && self.mempool.has_reserve_for(&slot.payer, max));
+        // Held payments have a lower limit of their own, which `may_hold` checks.
         if is_full || (!self.mempool.may_hold(max) && is_held()) {
             return Err(Reject::Overloaded { held: self.mempool.len() });
         }
@@ -164,6 +172,7 @@ impl Certify {
             held,
             is_stuck: false,
         };
+        // `fresh` counts the payments that have arrived since the last flush and are not held.
         self.mempool.fresh = self.mempool.fresh.saturating_add(usize::from(!held));
         if self.mempool.fresh == usize::from(cx.id.params.batch_max) {
             // Enough payments for a full batch have arrived, and a full batch does not wait for
@@ -171,6 +180,8 @@ impl Certify {
             self.flush_if_delayed(cx);
         }
         let wait = cx.id.params.hold_us;
+        // One timer serves the first checks of all payments. It is armed already if any payment
+        // awaits that check.
         if self.mempool.first_wait().is_none() {
             cx.arm(wait, Timer::Waits);
         }
@@ -224,6 +235,7 @@ impl Certify {
         let mut own = numbers.filter_map(|(_, digest)| self.batches.get(digest)).peekable();
         let Some(newest_at) = own.peek().map(|state| state.opened_at) else { return 0 };
         let is_full = self.mempool.fresh >= usize::from(params.batch_max);
+        // A batch is `returned` once its uncertified payments have gone back to the mempool.
         let open = own.take_while(|state| {
             !is_full && !state.returned && state.votes.len() < cx.id.committee.quorum()
         });
@@ -247,6 +259,7 @@ impl Certify {
 
     /// Makes and sends batches of the payments that are ready, unless the next batch has to wait.
     pub(crate) fn on_flush_timer(&mut self, cx: &mut Cx<'_>) {
+        // Ignore a timer whose schedule has been replaced.
         if self.flush_at.is_none_or(|due| due > cx.now) {
             return;
         }
@@ -280,6 +293,7 @@ impl Certify {
         if !payments.is_empty() {
             self.open_batch(cx, payments);
         }
+        // Apply any payments that have become applicable, and sign applied records for them.
         self.settle(cx);
     }
 
@@ -302,6 +316,8 @@ impl Certify {
             if is_certified {
                 break;
             }
+            // A slot is forked if two payments are certified there, and frozen while a cut is
+            // deciding between two payments.
             if is_forked || self.is_frozen(&slot) {
                 self.hold_from(cx, &slot);
                 break;
@@ -371,6 +387,7 @@ impl Certify {
         let digest = header.digest();
         let signature = cx.id.signer.sign(&digest);
         let batch = Batch { header, signature, payments: Bounded::truncated(payments) };
+        // Put the batch into the window, and index its payments by slot.
         self.make_live(
             cx,
             batch,
@@ -380,6 +397,7 @@ impl Certify {
         );
         self.vote_on(cx, digest, me);
         if let Some(request) = self.vote_request(cx, &digest) {
+            // In a triad, this may ask only the faster of the two peers (`thrifty.rs`).
             self.ask_voters(cx, digest, request);
         }
         if let Some(state) = self.batches.get_mut(&digest) {
@@ -423,20 +441,24 @@ impl Certify {
             self.answer_us = self.answer_us.saturating_mul(7).saturating_add(took) / 8;
         }
         let was_open = !state.certified.is_full();
+        // Add the vote to the batch, and find the payments that are newly certified.
         self.merge_vote(cx, vote);
         self.recount(cx, digest);
         self.flush_if_delayed(cx);
         if was_open && voter != cx.me().replica {
+            // If the batch is fully certified now, remember this voter as the fastest. If it is
+            // not, also ask the replica of a triad that we have not asked yet.
             self.note_answer(cx, digest, voter);
         }
         for (index, refusal) in advice {
             let item = self.batches.get(&digest).and_then(|state| state.item(index));
             let Some((_, _, slot)) = item else { continue };
-            // Accept a conflicting payment only for the refused slot. Otherwise a voter could make
-            // us remember any number of other slots.
+            // Accept a conflicting payment only for the refused slot. Without this check, a voter
+            // could make us remember any number of other slots.
             if let VoteRefusal::Locked(other) = refusal
                 && other.payment.slot() == slot
             {
+                // The voter has locked another payment. Record it, which makes the slot contested.
                 self.learn_rival(cx, *other);
             }
         }
@@ -457,8 +479,10 @@ impl Certify {
     fn distribute_certificate(&mut self, cx: &mut Cx<'_>, digest: Digest, voter: ReplicaIndex) {
         let me = cx.me().replica;
         let Some(state) = self.batches.get_mut(&digest) else { return };
+        // `sent` has the certified payments that we have announced before.
         let is_new = !state.certified.is_subset(&state.sent);
         state.sent.join(&state.certified);
+        // In a committee larger than a triad, the voters need the certificate from us.
         if !cx.id.is_pair_enough() {
             if is_new && let Some(certificate) = self.certificate(&digest) {
                 cx.broadcast(Message::Certificate(Box::new(certificate)));
@@ -577,6 +601,7 @@ impl Certify {
         let (is_next, held) =
             (slot.seq == live.next_seq, self.is_held(cx, &pending.payment, &slot));
         let is_behind = !is_next && !held && !tried;
+        // This returns when the payment's waiting time began, and restarts it if `is_behind`.
         let since = self.mempool.update_held(&slot, held, is_behind, cx.now);
         let waits = |limit: u64| cx.now.saturating_sub(since) < limit;
         let params = &cx.id.params;
@@ -617,6 +642,7 @@ impl Certify {
     /// payment is a different one, it is reported as given up.
     pub(crate) fn remove_from_mempool(&mut self, cx: &mut Cx<'_>, slot: &Slot, id: &PaymentId) {
         let Some(Pending { id: queued, payment, .. }) = self.mempool.remove(slot) else { return };
+        // The rate of these departures determines how many payments the mempool admits.
         self.mempool.departures.count(cx.now);
         if queued != *id {
             let next = cx.ledger.account(&slot.payer).unwrap_or_default().next_seq;

@@ -17,6 +17,8 @@
 //! The store holds at most 1,024 locks of a payer, which is the size of a batch. That is because a
 //! vote accepts only consecutive seqs that begin at the payer's next seq.
 //!
+//! `Wait::Lock` is how long a voter waits for a certificate. `jitter` varies a delay by up to a
+//! quarter, seeded by a digest, so that the replicas' timers do not all fire together.
 //! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::{BatchState, Certify, RETRY_DOUBLINGS};
@@ -48,6 +50,7 @@ impl Locks {
         while let Some(Slot { payer, .. }) = stored::next_lock(cx.reader, &from) {
             self.stored.insert(payer, ());
             self.wake(cx, payer);
+            // Locks are ordered by payer and seq, so this skips to the next payer.
             from = Slot { payer, seq: Seq(u64::MAX) };
         }
     }
@@ -93,6 +96,7 @@ impl Locks {
 
     /// Marks a payer as awake, so that the next relock timer retries its locked payments.
     fn wake(&mut self, cx: &mut Cx<'_>, payer: Address) {
+        // One timer serves all awake payers, so only the first of them arms it.
         if self.awake.is_empty() {
             cx.arm(cx.id.jitter(&Digest(payer.0), cx.wait_us(Wait::Lock) / 2), Timer::Relock);
         }
@@ -108,6 +112,7 @@ impl Locks {
         while let Some(slot) =
             stored::next_lock(cx.reader, &from).filter(|slot| slot.payer == payer)
         {
+            // `cut_seq` is the payer's next seq as of the newest cut.
             if slot.seq >= cx.ledger.cut_seq(&payer) {
                 return Some(slot.seq);
             }
@@ -144,6 +149,7 @@ impl Certify {
         let Some(state) = self.batches.get(&digest) else { return };
         let open = state.locked.without(&state.applied_here).without(&state.passed);
         if !open.is_subset(&state.certified) {
+            // This schedules a request to the peers for the batch and its certificate.
             fetcher.hint(cx, cx.me().replica, digest);
         }
         open.iter()
@@ -190,6 +196,8 @@ impl Certify {
                 break;
             };
             (left, stays_awake) = (rest, true);
+            // `admit` runs the mempool's usual checks. The time 0 lets the payment be batched at
+            // once.
             if self.mempool.get(&slot).is_none() && self.admit(cx, &payment, &id, slot).is_ok() {
                 self.enqueue(cx, payment, id, slot, 0);
                 // Use the longest retry delay, because every voter retries this payment and no

@@ -14,7 +14,8 @@
 //! Certificates and applied records can arrive before their batch. `Fetcher::hint` then schedules a
 //! request for the batch, and returns a buffer that keeps these early records.
 //!
-//! `planted(..)` is false except in tests that switch on a deliberate bug.
+//! `cx.ignore` only records why a message has changed nothing. `planted(..)` is false except in
+//! tests that switch on a deliberate bug.
 
 use super::{BatchState, Certify, Need, Place, SlotState};
 use crate::context::Cx;
@@ -67,12 +68,15 @@ impl Certify {
             Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => {
                 cx.ignore(Ignored::Unfit)
             }
+            // The batch was evicted, but the cut needs it, so load it again.
             Some((batch, _)) if is_named && self.certifies_open(cx, &batch, &certificate) => {
                 self.load_guest(cx, digest, batch);
                 self.merge_certificate(cx, certificate);
                 self.settle(cx);
                 return true;
             }
+            // The batch was evicted and is not needed. The sender may still lack our applied
+            // record.
             Some(_) => {
                 cx.ignore(Ignored::Decided);
                 send_applied(cx, from, &digest);
@@ -85,6 +89,7 @@ impl Certify {
                 // trigger another request, in a loop as fast as the network.
                 let early = match is_named {
                     _ if certificate.certified(count, cx.id.committee.quorum()).is_empty() => None,
+                    // `expect` is like `hint`, but ignores the limit on hints per peer.
                     true => Some(fetcher.expect(cx.now, from.replica, digest)),
                     false => fetcher.hint(cx, from.replica, digest),
                 };
@@ -207,6 +212,8 @@ impl Certify {
         let quorum = cx.id.committee.quorum();
         let Some(state) = self.batches.get_mut(&digest) else { return };
         let mut certified = count_bits(state, quorum);
+        // A payment also counts as certified if it is in a decided cut, or if an extra certificate
+        // proves it (see `keep_extra_certificate`).
         certified.join(&state.decided);
         certified.join(&state.proved);
         let fresh = certified.without(&state.certified);
@@ -217,6 +224,7 @@ impl Certify {
         if let Some(certificate) = self.certificate(&digest) {
             cx.write(stored::put(Column::Certificate, digest.0.to_vec(), &certificate));
         }
+        // Have `settle` check whether the batch needs a new applied record.
         self.dirty.insert(digest);
         self.on_certified(cx, digest, &fresh);
     }
@@ -257,6 +265,7 @@ impl Certify {
             payments.push((id, index));
         }
         if !payments.is_empty() {
+            // Notify waiting clients. The epoch is a placeholder, because none is known yet.
             cx.event(Event::Stages {
                 stage: Stage::Certified,
                 batch: digest,
@@ -276,6 +285,7 @@ impl Certify {
         loop {
             while let Some(payer) = self.work.pop_front() {
                 while self.apply_next(cx, payer) {}
+                // The payer's later payments in our mempool may now be ready for a batch.
                 self.line_up(cx, payer);
             }
             if self.dirty.is_empty() {
@@ -295,6 +305,7 @@ impl Certify {
         let Some(id) = entry.certified.filter(|_| !entry.forked && entry.applied.is_none()) else {
             return false;
         };
+        // A slot is frozen while a cut is deciding between two payments there.
         if self.is_frozen(&slot) {
             return false;
         }
@@ -315,6 +326,7 @@ impl Certify {
             }
             Err(ApplyError::Seq { .. }) => return false,
         }
+        // This marks each live batch with the payment as needing a new applied record.
         self.mark_applied(&slot, id);
         self.remove_from_mempool(cx, &slot, &id);
         if is_final {
@@ -344,6 +356,7 @@ impl Certify {
         if self.unfunded.remove(&payee) {
             self.queue_for_apply(payee);
         }
+        // The money may also fund payments of the payee that wait in our mempool.
         self.line_up(cx, payee);
     }
 
@@ -361,6 +374,7 @@ impl Certify {
         }
         let grown = state.applied.get(&me).is_none_or(|before| !bits.is_subset(&before.bits));
         let has_new_bits = grown && !bits.is_empty();
+        // No record is needed if the rest of a triad has made the batch final without our vote.
         if !has_new_bits || state.is_final_without_us(cx.id) || !cx.is_voting() {
             return;
         }
@@ -419,14 +433,19 @@ impl Certify {
                 // fetch the certificate.
                 fetcher.hint(cx, applied.replica, applied.header);
             }
+            // In a triad, we may have sent this peer the proof of finality instead of asking for
+            // its vote. Its record then shows that part of that proof was lost, so reply with our
+            // own record, which completes the peer's quorum.
             self.answer_spared(cx, &applied);
             self.merge_applied(cx, applied);
+            // Payments that have become final may have funded other certified payments.
             if !self.work.is_empty() {
                 self.settle(cx);
             }
             return;
         }
         match stored::batch(cx.reader, &applied.header) {
+            // The record is of the current committee but the batch is not, so they do not fit.
             Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => {
                 cx.ignore(Ignored::Unfit)
             }
@@ -476,6 +495,7 @@ impl Certify {
         state.finals.join(&fresh);
         let credited = fresh.both(&state.applied_here);
         if !credited.is_empty() {
+            // Load the slots and the payees' accounts into the CPU cache.
             self.slots.prefetch_values(&state.slots, SlotState::touch);
             cx.ledger.prefetch(
                 &state.batch.payments.iter().map(|signed| signed.payment.payee).collect::<Vec<_>>(),
@@ -576,6 +596,7 @@ pub(super) fn keep_applied(cx: &mut Cx<'_>, applied: &Applied) -> bool {
             stored::applied_key(&applied.header, applied.replica),
             applied,
         ));
+        // Tell the node that a receipt may have become complete.
         cx.event(Event::LateRecord);
     }
     is_new

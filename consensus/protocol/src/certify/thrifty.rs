@@ -45,6 +45,7 @@ impl Certify {
     pub(super) fn ask_voters(&mut self, cx: &mut Cx<'_>, digest: Digest, request: Message) {
         let Some(state) = self.batches.get_mut(&digest) else { return };
         // A batch with a single payment goes to both voters, so that the faster answer counts.
+        // `is_pair_enough` is true in a triad.
         let is_thrifty = cx.id.is_pair_enough()
             && state.count() > 1
             && !state.batch.header.number.0.is_multiple_of(PROBE_EVERY);
@@ -58,11 +59,12 @@ impl Certify {
         cx.send(cx.id.peer(voter), request);
         let wait = self.answer_us.saturating_mul(2).saturating_add(GRACE_US);
         state.spared = Some(Spared::Until(other, cx.now.saturating_add(wait)));
+        // This timer calls `ask_spared`.
         cx.arm(wait, Timer::Spared(digest));
     }
 
     /// Handles the answer of `voter` to one of our batches that was not fully certified before. If
-    /// the batch is fully certified now, later batches go to this voter. Otherwise the spared
+    /// the batch is fully certified now, later batches go to this voter. If it is not, the spared
     /// replica is asked to vote too.
     pub(super) fn note_answer(&mut self, cx: &mut Cx<'_>, digest: Digest, voter: ReplicaIndex) {
         if self.batches.get(&digest).is_some_and(|state| state.certified.is_full()) {
@@ -98,6 +100,7 @@ impl Certify {
         if let Some(certificate) = self.certificate(&digest) {
             cx.send(to, Message::Certificate(Box::new(certificate)));
         }
+        // The request for a vote is the message that carries the batch itself.
         if let Some(request) = self.vote_request(cx, &digest) {
             cx.send(to, request);
         }

@@ -13,6 +13,9 @@
 //! gets no vote.
 //!
 //! `planted(..)` is false except in tests that switch on a deliberate bug.
+//!
+//! Three functions of `settle.rs` continue the work. `merge_vote` adds a vote to its batch, and
+//! `recount` finds the newly certified payments. `settle` applies them and signs applied records.
 
 use super::{BatchState, Certify, Need, Place};
 use crate::clocks::{Limit, Stamp};
@@ -179,6 +182,7 @@ impl Certify {
     fn on_new_batch(&mut self, cx: &mut Cx<'_>, fetcher: &mut Fetcher, received: Received) {
         let Received { batch, payments, digest, gateway, gateway_vote, number, .. } = received;
         let BatchHeader { count, lamport, dense, .. } = batch.header;
+        // `is_working` is false if we may not sign, or if our committee is about to close.
         let may_vote = payments.are_verified && cx.is_working();
         let is_first_copy = matches!(number, NumberUse::Unused | NumberUse::Pruned);
         if !self.batches.contains_key(&digest) {
@@ -188,13 +192,15 @@ impl Certify {
             // The votes are counted after ours is added below.
             self.merge_vote(cx, vote);
         }
+        // These are the certificate and the applied records that have arrived before the batch.
         let early = fetcher.take_early(&digest);
         let is_final_without_us = is_first_copy
             && cx.id.is_pair_enough()
             && early.is_final(count, cx.id.committee.quorum());
         if is_final_without_us {
             // The other two replicas of the triad have made the batch final, so neither is waiting
-            // for our vote (protocol.md 3.4).
+            // for our vote (protocol.md 3.4). Just stop fetching the batch, advance our clocks past
+            // its stamp, and store it without a vote.
             fetcher.drop_hint(&digest);
             cx.clocks.merge_within(cx.now, Limit::Merge, Stamp::new(lamport, dense));
             self.store_batch(cx, &digest, None);
@@ -292,6 +298,8 @@ impl Certify {
                 .early_certificate(digest)
                 .is_some_and(|votes| self.certifies_open(cx, batch, votes))
         };
+        // `Claimed` means that a report or a proposal names the batch, and `Decided` that the cut's
+        // decided value does.
         let is_claimed = need == Need::Claimed || planted(Bug::TakeEveryCertifiedBatch);
         need == Need::Decided || (is_claimed && is_certified())
     }
@@ -317,6 +325,7 @@ impl Certify {
             load.payments = load.payments.saturating_add(usize::from(header.count));
         }
         let mut state = BatchState::new(cx.now, batch, payments, place);
+        // This only loads the slots and accounts into the CPU cache.
         state.prefetch(&self.slots, cx.ledger);
         let mut contested = Vec::new();
         for index in 0..state.count() {
@@ -335,6 +344,7 @@ impl Certify {
                 entry.lock = Some(locked.payment.id());
             }
             entry.add_position((id, digest, index));
+            // `rivals` has the conflicting payments that peers have sent outside of batches.
             if entry.is_contested() || (!self.rivals.is_empty() && self.rivals.contains_key(&slot))
             {
                 contested.push(slot);
@@ -353,6 +363,7 @@ impl Certify {
         }
         self.batches.insert(digest, state);
         for slot in contested {
+            // If two different payments are known, mark the slot and broadcast both of them.
             if self.known_at(&slot).len() > 1 {
                 self.note_contested(cx, slot);
             }
@@ -397,6 +408,8 @@ impl Certify {
         let Some(state) = self.batches.get(&digest) else { return };
         let header = state.batch.header.clone();
         let stamp = Stamp::new(header.lamport, header.dense);
+        // A `Limit` selects how far ahead a stamp may be. Our clocks follow a stamp only half as
+        // far as we would vote for it, so that peers still vote for what we stamp next.
         let (bits, advice) = if cx.clocks.check(cx.now, Limit::Vote, stamp).is_none() {
             (Bitmap::zeros(header.count), vec![(0, VoteRefusal::Clock)])
         } else {
@@ -493,6 +506,7 @@ impl Certify {
             let other = self.payment_at(cx.reader, &slot, |other| *other != id);
             other.map_or(VoteRefusal::Frozen, |other| VoteRefusal::Locked(Box::new(other)))
         };
+        // `forked` means that two different payments are certified at the slot.
         let is_other_certified =
             entry.is_some_and(|entry| entry.forked || entry.certified.is_some());
         if is_other_certified {

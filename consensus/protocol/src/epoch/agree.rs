@@ -46,8 +46,8 @@ impl EpochState {
     ///
     /// Three outcomes need q reports that call for them: a new sequencer, a reconfiguration and a
     /// void slot. The proposer waits if its own report calls for such an outcome, and the missing
-    /// reports could complete that quorum. Otherwise Byzantine replicas could block the outcome by
-    /// always being among the first q to report.
+    /// reports could complete that quorum. Without this wait, Byzantine replicas could block the
+    /// outcome by always being among the first q to report.
     fn awaits_quorum(&self, cx: &Cx<'_>, backed: &[&Report], log: &LogHead) -> bool {
         let Some(own) = self.reports.get(&cx.me().replica) else { return false };
         let committee = &cx.id.committee;
@@ -105,6 +105,7 @@ impl Parts {
             self.try_execute(cx);
             return;
         }
+        // This starts the timeout only once, when we have reported and a quorum is in the view.
         self.epoch.start_view_timeout(cx);
         self.try_propose(cx);
         self.try_prepare(cx);
@@ -125,9 +126,12 @@ impl Parts {
         if has_proposed || !has_reported || has_prepared() {
             return;
         }
+        // Pick up to q view changes that justify this view, skipping those whose prepared value we
+        // lack. View 0 needs none.
         let view_changes =
             self.epoch.keeper.changes(view, |value| self.epoch.values.contains_key(value));
         let (value, reports) = match self.epoch.keeper.opening(view, &view_changes) {
+            // The view changes are not a quorum yet.
             None => return,
             Some(Opening::Bound(prepared)) => {
                 let Some(value) = self.epoch.values.get(&prepared).cloned() else { return };
@@ -171,17 +175,20 @@ impl Parts {
             return None;
         }
         let held = Held { certify, order };
+        // A report is *backed* if we have its batches and log entries, and accept its stamp.
         let backed: Vec<&Report> =
             epoch.reports.values().filter(|report| held.backs(cx, report)).collect();
+        // Expect no report from a seat that is being replaced and has no vote on that.
         let has_all_reports =
             backed.len().saturating_add(usize::from(epoch.left_out(cx.id).is_some()))
                 >= cx.id.committee.size();
         let awaits =
             epoch.awaits_quorum(cx, &backed, order.log.cut()) && !planted(Bug::FirstQuorumDecides);
         // Wait for reported credits that this replica lacks. Fetching them takes one round trip,
-        // and otherwise they would have to wait for the next cut.
+        // whereas leaving them out would delay them until the next cut.
         let lacks_credits = links.lacks_reported(cx, &backed);
         let fetching = if lacks_credits {
+            // Allow for the answer, and for the delay before `ask_soon` sends the request.
             cx.wait_us(Wait::Answer).saturating_add(cx.id.params.ask_us / 4)
         } else {
             0
@@ -200,6 +207,8 @@ impl Parts {
             cx.ask_soon();
             return None;
         }
+        // Put our own report first. If the reports cannot all be merged, `best_value` prefers the
+        // earlier ones.
         let (own, others): (Vec<&Report>, Vec<&Report>) =
             backed.into_iter().partition(|report| report.replica == cx.me().replica);
         let reports: Vec<Report> = own.into_iter().chain(others).cloned().collect();
@@ -216,7 +225,8 @@ impl Parts {
             return None;
         };
         // Stamp the value above everything that it depends on, including its reports and the
-        // headers that prove its credits.
+        // headers that prove its credits. `least_next_cut` keeps the shard's time advancing even
+        // while it is ahead of the wall clock.
         let causes = epoch.causes(cx, held, &value).join(Stamp::new(value.lamport, value.dense));
         let causes = value
             .consumed
@@ -231,6 +241,7 @@ impl Parts {
 
     /// Handles a proposal from a peer. Each view keeps its first valid proposal.
     pub(crate) fn on_proposal(&mut self, cx: &mut Cx<'_>, from: NodeId, proposal: Proposal) {
+        // If the epoch is not ours, `is_current` also helps whichever side is behind to catch up.
         if !self.epoch.is_current(cx, from, proposal.epoch) {
             return;
         }
@@ -246,6 +257,7 @@ impl Parts {
             cx.ignore(Ignored::OtherView);
             return;
         }
+        // Count the enclosed view changes, and enter a higher view if enough peers are in it.
         for change in proposal.view_changes.iter() {
             self.record_view_change(change.clone());
         }
@@ -255,6 +267,7 @@ impl Parts {
         let has_valid_proposal =
             known.is_some_and(|known| epoch.is_valid(cx, Held { certify, order }, known));
         if !has_valid_proposal {
+            // Forget the value of the proposal that is being replaced, unless a vote refers to it.
             if let Some(old) = known.map(|old| old.value.digest())
                 && !epoch.keeper.is_voted(&old)
             {
@@ -309,6 +322,7 @@ impl Parts {
                     && links.stamp(cx, point).is_none_or(|header| stamp.is_above(header))
             }
         };
+        // The credits must also not give this shard more money than the whole network has.
         let has_all_credits = proposal.value.consumed.iter().all(has_credits);
         if !has_all_credits || !links.keeps_within_supply(cx, epoch.header.supply, &proposal.value)
         {
@@ -322,6 +336,8 @@ impl Parts {
             return;
         }
         let value = proposal.value.digest();
+        // Check that the ledger can execute the value. If the error is two payments at one slot,
+        // `note_fork` stops the shard's cuts.
         if let Err(error) = check(cx, certify, links, &proposal.value) {
             epoch.note_fork(cx, &error);
             return;
@@ -350,6 +366,7 @@ impl Parts {
         };
         vote.signature = cx.id.signer.sign(&vote.digest());
         cx.write(stored::put(Column::CutVote, stored::phase_key(epoch, view, phase), &vote));
+        // `Column::Seen` keeps one vote for each replica. Ours is the newest that we have cast.
         cx.write(stored::put(Column::Seen, vec![me.0], &vote));
         cx.sync();
         cx.broadcast(Message::CutVote(Box::new(vote.clone())));
@@ -360,7 +377,7 @@ impl Parts {
     pub(crate) fn on_cut_vote(&mut self, cx: &mut Cx<'_>, from: NodeId, vote: CutVote) {
         if vote.replica == cx.me().replica {
             // A peer has sent our own vote back. If the store lacks the vote and has not pruned it,
-            // the store has lost data.
+            // the store has lost data, and `lost_record` stops our voting for good.
             cx.ignore(Ignored::Own);
             let is_missing =
                 stored::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase).is_none();
@@ -372,6 +389,7 @@ impl Parts {
         if !self.epoch.is_current(cx, from, vote.epoch) {
             return;
         }
+        // Votes for views far ahead of ours are not kept.
         if !self.epoch.keeper.is_near(vote.view) {
             cx.ignore(Ignored::OtherView);
             return;
@@ -399,6 +417,7 @@ impl Parts {
         let (epoch, view, value) = (self.epoch.current(), certificate.view, certificate.value);
         let Some(content) = self.epoch.values.get(&value) else { return };
         let prepared = self.epoch.keeper.prepare(certificate.clone());
+        // Only the quorum of the highest view is stored, because our view changes must carry it.
         if prepared.is_highest {
             cx.write(stored::put(
                 Column::Prepared,
@@ -407,6 +426,7 @@ impl Parts {
             ));
             cx.sync();
         }
+        // A quorum of a higher view has moved us into that view, so restart the view timer.
         if prepared.has_moved {
             self.epoch.begin_view(cx);
         }

@@ -45,8 +45,10 @@ impl EpochState {
             return false;
         }
         match approval {
+            // `after` builds the next committee, and fails if the change does not fit this one.
             Reconfiguration::Seat(change) => cx.id.succession.after(change, self.current()).is_ok(),
             Reconfiguration::Rules(rules) => *rules > self.header.rules,
+            // New budgets must have the number after that of the current ones, and valid rates.
             Reconfiguration::Budgets(budgets) => budgets.follow(&cx.ledger.budgets()),
         }
     }
@@ -70,6 +72,7 @@ impl EpochState {
     ) -> Option<Reconfiguration> {
         let id = cx.id;
         let has_quorum = |approval: &&Reconfiguration| {
+            // In a triad, the seat that would be replaced has no vote on that.
             let left_out = approval.left_out(&id.committee);
             let approves = |report: &&Report| {
                 Some(report.replica) != left_out && report.approvals.contains(approval)
@@ -88,7 +91,7 @@ impl EpochState {
     }
 
     /// Returns the *left-out* seat, whose signatures do not count in this epoch. Only a triad has
-    /// one: the seat that is being replaced. Otherwise a thief of that seat's key could form a
+    /// one: the seat that is being replaced. If it counted, a thief of that seat's key could form a
     /// quorum with a replica that has been offline (rule "left-out" in protocol.md).
     pub(super) fn left_out(&self, id: &Identity) -> Option<ReplicaIndex> {
         if planted(Bug::LeaveOutOfNine) {
@@ -154,6 +157,8 @@ impl EpochState {
     /// executing a cut.
     pub(super) fn limit_signing(&self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
+        // A left-out replica signs nothing. A closing replica signs what the last cut needs, but
+        // nothing new for payments or the log.
         cx.right.is_left_out = self.left_out(cx.id) == Some(me);
         cx.right.is_closing =
             self.is_closed(cx.id) || (self.replaced().is_some() && self.reports.contains_key(&me));
@@ -211,11 +216,14 @@ impl Parts {
             return;
         }
         if shard == me.shard {
+            // The hand-over proves that the cuts up to `epoch` are decided. Request any that we
+            // lack.
             self.epoch.newest_certified = self.epoch.newest_certified.max(epoch);
             self.epoch.note_claimed_epoch(cx, epoch);
             // Arm a timer only to trigger another `Replica::step`. That step can read the hand-over
             // from the store, and switch to the next committee.
             cx.arm(1, Timer::Certify(epoch));
+            // If our key was replaced after a cut that we have not reached yet, stop voting now.
             let seat = hand_over.members.get(usize::from(me.replica.0));
             if epoch > self.epoch.decided
                 && seat.is_some_and(|keys| keys.ed25519 != cx.id.signer.key())
@@ -267,6 +275,7 @@ impl Parts {
                     hand_overs.push(hand_over);
                 }
             }
+            // We have both or neither, so there is nothing to derive.
             _ => {}
         }
         let succession = Succession::restore(cx.id.succession.at(Epoch(0)).clone(), hand_overs);
@@ -281,12 +290,15 @@ impl Parts {
     /// taken over. The old committee's votes and locks no longer count, but waiting payments and
     /// operations are kept.
     pub(crate) fn open_committee(&mut self, cx: &mut Cx<'_>) {
+        // Forget the applied payments that are in no cut, and reload which of the new committee's
+        // members there is evidence against.
         cx.ledger.drop_live();
         cx.restore_misbehaviour();
         self.epoch.begin_committee(cx);
         self.certify.begin_committee(cx, self.epoch.current());
         self.order.begin_committee(cx);
         self.fetcher = Default::default();
+        // Request missing data from peers at once.
         cx.ask_within(0);
     }
 }

@@ -90,13 +90,15 @@ impl Parts {
             cx.ignore(if is_early { Ignored::Early } else { Ignored::Decided });
             return;
         }
+        // Our committee has made its last cut, so it cannot decide this one.
         if self.epoch.is_closed(cx.id) {
             cx.ignore(Ignored::OtherCommittee);
             return;
         }
         if decision.value.base != self.epoch.base {
             // A quorum has built on a different previous cut than ours, which is possible only with
-            // more faulty replicas than the committee tolerates.
+            // more faulty replicas than the committee tolerates. `diverge` stops our voting for
+            // good.
             self.epoch.diverge(cx, "a decided cut extends another past than this replica's");
             return;
         }
@@ -107,16 +109,19 @@ impl Parts {
     /// everything that it names.
     pub(super) fn decide(&mut self, cx: &mut Cx<'_>, decision: Decision) {
         for entry in decision.value.bits.iter() {
-            // Reload a batch that has been evicted from memory, if it is still in the store.
+            // Reload a batch that has been evicted from memory, if it is still in the store. It is
+            // loaded as a *guest*: only for this cut, and outside the window.
             if !self.certify.batches.contains_key(&entry.header)
                 && let Some((batch, _)) = stored::batch(cx.reader, &entry.header)
             {
                 self.certify.load_guest(cx, entry.header, batch);
             }
         }
+        // Accept stamps up to the cut's from now on, even if our wall clock is behind.
         cx.clocks.see_decision(&decision);
         self.epoch.decision = Some(decision);
         self.try_execute(cx);
+        // Request at once whatever the cut still needs.
         cx.ask_within(0);
     }
 
@@ -129,6 +134,7 @@ impl Parts {
         let is_here = |value: &CutValue| {
             value.bits.iter().rev().all(|e| certify.batches.contains_key(&e.header))
         };
+        // Do not start twice, or if rules are announced that this release does not support.
         let waiting = epoch
             .decision
             .as_ref()
@@ -144,6 +150,8 @@ impl Parts {
             return;
         };
         match cx.ledger.begin_cut(value, &named.payments, &credits, cx.id.params.cut_slice) {
+            // `joined` has the cut's new payments, and `paid` the credits that our objects have
+            // sent.
             Ok(Arrivals { joined, paid, fees }) => {
                 let mut payments = Vec::with_capacity(joined.len());
                 payments.extend(joined.iter().filter_map(|joined| named.joined(joined)));
@@ -166,7 +174,8 @@ impl Parts {
             }
             Err(error) => {
                 // A quorum has decided a value that does not fit our state, which is possible only
-                // with more faulty replicas than the committee tolerates.
+                // with more faulty replicas than the committee tolerates. `diverge` stops our
+                // voting for good.
                 epoch.decision = None;
                 epoch.stop_cuts(cx, error.to_string());
                 epoch.diverge(cx, "a decided cut cannot be executed on this replica's state");
@@ -202,6 +211,7 @@ impl Parts {
         if planted(Bug::CloseAtOnce) {
             epoch.announced.clone_from(&value.announced);
         }
+        // This is the next committee if the cut is a closing cut, and `None` for any other cut.
         let next = epoch.successor(cx.id, value.epoch);
         // A header normally lists only the channels that its cut has changed. A closing header
         // lists them all, because once a committee has closed, other shards accept only its last
@@ -212,6 +222,7 @@ impl Parts {
             predecessor: epoch.header.digest(),
             state: snapshot.state,
             supply: snapshot.supply,
+            // Extend the hash chain over the values of all cuts.
             vector: hash::hash_of(Domain::Vector, &(epoch.header.vector, digest)),
             lamport: value.lamport,
             dense: value.dense,
@@ -227,6 +238,8 @@ impl Parts {
         let mut joined: Vec<(_, Position)> = Vec::with_capacity(unindexed.payments().len());
         joined.extend(unindexed.positions());
         certify.close_slots(cx, &unindexed);
+        // Resume voting at contested slots, mark the void ones, and unmark the applied payments
+        // that the cut has undone (`displaced`).
         certify.unlock(cx, value, &snapshot.displaced);
         for credit in unindexed.credits() {
             let (id, epoch) = (credit.payment, value.epoch);
@@ -237,7 +250,9 @@ impl Parts {
         unindexed.fee_account().into_iter().for_each(|account| certify.queue_for_apply(account));
         certify.index.add_cut(cx, unindexed);
         certify.close_batches(cx, value);
+        // Record in each batch which of its slots are now decided.
         certify.note_passed(cx);
+        // Advance the clocks to the cut's stamp, and drop its credits and log entries from memory.
         cx.clocks.execute(cx.now, &decision);
         links.consume(cx, value);
         order.execute(cx, value);
@@ -253,15 +268,18 @@ impl Parts {
             epoch.announced.clone_from(&value.announced);
         }
         epoch.begin_next(cx.id);
+        // Our applied records carry the first epoch for which we have not reported.
         certify.open_epoch = epoch.open_epoch(me);
         cx.event(Event::Decided(value.epoch));
         epoch.sign_header(cx, OpenHeader { header, changes, signed: None, joined, since: cx.now });
+        // An announced change or a closing cut restricts what this replica may sign.
         epoch.limit_signing(cx);
         if value.announced.is_some() {
             // The change that this cut announces takes effect after the next cut, so start that at
             // once.
             cx.arm(1, Timer::Report);
         }
+        // Apply the payments that were queued above, and sign applied records for them.
         certify.settle(cx);
         // In a triad, voters send their applied records only to the gateway. If it has crashed, the
         // receipts for this cut's payments would lack a signature until the batches' timers fire.
@@ -276,6 +294,7 @@ impl Parts {
         order.advance(cx);
         // Evict batches in a separate step, because that takes milliseconds.
         cx.arm(PACE_US, Timer::Forget);
+        // Peers have decided further cuts, so request the next one at once.
         if epoch.claimed > epoch.decided {
             cx.ask_within(0);
         }
@@ -336,6 +355,7 @@ impl Certify {
                     self.dirty.insert(entry.header);
                 }
             }
+            // The recount treats the payments in `decided` as certified.
             self.recount(cx, entry.header);
         }
     }

@@ -133,6 +133,7 @@ impl Parts {
             cx.ignore(Ignored::OtherCommittee);
             return;
         }
+        // `stored::header` finds only certified headers, so this epoch needs no more signatures.
         if let Some(header) = stored::header(cx.reader, cx.me().shard, epoch) {
             if header.header == signed.header {
                 cx.ignore(Ignored::Known);
@@ -150,6 +151,7 @@ impl Parts {
             }
             return;
         }
+        // The signer claims that this epoch is decided. Request its cut if we lack it.
         self.epoch.note_claimed_epoch(cx, epoch);
         if epoch.0 > self.epoch.decided.0.saturating_add(SIGNATURES_AHEAD) {
             cx.ignore(Ignored::Early);
@@ -218,11 +220,14 @@ impl Parts {
             cx.ignore(Ignored::LeftOut);
             return;
         }
+        // Another replica is spreading this header, so we need not publish it.
         self.epoch.unpublished.remove(&header.epoch);
         self.epoch.newest_certified = self.epoch.newest_certified.max(header.epoch);
+        // Accept stamps up to the header's from now on, even if our wall clock is behind.
         cx.clocks.see_header(&certified);
         if header.epoch > self.epoch.decided {
             cx.ignore(Ignored::Early);
+            // Request the cuts that we have missed.
             self.epoch.note_claimed_epoch(cx, header.epoch);
             return;
         }
@@ -258,6 +263,7 @@ impl Parts {
         state.header_signatures.retain(|other, _| *other > epoch || still_open.contains_key(other));
         let key = stored::shard_number_key(cx.me().shard, epoch.0);
         cx.write(stored::put(Column::Header, key, &certified));
+        // Notify the clients that wait for the cut's payments (`joined`), one event per batch.
         let mut by_batch: BTreeMap<Digest, Vec<(PaymentId, u16)>> = BTreeMap::new();
         for (id, (batch, index)) in open.joined {
             by_batch.entry(batch).or_default().push((id, index));

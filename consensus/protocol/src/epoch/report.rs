@@ -55,11 +55,13 @@ impl Parts {
         if self.epoch.executing.is_some()
             || (self.epoch.decision.is_some() && self.order.is_running())
         {
-            // The next report has to wait until this cut is executed. Retry shortly, rather than at
-            // the start of the next epoch.
+            // A decided cut is being executed, or waits for log entries that are running. The next
+            // report has to wait until that cut is done. Retry shortly, rather than at the start of
+            // the next epoch.
             cx.arm(PACE_US, Timer::Epoch);
             return;
         }
+        // Arm this timer for the start of the next epoch.
         schedule(cx);
         if self.epoch.reports.contains_key(&cx.me().replica) {
             // We have reported already, so the cut is late. Batches are normally evicted after each
@@ -68,6 +70,7 @@ impl Parts {
         } else if self.epoch.may_report(cx) {
             self.sign_report(cx);
         }
+        // Propose, vote or execute, if that has become possible.
         self.poll_epoch(cx);
     }
 
@@ -80,11 +83,13 @@ impl Parts {
         epoch.reported_at.insert(me, cx.now);
         if let Some(stored) = stored::report(cx.reader, number, view) {
             cx.broadcast(Message::Report(Box::new(stored.clone())));
+            // Update the state as for a new report, at the end of this function.
             epoch.record_report(stored);
             epoch.limit_signing(cx);
             certify.open_epoch = epoch.open_epoch(me);
             return;
         }
+        // List the payments that are applied here and are in no cut, as one bitmap per batch.
         let bits = Bounded::new(certify.unjoined_bits())
             .expect("only batches in the window are listed, and it is no larger than a report");
         // Once it has reported a suspicion, this replica signs nothing for the log until it has
@@ -95,6 +100,7 @@ impl Parts {
         // Byzantine proposer cannot hold the shard's time back by more than the allowed clock
         // drift.
         let recent = Stamp::at(cx.now.saturating_sub(MAX_DRIFT_US));
+        // The stamp must also cover the listed batches, the log entry and the previous cut.
         let causes = Held { certify, order }.causes(&bits, log);
         let Stamp { lamport, dense } = causes.join(epoch.stamp()).join(recent);
         let committee = &cx.id.committee;
@@ -134,12 +140,15 @@ impl Parts {
         cx.write(stored::put(Column::Report, stored::view_key(number, view), &report));
         cx.sync();
         cx.broadcast(Message::Report(Box::new(report.clone())));
+        // Our first report of the epoch starts the view timer.
         if !epoch.reports.contains_key(&me) {
             epoch.last_report_at = cx.now;
             epoch.begin_view(cx);
         }
         epoch.record_report(report);
+        // After reporting for a committee's last cut, we sign nothing new for payments or the log.
         epoch.limit_signing(cx);
+        // From now on, our applied records promise their payments for the next epoch's report.
         certify.open_epoch = epoch.open_epoch(me);
     }
 
@@ -163,7 +172,7 @@ impl Parts {
         let Parts { certify, epoch, .. } = self;
         if report.replica == cx.me().replica {
             // A peer has sent our own report back. If the store lacks the report and has not pruned
-            // it, the store has lost data.
+            // it, the store has lost data, and `lost_record` stops our voting for good.
             cx.ignore(Ignored::Own);
             let is_missing = stored::report(cx.reader, report.epoch, report.view).is_none();
             if is_missing && !stored::was_deleted(cx.reader, report.epoch) {
@@ -172,9 +181,11 @@ impl Parts {
             return;
         }
         epoch.reported_at.insert(from.replica, cx.now);
+        // Keep the report of a peer that is one cut ahead, until we get there.
         if report.epoch.0 == epoch.current().0.saturating_add(1) {
             epoch.early.insert(report.replica, report.clone());
         }
+        // If the epoch is not ours, `is_current` also helps whichever side is behind to catch up.
         if !epoch.is_current(cx, from, report.epoch) {
             return;
         }
@@ -187,6 +198,8 @@ impl Parts {
             }
             return;
         }
+        // After a change has been announced, a report must suspect the sequencer. In a triad, it
+        // must also not come from the seat that is being replaced, which is *left out*.
         if !epoch.admits(cx.id, &report) {
             cx.ignore(if Some(report.replica) == epoch.left_out(cx.id) {
                 Ignored::LeftOut
@@ -197,11 +210,14 @@ impl Parts {
         }
         certify.check_omission(cx, &report);
         if !certify.contested.is_empty() {
+            // Send the peer both payments of each contested slot that its report omits, because a
+            // cut voids a slot only if all its reports list it.
             certify.send_unlisted(cx, &report);
         }
         let newer = epoch.reports.get(&report.replica).is_none_or(|known| known.view < report.view);
         if newer {
             epoch.record_report(report);
+            // If we are a proposer that waits for more reports, look at them again at once.
             epoch.propose_at = 0;
         } else {
             cx.ignore(Ignored::Known);
@@ -240,6 +256,8 @@ impl Certify {
                 report.bits.iter().any(|e| e.header == *batch && e.bits.get(index))
             };
             let listed = report.bits.iter().filter(|entry| entry.header == *digest);
+            // Take the applied payments, less those whose slots cuts have decided (`passed`) and
+            // those that the report lists.
             let open = listed
                 .fold(applied.bits.without(&state.passed), |open, entry| open.without(&entry.bits));
             open.iter().find_map(|index| {

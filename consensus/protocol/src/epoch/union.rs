@@ -30,6 +30,7 @@ pub fn union<'a>(reports: impl Iterator<Item = &'a Report>) -> Option<Union> {
         for entry in report.bits.iter() {
             let known =
                 bits.entry(entry.key()).or_insert_with(|| Bitmap::zeros(entry.bits.count()));
+            // `join` ORs the bits into `known`, and fails if the lengths differ.
             if !known.join(&entry.bits) {
                 return None;
             }

@@ -40,6 +40,7 @@ impl<'a> Taken<'a> {
     fn has(&self, slot: &Slot) -> bool {
         let named = |digest, index| self.bits.get(digest).is_some_and(|bits| bits.get(index));
         let entry = self.certify.slots.get(slot);
+        // `positions` lists the payments known at the slot as (id, batch, index in the batch).
         entry.is_some_and(|entry| {
             entry.positions.iter().any(|(_, digest, index)| named(digest, *index))
         })
@@ -128,13 +129,17 @@ impl Certify {
         let next = cx.ledger.account(&slot.payer).unwrap_or_default().next_seq;
         self.give_up(cx, slot, Reject::Void { seq: slot.seq, next });
         self.queue_for_apply(slot.payer);
+        // The payer's later slots are probably contested too, so from now on retry its locked
+        // payments one at a time.
         self.locks.note_void(&slot.payer, next);
         let Some(entry) = self.slots.get_mut(slot) else { return };
         entry.void = true;
+        // A position is (payment id, batch, index), and a payment can be in several batches.
         let mut positions = entry.positions.clone();
         positions.dedup_by_key(|(id, _, _)| *id);
         for (id, digest, index) in positions {
             if let Some(state) = self.batches.get_mut(&digest) {
+                // This is the newest epoch whose cut has decided one of the batch's slots.
                 state.decided_at = state.decided_at.max(value.epoch);
             }
             cx.effects.writes.extend(stored::put_void(&id, (digest, index), value.epoch));

@@ -168,6 +168,7 @@ impl EpochState {
                 .map(|point| point.count)
                 .max()
         };
+        // `offer` calls `choose` with each source's available credits, for the count to consume.
         links.offer(cx, self.header.supply, choose)
     }
 
@@ -193,6 +194,7 @@ impl EpochState {
             lamport: union.lamport,
             dense: union.dense,
             log: self.log_of(log, reports)?,
+            // The change of keys, rules or budgets that a quorum of the reports approves, if any.
             announced: self.announcement(cx, reports.iter()),
         })
     }
@@ -205,6 +207,7 @@ impl EpochState {
         reports: &[Report],
         bits: &[BatchBits],
     ) -> Vec<Slot> {
+        // `replaced` is the seat that gets new keys after this cut.
         if self.replaced().is_some() { Vec::new() } else { certify.voids(cx, reports, bits) }
     }
 
@@ -214,6 +217,8 @@ impl EpochState {
         let log_report =
             |report: &Report| (report.replica, LogReport { log: report.log, doubt: report.doubt });
         let (epoch, reports) = (self.current(), reports.iter().map(log_report).collect());
+        // If the previous cut has announced new keys, rules or budgets, this cut ends the
+        // sequencer's term, and `last_cut` does not count that as the sequencer's failure.
         match self.announced {
             Some(_) => last_cut(log, epoch, &reports, self.replaced()).ok(),
             None => next_cut(log, epoch, &reports).ok(),
@@ -328,6 +333,7 @@ impl EpochState {
     /// All signatures have been verified before.
     pub(super) fn is_valid(&self, cx: &Cx<'_>, held: Held<'_>, proposal: &Proposal) -> bool {
         let (value, certify, log) = (&proposal.value, held.certify, &held.order.log);
+        // Each source must be adjacent, and its credits must be new and within the limit per cut.
         let has_valid_sources = value.consumed.iter().all(|source| is_source(cx, source));
         let extends_our_cut = value.base == self.base;
         let are_changes_current =
@@ -336,14 +342,18 @@ impl EpochState {
             return false;
         }
         match self.keeper.opening(proposal.view, &proposal.view_changes) {
+            // The view changes are not a quorum for this view.
             None => return false,
             // A value got a quorum of prepare votes in an earlier view, so the proposer must repeat
             // it. That quorum has already validated the value, including its stamp.
             Some(Opening::Bound(prepared)) => return value.digest() == prepared,
+            // The proposer was free to choose, so the value must follow from its reports.
             Some(Opening::Free) => {}
         }
         let distinct: BTreeMap<ReplicaIndex, &Report> =
             proposal.reports.iter().map(|r| (r.replica, r)).collect();
+        // `admits` matters only after a change of keys, rules or budgets has been announced. A
+        // report must then suspect the sequencer and, in a triad, not be from the replaced seat.
         let are_reports_usable = distinct
             .values()
             .all(|r| r.epoch == proposal.epoch && r.base == self.base && self.admits(cx.id, r));

@@ -151,6 +151,8 @@ impl Parts {
                 return self.enter_view(cx, next);
             }
             if epoch.is_repeat_due(cx) {
+                // The messages include our report. `reported_at` tracks which members still send
+                // theirs.
                 epoch.reported_at.insert(cx.me().replica, cx.now);
                 epoch.repeat(cx);
             }
@@ -179,6 +181,7 @@ impl Parts {
         self.record_view_change(change);
         self.sign_report(cx);
         self.epoch.begin_view(cx);
+        // Propose or vote in the new view, if that is possible already.
         self.poll_epoch(cx);
     }
 
@@ -192,7 +195,7 @@ impl Parts {
     ) {
         if change.replica == cx.me().replica {
             // A peer has sent our own view change back. If the store lacks it and has not pruned
-            // it, the store has lost data.
+            // it, the store has lost data, and `lost_record` stops our voting for good.
             cx.ignore(Ignored::Own);
             let is_missing = !stored::view_changes(cx.reader, change.epoch)
                 .iter()
@@ -202,6 +205,7 @@ impl Parts {
             }
             return;
         }
+        // If the epoch is not ours, `is_current` also helps whichever side is behind to catch up.
         if !self.epoch.is_current(cx, from, change.epoch) {
             return;
         }

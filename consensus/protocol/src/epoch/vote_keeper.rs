@@ -179,8 +179,8 @@ impl VoteKeeper {
         if is_highest {
             self.prepared = Some(certificate);
         }
-        // If the quorum is of a higher view than ours, move up to that view. Otherwise our next
-        // view change might be for a lower view, and could not carry this certificate.
+        // If the quorum is of a higher view than ours, move up to that view. If we stayed behind,
+        // our next view change might be for a lower view, and could not carry this certificate.
         //
         // We enter the view without signing a view change. That is safe, because the view's
         // proposal relies only on the replicas that did sign a view change.

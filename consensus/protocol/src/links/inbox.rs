@@ -130,6 +130,7 @@ impl Inbox {
     pub(super) fn restore(cx: &mut Cx<'_>, source: ShardAddress) -> Inbox {
         let (cursor, held, mut headers) =
             (cx.ledger.cursor(source), VecDeque::new(), BTreeMap::new());
+        // This row has the end of the last finished walk, and the epoch of its header.
         let row = cx.reader.get(Column::InboxTip, &stored::shard_key(source));
         let stored = row.and_then(|row| <(u64, Epoch)>::from_bytes(&row, row.len()).ok());
         if let Some((count, epoch)) = stored.filter(|(count, _)| *count > cursor.count) {
@@ -339,12 +340,14 @@ impl Inbox {
     /// before, so this first deletes all stored parcels that end within the same range of counts.
     fn store(&self, cx: &mut Cx<'_>, parcels: &[Parcel]) {
         let (Some(first), Some(last)) = (parcels.first(), parcels.last()) else { return };
+        // A parcel's key has the number of its last credit, which is its final count minus one.
         let end = stored::shard_number_key(self.source, last.after().count);
         let mut from = stored::shard_number_key(self.source, first.before().count);
         while let Some((key, _)) =
             cx.reader.range(Column::Inbox, &stored::shard_key(self.source), &from, 1).pop()
             && key < end
         {
+            // Appending a zero byte gives the smallest key after this one.
             from = [key.as_slice(), &[0]].concat();
             cx.write(stored::delete(Column::Inbox, key));
         }
@@ -377,6 +380,7 @@ impl Inbox {
             && outbox.count > self.stored()
         {
             self.walk = Some((Walk::new(outbox.into()), proof));
+            // Schedule a round of requests, which gets the walk's first request from `missing`.
             cx.ask_soon();
         }
     }

@@ -51,6 +51,7 @@ impl Order {
         };
         let entries: Vec<_> = positions.map_while(runnable).collect();
         let Some(last) = entries.last().map(|entry| entry.signed.header.position) else { return };
+        // The job gets a copy of the live objects, and its results bring the changes back.
         let runner = cx.ledger.lend_objects();
         let id = JobId { epoch: cx.ledger.epoch(), first, last };
         self.backlog.job = Some(id);
@@ -75,6 +76,7 @@ impl Order {
     /// Returns whether the sequencer must wait for its executor before it makes another entry.
     /// Excess operations then queue in the mempool, which is bounded and fair.
     pub(super) fn is_far_ahead(&self, cx: &Cx<'_>) -> bool {
+        // `OPEN_MAX`, the limit on entries that await votes, also limits those that have not run.
         self.log.end().position >= cx.ledger.ran().saturating_add(OPEN_MAX)
     }
 

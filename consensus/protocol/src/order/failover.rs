@@ -7,7 +7,7 @@
 //!
 //! The timeout for suspecting the sequencer backs off exponentially, and *patience* is the number
 //! of times that it has doubled. Patience rises with each cut in which more replicas suspect the
-//! sequencer than can be Byzantine. Otherwise it slowly falls.
+//! sequencer than can be Byzantine. With other cuts it slowly falls.
 //!
 //! `planted(..)` is false except in tests that switch on a deliberate bug.
 
@@ -65,8 +65,8 @@ pub fn suspects_from(log: &Log, progress: &Progress, round_trip: RoundTrip) -> O
     }
     let (_, liars) = log.committee();
     // If more replicas suspect the sequencer than can be Byzantine, at least one of them is honest.
-    // In that case, suspect it after half the usual time, even if no work waits here. Otherwise our
-    // report might come without a suspicion, and the cut would keep a dead sequencer.
+    // In that case, suspect it after half the usual time, even if no work waits here. Without this
+    // rule, our report might come without a suspicion, and the cut would keep a dead sequencer.
     let follows = progress.suspecting > liars;
     let wait = round_trip.backed_off_us(Wait::Sequencer, log.cut().patience.into());
     let starved = wait.saturating_mul(8).min(STARVED_US);

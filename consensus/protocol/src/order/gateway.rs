@@ -51,6 +51,7 @@ impl Order {
             // wait for earlier seqs.
             let state = (!is_member(cx, &signed.operation.caller)).then_some(state);
             self.keep(cx, me, signed.clone(), state);
+            // The next flush sends the operations in `fresh` to the peers.
             self.fresh.push(signed);
         }
         if let Some(waiting) = self.mempool.get_mut(&key, seq) {
@@ -80,6 +81,7 @@ impl Order {
             return Err(Unordered::WrongShard { home, here: cx.me().shard });
         }
         let (key, seq, time_us) = (operation.lane_id(), operation.seq, entry_time(cx));
+        // An operation is *timely* if it has not expired, and does not expire too far ahead.
         let state = match cx.ledger.lane(&key) {
             Some(state) if seq >= state.next && operation.is_timely(time_us) => state,
             // The operation cannot run now, but it may be a resubmission of one that has run.
@@ -100,6 +102,7 @@ impl Order {
             None if !self.mempool.has_room(&claim(cx, me, operation), &key, seq, Some(state)) => {
                 Err(Unordered::Overloaded { held: self.mempool.len() })
             }
+            // Finally, the payer must be able to pay, as of the time of the newest cut or entry.
             None => cx
                 .ledger
                 .unpaid(&key, agreed_us(cx))
@@ -142,6 +145,7 @@ impl Order {
     /// Requests the log up to `position` from peers, because a client is waiting for it.
     pub(crate) fn on_await(&mut self, cx: &mut Cx<'_>, position: u64) {
         if position > self.log.ready().position {
+            // `Order::missing` requests the position until this deadline. Start a round at once.
             self.awaited = (position, cx.now.saturating_add(super::AWAIT_US));
             cx.ask_within(0);
         }
@@ -191,6 +195,7 @@ impl Order {
     /// Signs a confirmation if reads are waiting, and sends the operations that have arrived since
     /// the last flush. Then advances the log, which lets a sequencer make its next entry.
     pub(crate) fn on_flush_timer(&mut self, cx: &mut Cx<'_>) {
+        // Clearing `held_at` ends the pause that a sequencer takes when the budget is too low.
         (self.is_flushing, self.pace.held_at) = (false, None);
         if cx.is_working() {
             self.sign_confirmation(cx);
@@ -291,6 +296,7 @@ impl Order {
         ) {
             self.sweep(cx);
         }
+        // If we are the sequencer, retransmit the entries that have not become final in time.
         self.send_open_entries(cx);
         self.arm_waiting_check_timer(cx);
     }
@@ -316,6 +322,7 @@ impl Order {
             .into_iter()
             .flat_map(|waiting| waiting.tokens)
             .for_each(|token| cx.out(Effect::Done(token, Err(Unordered::Expired))));
+        // A lane that was set aside can be paid for again, so let the sequencer make an entry.
         if has_resumed {
             self.flush_soon(cx);
         }

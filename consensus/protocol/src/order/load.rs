@@ -43,6 +43,7 @@ impl Order {
         let lines =
             self.refresh_ready_work(cx).into_keys().chain(charges.iter().map(|charge| charge.line));
         let contenders: BTreeSet<Share> = lines.map(|(share, _)| share).collect();
+        // Judge the sequencer by the shares' debts from before this entry, and then update them.
         self.delays.ran(cx.now, &charges, contenders.len(), &self.shares);
         self.shares.settle(&charges, &contenders, |holder| cx.ledger.units(holder));
     }
@@ -94,6 +95,8 @@ pub(super) fn needs_cut(cx: &Cx<'_>) -> bool {
 /// Returns the line of an item: the share that currently pays for the item, and its kind of work.
 pub(super) fn line_of(cx: &Cx<'_>, item: &Item) -> Line {
     (
+        // With prices, an object's queued calls and its upgrade have separate shares. Without
+        // prices, both use the share of the object's members.
         Share::of(item, cx.id.network.limits.prices.is_some(), |lane| cx.ledger.share(lane)),
         work_of(item),
     )

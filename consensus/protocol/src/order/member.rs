@@ -53,6 +53,7 @@ impl Order {
             }
         }
         self.execute_final_entries(cx);
+        // Record whether the sequencer has a valid reason to make no entries, such as a low budget.
         self.track_sequencer_delays(cx);
         if self.log.is_sequencer() {
             self.arm_next_entry_timer(cx);
@@ -75,6 +76,7 @@ impl Order {
         if wait_us > 0 {
             return false;
         }
+        // Choose operations and tasks fairly among their payers, as far as the budget allows.
         let items = self.select(cx);
         let Ok(count @ 1..) = u16::try_from(items.len()) else { return false };
         let Some(Stamp { lamport, dense }) = cx.clocks.stamp(cx.now) else { return false };
@@ -106,6 +108,7 @@ impl Order {
         cx.sync();
         let vote = self.next_vote(cx).map(Box::new);
         cx.broadcast(Message::Entry(Box::new(entry), vote));
+        // `resend` is the time of the next retransmission, or 0 for none, and the number of tries.
         if self.resend.0 == 0 {
             self.resend = (cx.now.saturating_add(cx.wait_us(Wait::Resend)), 0);
         }
@@ -229,6 +232,7 @@ impl Order {
                 cx.ignore(Ignored::ClockAhead);
                 return;
             }
+            // Advance our clocks to the stamp, if it is also within the stricter limit for that.
             cx.clocks.merge_within(cx.now, Limit::Merge, stamp);
             let has_room = is_named_by_cut || !self.is_full(cx);
             if !has_room || !self.hold(cx, &entry) {
@@ -245,6 +249,7 @@ impl Order {
     /// Signs, stores and counts the next vote that this replica may cast. Returns it for the caller
     /// to send.
     fn next_vote(&mut self, cx: &mut Cx<'_>) -> Option<LogVote> {
+        // Do not vote while we must not sign, or while too many final entries wait to run here.
         let (phase, point) =
             self.log.next_vote().filter(|_| cx.is_working() && !self.is_far_behind(cx))?;
         if !self.may_vote_on(cx, phase, point.position) {
@@ -281,6 +286,7 @@ impl Order {
             return false;
         }
         match phase {
+            // `needs_cut` means that the entries since the last cut use too much memory.
             Phase::Prepare => !is_old(cx, entry) && !needs_cut(cx) && !self.overdraws(cx, position),
             Phase::Commit => true,
         }
@@ -303,6 +309,7 @@ impl Order {
     /// it, because Byzantine replicas might not resend their prepares after we restart.
     pub(crate) fn store_proof(&self, cx: &mut Cx<'_>) {
         if let Some(fixed) = self.log.fixed() {
+            // The column's empty key is reserved for this quorum.
             cx.write(stored::put(Column::LogVote, Vec::new(), fixed));
         }
     }
@@ -343,8 +350,8 @@ impl Order {
     }
 
     /// Checks a log vote of ours that a peer has sent back. The vote must be in our store, unless a
-    /// cut has made it obsolete. Otherwise the store has lost data, and this replica stops voting
-    /// permanently.
+    /// cut has made it obsolete. If it is missing, the store has lost data, and this replica stops
+    /// voting permanently.
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &LogVote) {
         let cut = self.log.cut();
         let is_obsolete = vote.term < cut.term || vote.point.position <= cut.end.position;
@@ -355,8 +362,8 @@ impl Order {
     }
 
     /// Checks an entry header of ours that a peer has sent back. The entry must be in our log,
-    /// unless a cut has made it obsolete. Otherwise the store has lost data, and this replica stops
-    /// voting permanently.
+    /// unless a cut has made it obsolete. If it is missing, the store has lost data, and this
+    /// replica stops voting permanently.
     pub(crate) fn check_own_entry(&self, cx: &mut Cx<'_>, signed: &SignedEntryHeader) {
         let (cut, point) = (self.log.cut(), Link::of(&signed.header).point);
         let is_obsolete = signed.header.term < cut.term || point.position <= cut.end.position;
@@ -367,6 +374,7 @@ impl Order {
 
     /// Counts a log vote, which may be our own, and records evidence of a double vote.
     fn count(&mut self, cx: &mut Cx<'_>, vote: LogVote) {
+        // Remember each member's newest vote. It asks for that after a restart, to check its store.
         let newest = self.seen.entry(vote.replica).or_insert(vote);
         if (vote.term, vote.point.position) >= (newest.term, newest.point.position) {
             *newest = vote;
@@ -398,6 +406,7 @@ impl Order {
     /// Handles a quorum of log votes that a peer has sent in answer to our request.
     pub(crate) fn on_certificate(&mut self, cx: &mut Cx<'_>, certificate: LogCertificate) {
         let before = (self.log.last_final(), self.log.fixed().map(|fixed| fixed.point));
+        // Mark the entry as fixed or final, depending on the phase of the votes.
         self.log.prove(certificate.clone());
         if before == (self.log.last_final(), self.log.fixed().map(|fixed| fixed.point)) {
             cx.ignore(Ignored::Known);
@@ -439,9 +448,9 @@ impl Order {
                 // This operation has no outcome. If it is an ordinary operation, it has not run and
                 // waits for another entry.
                 //
-                // Otherwise it is an empty operation, which a committee member puts into the log to
-                // confirm that its state is up to date before a read. Such an operation only has to
-                // become final, so answer its clients.
+                // If its caller is a member or it names no object, it is an empty operation, which
+                // a committee member puts into the log to confirm that its state is up to date
+                // before a read. Such an operation only has to become final, so answer its clients.
                 if !is_member(cx, &operation.caller) && operation.object != Address::default() {
                     self.mempool.update(cx.now, &key, cx.ledger.lane(&key));
                     self.mempool.unlist(&key, operation.seq);
@@ -506,6 +515,8 @@ impl Order {
         self.appointed_at = cx.now;
         self.resend = (0, 0);
         self.newest = None;
+        // Make all operations available for new entries, and do not blame the new sequencer for the
+        // work that the old one has skipped.
         self.mempool.unlist_all();
         self.delays.restart();
         let old = cx.id.peer(before.sequencer);
@@ -514,6 +525,7 @@ impl Order {
                 self.take_operation(cx, old, signed.clone());
             }
         }
+        // Arm the timer that advances the log, so that the new sequencer makes its first entry.
         self.flush_soon(cx);
     }
 

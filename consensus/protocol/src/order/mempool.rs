@@ -40,7 +40,8 @@
 //! # Times
 //!
 //! `now` is the wall clock. `time_us` is the *shard's time*, with which this replica would stamp a
-//! log entry now. Both are in microseconds.
+//! log entry now. Both are in microseconds. An operation is *timely* if it has not expired by
+//! `time_us`, and does not expire too far after it.
 
 use super::delays::Ready;
 use super::shares::{Line, Work};
@@ -333,6 +334,7 @@ impl Mempool {
         }
         let is_in_turn = self.is_in_turn(&key, seq, state);
         let portion = self.portions.entry(from).or_default();
+        // The operation counts as early at first. `mark_in_turn` below corrects that.
         (portion.all, portion.early) =
             (portion.all.saturating_add(taken), portion.early.saturating_add(taken));
         portion.change(share, |holding| {
@@ -477,6 +479,8 @@ impl Mempool {
         let waiting = lane.operations.remove(&seq)?;
         lane.resume = None;
         let (share, is_empty) = (lane.share, lane.operations.is_empty());
+        // A member's own lane is ready since its oldest operation arrived. An empty lane is not
+        // ready.
         if lane.state.is_none() || is_empty {
             let oldest = lane.operations.values().map(|waiting| waiting.since).min();
             self.set_ready(key, oldest);
@@ -737,8 +741,8 @@ impl Mempool {
     ) -> (Vec<SignedOperation>, Vec<SignedOperation>) {
         let (mut own, mut others, mut old) =
             (Vec::new(), Vec::new(), BTreeMap::<Share, usize>::new());
-        // Visit the oldest lanes first. Otherwise a caller could choose lane numbers that always
-        // come before another caller's.
+        // Visit the oldest lanes first. In the order of their ids, a caller could choose lane
+        // numbers that always come before another caller's.
         let mut lanes: Vec<&mut Lane> = self.lanes.values_mut().collect();
         lanes.sort_by_key(|lane| lane.ready_since);
         for lane in lanes {
@@ -748,8 +752,8 @@ impl Mempool {
                     *count = count.saturating_add(usize::from(waiting.is_in_turn));
                     !waiting.is_in_turn || *count > AGAIN_MAX
                 };
-                // Count a try only when a copy is really sent. Otherwise an operation could be in
-                // the middle of a long backoff when its turn comes.
+                // Count a try only when a copy is really sent. If skipped tries counted, an
+                // operation could be in the middle of a long backoff when its turn comes.
                 if is_left_out || waiting.due > now || (waiting.from != me && !waiting.is_in_turn) {
                     continue;
                 }
@@ -808,6 +812,7 @@ impl Mempool {
     /// Marks the lane's operations from `seq` on as early. They cannot run now, so the sequencer is
     /// not to blame for their wait.
     fn stall(&mut self, key: &LaneId, seq: Seq) {
+        // `planted(..)` is false except in tests that switch on a deliberate bug.
         let lane = self
             .lanes
             .get_mut(key)

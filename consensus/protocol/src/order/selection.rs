@@ -107,6 +107,7 @@ impl Order {
         let (budgets, time_us) = (cx.ledger.budgets(), entry_time(cx));
         let (listed, lines) = self.listed(cx);
         let mut listed_ns = listed.values().copied().fold(0, u64::saturating_add);
+        // The entry is full once it adds one entry's limit of fuel, or reaches `LISTED_NS` in all.
         let full_ns = listed_ns
             .saturating_add(Cost { fuel: ENTRY_FUEL, bytes: 0 }.time_ns(&budgets))
             .min(LISTED_NS);
@@ -137,6 +138,7 @@ impl Order {
                 ),
                 Work::Queue | Work::Upgrade => tasks.contains_key(&(share, *work)),
             };
+            // A share's kinds of work take turns, starting with the kind after its last item's.
             let Some(work) = last.following().into_iter().find(has_item) else { continue };
             let estimate_ns = self.estimate_ns(cx, &share);
             if estimate_ns >= QUANTUM_NS && listed_ns >= short_ns {
@@ -144,7 +146,8 @@ impl Order {
             }
             // Require the budget to hold twice the item's estimate, so that an expensive item
             // leaves as much in the budget as it takes out. A cheap item that arrives meanwhile
-            // then never finds the budget empty.
+            // then never finds the budget empty. A budget of `HEADROOM_NS` counts as enough for any
+            // item.
             let needed_ns = estimate_ns.saturating_mul(2).min(HEADROOM_NS);
             if level_ns < listed_ns.saturating_add(needed_ns) {
                 self.pace.held_at = Some(cx.now);
@@ -190,6 +193,7 @@ impl Order {
             rank: self.shares.rank(&share).saturating_add(listed.get(&share).copied().unwrap_or(0)),
             demand: share.holder().map_or(0, |holder| load(items, cx.ledger.units(holder))),
             share,
+            // Operations come after `Upgrade`, so a share without a history starts with them.
             last: self.shares.known(&share).map_or(Work::Upgrade, |known| known.last),
         };
         asked.into_iter().map(turn).map(Reverse).collect()
@@ -230,6 +234,7 @@ impl Order {
     /// run, or for a cut, and each of these events wakes the sequencer.
     pub(super) fn arm_next_entry_timer(&mut self, cx: &mut Cx<'_>) {
         let for_task = || {
+            // Find the earliest task, however far in the future it is due.
             let time_us = cx.ledger.tasks(u64::MAX, 1).iter().map(|task| task.time_us).min()?;
             let early = if time_us <= entry_time(cx) { 0 } else { time_us.saturating_sub(cx.now) };
             Some(early.max(pause_left_us(cx.now, self.pace.tasks_at)).min(SLEEP_US))

@@ -188,7 +188,7 @@ impl From<Channel> for Descent {
 impl Descent {
     /// Verifies the parcels of `stretch` backwards from the trusted point, but no further back than
     /// the parcel that holds credit number `first`. On success, returns the verified parcels and
-    /// moves the trusted point to their start. Otherwise returns `None` and changes nothing.
+    /// moves the trusted point to their start. On failure, returns `None` and changes nothing.
     ///
     /// A stretch must either reach `first` or fill a whole message. Without this rule, a peer could
     /// slow the verification down by sending only a few parcels at a time.

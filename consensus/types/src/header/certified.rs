@@ -11,9 +11,9 @@ use crate::signer::{Checker, Signer};
 use crate::{Digest, Epoch, JubSignature, ReplicaIndex, ShardAddress, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// One replica's two signatures of a header. They count only if both verify. Otherwise a Byzantine
-/// replica could contribute a valid ed25519 signature with an invalid BabyJubJub one, and the
-/// header would be certified although no circuit could prove it.
+/// One replica's two signatures of a header. They count only if both verify. Without this rule, a
+/// Byzantine replica could contribute a valid ed25519 signature with an invalid BabyJubJub one, and
+/// the header would be certified although no circuit could prove it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct HeaderSignature {
     /// The signer.

@@ -214,6 +214,7 @@ impl HistoryReceipt {
         let Record::Payment(signed) = self.verify(genesis, checker)? else {
             return Err(HistoryReceiptError::Foreign);
         };
+        // The committee that signed began right after the last hand-over, or at genesis.
         let since =
             self.hand_overs.last().and_then(|last| last.header.epoch.next()).unwrap_or_default();
         Ok(FinalPayment::archived(signed.clone(), self.proof.slot.epoch, since))

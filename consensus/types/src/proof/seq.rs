@@ -89,6 +89,7 @@ impl SlotProof {
         if !is_its_epoch || hash::hash_of(Domain::History, &proof.root(&entry.0)) != *commitment {
             return Err(SlotProofError::History);
         }
+        // The trie can sum up amounts, but a transaction trie holds no money, so its sum is 0.
         let root = Root { hash: self.transactions.0, sum: 0 };
         let proof = Proof::decode(&self.trie).map_err(|_| SlotProofError::Slot)?;
         let proven = proof.verify(&root, key).map_err(|_| SlotProofError::Slot)?;

@@ -3,6 +3,10 @@
 // The balance has three sources. The *live* state is the newest, but the node reports it without
 // proof. The *signed* state is verified against a certified snapshot header. The *proven* state is
 // verified against a recursive proof, and is usually the oldest.
+//
+// `Claim` renders the verified value `of` with its badge. If that is absent, it renders
+// `otherwise`, marked as only reported by the node. `Statement` renders a sentence about a verified
+// value. `Trouble` shows a request's error, or a placeholder while the request is loading.
 import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
 import { addressBytes } from "../../../../sdk/typescript/src/index.js";
 import { type NodeInfo } from "../rpc.js";
@@ -50,7 +54,9 @@ const SignedState = ({ of: { signed, unverified } }: { of: Balances }) => (
 
 /**
  * Renders the balance under the newest recursive proof, or the reason why there is none.
- * `awaitsSigned` holds the proven balance back while the signed balance is still pending.
+ * `awaitsSigned` holds the proven balance back while the signed balance is still pending. That
+ * includes the error `unverifiable`, which means that no header can be checked at present, for
+ * example at genesis.
  */
 function ProvenState({ address, awaitsSigned }: { address: string; awaitsSigned: boolean }) {
   const { reply: proof, error } = useProvenAccount(address);
@@ -84,6 +90,8 @@ function ProvenState({ address, awaitsSigned }: { address: string; awaitsSigned:
 export function AccountPage({ address, info: { level } }: { address: string; info: NodeInfo }) {
   const balances = useBalances(address);
   const currency = useCurrency();
+  // `error` is the error of the request for the live state, and `unverified` that for the signed
+  // one.
   const { live, error, signed, unverified, agree, isContradicted } = balances;
   const head = { title: "Account", subtitle: <Id of={address} full /> };
   if (!live)
@@ -94,7 +102,8 @@ export function AccountPage({ address, info: { level } }: { address: string; inf
     );
   const shard = shardWord(shardOf(addressBytes(address), level), level);
   // Use the signed figures if the live ones equal them, or have differed for too long to be true.
-  // Otherwise the live figures are presumably just newer, so show those, marked as reported.
+  // In all other cases the live figures are presumably just newer, so show those, marked as
+  // reported.
   const current = agree || isContradicted ? signed : undefined;
   return (
     <Page

@@ -34,6 +34,7 @@ export function useBalances(address: string) {
   const live: Pick<Account, keyof typeof EMPTY> | undefined = error?.is("unknown_account")
     ? EMPTY
     : reply;
+  // `useBalance` polls a proof of the account, and verifies it against a certified header.
   const { reply: signed, error: unverified } = useBalance(address);
   const comparison = useRef({
     /** The live and signed figures at the last comparison, joined into a string. */
@@ -63,8 +64,8 @@ export function useBalances(address: string) {
     comparison.isCompared ||=
       agree || hasMoved || isContradicted || comparison.polls.add(signed).size >= POLLS_MAX;
   }
-  // Withhold the signed balance until the first comparison has ended. A "verified" badge on the
-  // page would otherwise make a false live balance next to it look credible.
+  // Withhold the signed balance until the first comparison has ended. A "verified" badge shown any
+  // earlier would make a false live balance next to it look credible.
   return {
     live,
     error,

@@ -3,6 +3,8 @@
 // A memo is usually text. In a payment to an object, it can instead encode a method call. In a
 // payment to the registry, it can order gas or storage. Showing a call by name requires the
 // object's *description*, which lists its methods and their types.
+//
+// `Foreign` makes untrusted text safe to display.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { useContext } from "preact/hooks";
 import { type Network } from "../../../../sdk/typescript/src/index.js";
@@ -50,6 +52,7 @@ export function purchaseOf(hex: string, payee: string, network?: Network) {
     network?.prices && isObject(payee)
       ? readPurchase(memo(hex), network.address_prefix)
       : undefined;
+  // `registryOf` returns the address of the registry in the payee's shard.
   if (!purchase || registryOf(network!, payee) !== payee) return undefined;
   return (
     <>

@@ -1,5 +1,9 @@
 // The table of an account's past payments, on the account page and in the wallet. The browser does
 // not verify this list. In this file, `address` is always the account whose payments are listed.
+//
+// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
+// the badge for data that the browser has not verified. `Foreign` and `foreign` make untrusted text
+// safe to display.
 import { replyId } from "../../../../sdk/typescript/src/outcome.js";
 import { useReply } from "../net.js";
 import { type History } from "../rpc.js";
@@ -58,8 +62,8 @@ const payeeOf = ({ direction, counterparty }: Entry, address: string) =>
  * another page.
  */
 function stageOf({ id, stage }: Entry, page: Entry[]) {
-  // `hashOf` checks that the id from the node is valid hex, because `replyId` would throw
-  // otherwise.
+  // `replyId` derives the id of the object's reply from the payment's id. It throws on invalid hex,
+  // so `hashOf` first checks the id that the node has sent.
   const isRefused = page.some(
     (other) => other.refusal && hashOf(id) === id && other.id === replyId(id),
   );
@@ -115,6 +119,8 @@ const columnsOf = (
 
 /** Renders an account's payments in pages, newest first. Only the first page is refreshed. */
 export function Payments({ address }: { address: string }) {
+  // `before` is the current page's cursor, which is absent on the first page. `back` and
+  // `towards(next)` are the handlers that turn to the newer and the older page.
   const { cursor: before, back, towards } = useCursors<string>(address);
   const { reply, error } = useReply<History>(
     "smt_getAccountHistory",
@@ -122,6 +128,7 @@ export function Payments({ address }: { address: string }) {
     before ? undefined : 2000,
   );
   const next = reply?.next;
+  // Fetch the interfaces of the objects that these payments call, to show the calls by name.
   const called = (reply?.entries ?? [])
     .filter(({ memo }) => callOf(memo))
     .map((entry) => payeeOf(entry, address))

@@ -2,6 +2,9 @@
 //
 // An object responds to a payment with a *reply*: a credit that carries its answer or refusal, and
 // any money that it returns. The card shows a result only after verifying that reply's receipt.
+//
+// `Claim` renders the verified value `of` with its badge. If that is absent, it renders
+// `otherwise`, marked as only reported by the node. `Foreign` makes untrusted text safe to display.
 import { type ComponentChildren } from "preact";
 import { useContext } from "preact/hooks";
 import { type FinalPayment } from "../../../../sdk/typescript/src/index.js";
@@ -49,11 +52,13 @@ export function Outcome({
   payee: string;
   memo: string;
 }) {
+  // `useOutcome` fetches and verifies the receipt of the object's reply.
   const { reply, error } = useOutcome({ id, payer, payee });
   const description = useDescriptions([payee])(payee);
   const called = callOf(memo);
   const purchase = purchaseOf(memo, payee, useContext(NetworkContext));
   const { answer, refusal, amount = 0n } = reply?.value ?? {};
+  // This is the method's return type in the object's interface. `typed` decodes the answer with it.
   const returns = called && methodOf(description, called.method)?.returns;
   return (
     <Card id="outcome" title="Outcome">

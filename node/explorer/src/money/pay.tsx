@@ -3,6 +3,8 @@
 // A payment is *open* if the wallet has signed it and recorded it in its journal, but does not know
 // the outcome, for example after a timeout or a reload. An open payment may still go through. So
 // both components resend it instead of signing another, which could pay twice.
+//
+// `Foreign` and `foreign` make untrusted text safe to display.
 import { bytesToHex, randomBytes } from "@noble/hashes/utils.js";
 import { useEffect, useRef, useState } from "preact/hooks";
 import {
@@ -56,7 +58,7 @@ const Refused = ({ of: { kind, message, details } }: { of: SmtError }) => (
 /**
  * Resends the wallet's open payments until each has an outcome, and renders their status. The
  * parent increments `failures` whenever the form leaves a payment open, which makes this component
- * read the journal again.
+ * read the journal again. A memo is shown only if it is text, and not an encoded call (`callOf`).
  */
 export function Unfinished({ wallet, failures }: { wallet: Wallet; failures: number }) {
   const [found, setFound] = useState(new Map<string, FinishedPayment>());
@@ -171,6 +173,7 @@ export function Pay({ wallet, network, known, interrupted }: PayProps) {
       openKeys.delete(terms);
       form.reset();
     } catch (error) {
+      // `refused` means that the payee is an object that has refused the payment, which is final.
       if (error instanceof SmtError && error.refused) {
         openKeys.delete(terms);
         return setStatus({ refusal: error });

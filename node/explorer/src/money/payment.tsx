@@ -1,8 +1,14 @@
 // The page of one payment.
 //
 // The payment's *terms*, such as its payer, payee and amount, have three sources. The page prefers
-// the receipt, and then a recursive proof, because the browser verifies both. Otherwise it shows
-// what the node *reports* without proof. It warns if the reported terms differ from verified ones.
+// the receipt, and then a recursive proof, because the browser verifies both. If it has neither, it
+// shows what the node *reports* without proof. It warns if the reported terms differ from verified
+// ones.
+//
+// `Claim` renders the verified value `of` with its badge. If that is absent, it renders
+// `otherwise`, marked as only reported by the node. `Statement` renders a sentence about a verified
+// value. `Unverified` and `Unproven` explain why a receipt or a recursive proof is missing.
+// `Trouble` shows a request's error, or a placeholder while the request is loading.
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { Download } from "lucide";
 import { type ComponentChildren } from "preact";
@@ -257,6 +263,7 @@ export function PaymentPage({ id }: { id: string }) {
   const terms = receipt
     ? verifiedTerms(receipt)
     : reported && { ...reportedTerms(reported), ...proven };
+  // Nothing is known of the payment. Say so if the node has sent an invalid receipt (`isFalse`).
   if (!terms)
     return (
       <Page {...head}>
@@ -268,6 +275,7 @@ export function PaymentPage({ id }: { id: string }) {
       </Page>
     );
   const isToObject = isObject(terms.payee);
+  // `callOf` decodes the memo if it encodes a call of a method.
   const called = isToObject && callOf(terms.memo);
   // A void or rejected payment does not reach the object, so there is no outcome to wait for.
   const isDropped =

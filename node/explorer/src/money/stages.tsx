@@ -38,6 +38,7 @@ function useReported(id: string, reported?: Transaction): (stage: string) => boo
   useEffect(() => {
     const onEvent = ({ stage }: { stage: string }) =>
       stage !== "proven" && setEventStageIndex((known) => Math.max(known, STAGES.indexOf(stage)));
+    // The arguments supply the subscription's parameters, handle its events, and ignore its errors.
     return connection.subscribe(
       () => ({ topic: "transaction", id }),
       onEvent,

@@ -3,6 +3,9 @@
 // The wallet signs either with the user's own key, which is stored in the browser, or with the key
 // of a *development account*. A development network funds these accounts at genesis, and its nodes
 // publish their secret keys.
+//
+// `Trouble` shows a request's error, or a placeholder while the request is loading. `Foreign` and
+// `foreign` make untrusted text safe to display.
 import "./money.css";
 import { type ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
@@ -43,6 +46,7 @@ interface WalletProps {
  * one or use a development account. `keep` stores the new key in the browser.
  */
 function NewKey({ keep, network, accounts }: WalletProps & { keep: (key: Key) => void }) {
+  // `run` calls an action, and puts the message of any exception into `error`.
   const { error, run } = useAction();
   const submit = (event: Event) => {
     event.preventDefault();
@@ -101,6 +105,7 @@ function NewKey({ keep, network, accounts }: WalletProps & { keep: (key: Key) =>
  * the URL of one, it renders that URL instead.
  */
 function Faucet({ wallet, info: { faucet, faucet_url } }: { wallet: Wallet; info: NodeInfo }) {
+  // `run` calls an action, sets `busy` meanwhile, and puts any exception's message into `error`.
   const { busy, error, run } = useAction();
   if (!faucet)
     return faucet_url ? (
@@ -142,6 +147,8 @@ function KeyWallet({
   }, [secret, network]);
   // Counts payments with an unknown outcome. Each increment makes `Unfinished` resend them.
   const [failures, setFailures] = useState(0);
+  // `balances` has the balance that the node reports (`live`) and the one that the shard has
+  // signed. `Contradiction` warns if they keep differing, and `isFalse` detects an invalid proof.
   const balances = useBalances(address);
   const payees = [
     ...accounts.slice(0, OFFERED_MAX),

@@ -1,5 +1,8 @@
 // The Budgets card of the Operators page. It compares the fuel and bytes that each shard uses with
 // the shard's budget. On a network with prices, it also shows how much storage has been sold.
+//
+// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
+// the badge for data that the browser has not verified. `useSlice` splits a list into pages.
 import { connection, type Reply, useAsked } from "../net.js";
 import { type Activity, type ShardActivity } from "../overview/activity.js";
 import { perSecond } from "../overview/figures.js";
@@ -31,6 +34,7 @@ type Row = ShardActivity & { limits?: NodeInfo["limits"] };
  */
 function useRows(shards: ShardActivity[], info: NodeInfo): Row[] {
   const others = shards.map(({ shard }) => shard).filter((shard) => shard !== info.shard);
+  // `partnerSeat` is the seat of the replica to which this node is connected in each other shard.
   const ask = (shard: string) =>
     connection.call<NodeInfo>("smt_getReplica", { shard, replica: partnerSeat(info) }).then(
       ({ limits }) => limits,

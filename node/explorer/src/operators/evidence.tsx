@@ -3,6 +3,10 @@
 //
 // The card lists the evidence for the node's own shard. For other shards, it shows only whether
 // they report any.
+//
+// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
+// the badge for data that the browser has not verified. `foreign` makes untrusted text safe to
+// display. `useSlice` splits a list into pages.
 import { type Reply, useReply } from "../net.js";
 import { type Activity } from "../overview/activity.js";
 import { type NodeInfo } from "../rpc.js";

@@ -41,6 +41,7 @@ const Frame = ({
 
 /** Renders the tab "This node", with the health of the node and of its shard. */
 export function OperatorsPage({ info }: { info: NodeInfo }) {
+  // Poll the statistics of the district's shards. `Incomplete` warns if they are stale or partial.
   const activity = useActivity();
   return (
     <Frame tab="operators" info={info}>

@@ -1,4 +1,8 @@
 // The Peers card of the Operators page, which shows the node's connections to other nodes.
+//
+// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
+// the badge for data that the browser has not verified. `Foreign` makes untrusted text safe to
+// display.
 import { useReply } from "../net.js";
 import {
   Amount,

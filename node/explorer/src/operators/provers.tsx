@@ -1,5 +1,9 @@
 // The Provers card of the Operators page. Provers are separate processes that compute recursive
 // proofs and submit them to a node.
+//
+// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
+// the badge for data that the browser has not verified. `Foreign` makes untrusted text safe to
+// display.
 import { useProofStatus } from "../overview/activity.js";
 import { Ago, Amount, Card, Facts, Foreign, href, Notice, Reported, Time, Trouble } from "../ui.js";
 
@@ -8,6 +12,8 @@ import { Ago, Amount, Card, Facts, Foreign, href, Notice, Reported, Time, Troubl
  * accepted from provers. The browser does not verify these figures.
  */
 export function Provers() {
+  // `epochs` is the sum of all shards' epochs in the proof. `time_us` is the time of the proof's
+  // oldest header, which is 0 for the genesis.
   const { reply, error } = useProofStatus();
   if (!reply)
     return (

@@ -1,5 +1,9 @@
 // The card "Queues and errors" of the Operators page, which shows where payments are waiting in
 // this node and why it has refused others.
+//
+// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
+// the badge for data that the browser has not verified. `Foreign` makes untrusted text safe to
+// display.
 import { useReply } from "../net.js";
 import {
   Amount,

@@ -2,6 +2,9 @@
 //
 // The browser talks to one node only, which forwards `smt_getReplica` to the replica in question.
 // So the table is limited to the replicas that this node can reach.
+//
+// `Reported` is the badge for data that the browser has not verified. `Foreign` and `foreign` make
+// untrusted text safe to display.
 import { connection, useAsked } from "../net.js";
 import { DISTRICT_LEVELS, districtOf, wordsAt } from "../overview/hierarchy.js";
 import { type NodeInfo } from "../rpc.js";
@@ -75,6 +78,7 @@ export const ReplicaLink = ({ shard, replica }: { shard: string; replica: number
 /** Renders a badge that shows whether a replica is ready, with its reasons if it is not. */
 function Readiness({ info }: Replica) {
   if (!info) return <Badge tone="bad">does not answer</Badge>;
+  // An `impaired` replica runs, but has a full disk, a wrong clock or a shard without progress.
   const tone =
     info.readiness === "ready"
       ? "info"
@@ -134,6 +138,8 @@ function columnsOf(replicas: Replica[]): Column<Replica>[] {
 
 /** Renders the status of the replicas of `shard`, or by default of the node's whole district. */
 export function Replicas({ info, shard }: { info: NodeInfo; shard?: string }) {
+  // `wordsAt` lists the names of the shards in a triangle, or just `shard` itself. A network of up
+  // to `DISTRICT_LEVELS` levels is a single district.
   const shards = wordsAt(info.level, shard ?? districtOf(info.shard));
   const replicas = useReplicas(reachable(info, shards));
   if (!replicas)

@@ -1,5 +1,9 @@
 // The Seats card of the Operators page. It shows the committee of the node's shard, and the changes
 // to the shard that its operators are approving.
+//
+// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
+// the badge for data that the browser has not verified. `Foreign` and `foreign` make untrusted text
+// safe to display.
 import { useReply } from "../net.js";
 import { type NodeInfo } from "../rpc.js";
 import {

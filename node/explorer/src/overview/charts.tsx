@@ -1,5 +1,7 @@
 // The charts of throughput and latency, on the start page, the Payments page and a shard's page.
 // Each point is one *step*: a fixed interval of the time series that the node reports.
+//
+// `Reported` is the badge for data that the browser has not verified.
 import { Card, Chart, duration, href, rate, Reported } from "../ui.js";
 import { type Activity, type Step } from "./activity.js";
 import { perSecond } from "./figures.js";

@@ -59,6 +59,7 @@ export interface Shard {
 function healthOf(report: ShardActivity | undefined, isSilent: boolean, replicas: number): Health {
   if (isSilent) return "stalled";
   if (!report) return "unknown";
+  // A `forked` shard has stopped making cuts, because two payments were reported for one slot.
   if (["no_quorum", "forked"].includes(report.readiness)) return "stalled";
   return report.readiness === "ready" &&
     report.connected.length === replicas &&

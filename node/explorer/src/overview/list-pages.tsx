@@ -1,5 +1,8 @@
 // The Payments and Objects pages, which show longer versions of the start page's lists. On a
 // development network, both have a button that generates sample traffic.
+//
+// `SampleStatus` shows the progress of that traffic. `useActivity` polls the node's statistics, and
+// `Incomplete` warns if they are stale or leave out shards.
 import { type NodeInfo } from "../rpc.js";
 import { Columns, Page } from "../ui.js";
 import { useActivity } from "./activity.js";

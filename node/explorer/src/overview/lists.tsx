@@ -1,5 +1,9 @@
 // The live tables of the newest payments, the newest operations and the busiest objects. The start
 // page and a shard's page show brief versions, and the Payments and Objects pages full ones.
+//
+// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
+// the badge for data that the browser has not verified. `Foreign` makes untrusted text safe to
+// display.
 import { type ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import { type Reply } from "../net.js";

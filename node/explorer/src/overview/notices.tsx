@@ -17,6 +17,8 @@ export function Incomplete({ activity: { reply, error } }: { activity: Reply<Act
       </Notice>
     );
   if (!reply) return null;
+  // The district is `root` if it is the whole network. Its name derives from the node's reply, so
+  // `isWord` checks that it is well formed.
   const district = districtOf(reply.shards[0]?.shard ?? reply.silent[0] ?? "root");
   return (
     <>

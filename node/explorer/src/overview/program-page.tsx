@@ -1,4 +1,7 @@
 // The page of a program, which is identified by the hash of its WebAssembly module.
+//
+// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
+// the badge for data that the browser has not verified.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { programHash, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { call, useAsked } from "../net.js";
@@ -27,6 +30,7 @@ async function fetchModule(program: string, object?: string) {
  */
 export function ProgramPage({ hash }: { hash: string }) {
   const objects = useActivity().reply?.objects.filter(({ program }) => program === hash) ?? [];
+  // `useAsked` runs the request, and starts over whenever its second argument changes.
   const { reply: module, error } = useAsked(
     () => fetchModule(hash, objects[0]?.object),
     String(objects.length > 0),

@@ -36,6 +36,8 @@ async function healthFromCut(
   const { round, end_us, parts } = await call<Cut>("smt_getGlobalCut", { triangle });
   const depth = tritsOf(triangle).length + 1;
   const found: PartHealth[] = [];
+  // Go through the words of the triangle's three parts, which are shards if `depth` reaches
+  // `level`.
   for (const word of wordsAt(depth, triangle)) {
     const part = parts.find((part) => part.triangle === word);
     if (!part) continue;
@@ -60,6 +62,7 @@ export function useShards(
   activity: Reply<Activity>,
   within = "root",
 ): Shard[] {
+  // Poll every four seconds. The diagram shows `DISTRICT_LEVELS` (three) levels, so look that deep.
   const { reply, error } = useAsked(
     () => healthFromCut(within, level, DISTRICT_LEVELS),
     within,
@@ -69,6 +72,8 @@ export function useShards(
     (error ? undefined : reply)?.find(([word]) => isIn(cell, word))?.[1] ?? "unknown";
   const words = wordsAt(level, within);
   if (!isIn(within, districtOf(shard))) return words.map((word) => ({ word, health: inCut(word) }));
+  // Within the node's district, rate each shard by its own statistics, unless the global cut shows
+  // it as stalled.
   return shardsOf(
     words,
     committee_size,

@@ -105,7 +105,11 @@ function KeyFigures({
   );
 }
 
-/** Renders the content of the start page, once the node's `info` has arrived. */
+/**
+ * Renders the content of the start page, once the node's `info` has arrived. `Incomplete` warns of
+ * stale or partial statistics. `SampleButton` starts simulated traffic on a development network,
+ * and `Welcome` shows the funded accounts or the command for joining.
+ */
 function Overview({
   info,
   activity,
@@ -116,7 +120,8 @@ function Overview({
   const shards = useShards(info, activity);
   const district = districtOf(info.shard);
   // The diagram covers the whole network, but the key figures cover only the node's district,
-  // because the node collects statistics only there. Up to 27 shards, that is the whole network.
+  // because the node collects statistics only there. Up to 27 shards, that is the whole network. In
+  // a larger one, `wordsAt` lists the district's shards, and `shardsOf` rates their health.
   const reporting =
     district === "root"
       ? shards

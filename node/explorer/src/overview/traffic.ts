@@ -3,6 +3,9 @@
 //
 // Eight simulated users get money from the faucet, make real payments to each other, and post to a
 // chat *room*: a shared object that runs the program in `sdk/fixtures/chat`.
+//
+// `change` calls a mutator. It takes the method's id, the type of the arguments, the arguments, and
+// the type of the answer.
 import {
   type Address,
   type Connection,
@@ -30,7 +33,10 @@ const PURCHASES = [
   "groceries",
   "a bike repair",
 ];
-/** The free storage that the owner needs for the program, and the room for its posts. */
+/**
+ * The free storage that the owner needs for the program, and that the chat room needs for its
+ * posts.
+ */
 const STORAGE_BYTES = 1_500_000;
 /** Enough gas to publish the program, or to pay for all calls of one run of sample traffic. */
 const GAS = 500_000_000n;

@@ -3,6 +3,9 @@
 //
 // A *word* is the name of a shard or triangle: its trits joined by dots, such as `0.2`, or `root`
 // for the top triangle. A shard's word has `level` trits, and a triangle's has fewer.
+//
+// `Trouble` shows a request's error, or a placeholder while the request is loading. `Reported` is
+// the badge for data that the browser has not verified.
 import { useReply } from "../net.js";
 import { type Cut, type NodeInfo, type Part } from "../rpc.js";
 import { NotFound } from "../shell/fallbacks.js";
@@ -49,7 +52,8 @@ export const ShardLink = ({ word }: { word: string }) => (
 /**
  * Polls and renders a triangle's newest summary, with a table of its three parts. `open` counts the
  * shards and triangles that are *silent*, meaning that they have sent no state for the round, or
- * whose clock is ahead.
+ * whose clock is ahead. `early` is money that has been credited, although the sender's header in
+ * this summary predates the payment.
  */
 function CutCard({ triangle, level }: { triangle: string; level: number }) {
   const { reply: cut, error } = useReply<Cut>("smt_getGlobalCut", { triangle }, 2000);

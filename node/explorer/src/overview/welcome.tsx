@@ -2,6 +2,9 @@
 //
 // A development network lists the accounts that it has funded at genesis. Other networks show the
 // command for joining with a node, and a test network also links to its faucet.
+//
+// `Reported` is the badge for data that the browser has not verified. `Foreign` makes untrusted
+// text safe to display. `useSlice` splits a list into pages.
 import { Droplet } from "lucide";
 import { endpoint, endpointOf, useReply } from "../net.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
@@ -120,6 +123,7 @@ export function FaucetButton({ info }: { info: NodeInfo }) {
         Use the faucet
       </a>
     );
+  // `endpointOf` returns `undefined` unless this is an HTTP or WebSocket URL without credentials.
   const url = endpointOf(info.faucet_url ?? "");
   return url ? (
     <a class="button primary" href={new URL(href("wallet"), url).href} rel="noreferrer">

@@ -53,6 +53,7 @@ function byHash(id: string): Promise<string> {
  */
 function byPlace(text: string, { level, committee_size }: NodeInfo): Match[] {
   const [, place = "", replica] = /^([^/]+)(?:\/(\d+))?$/.exec(text) ?? [];
+  // `isWord` accepts trits that are joined by dots, and `root` for the whole network.
   if (!isWord(place)) return [];
   const depth = tritsOf(place).length;
   if (depth === level && Number(replica ?? 0) < committee_size)
@@ -88,6 +89,7 @@ async function byEpoch(epoch: bigint, { shard }: NodeInfo): Promise<Match[]> {
  * program has this name. Programs are tried last, because anybody can give a program any name.
  */
 async function byName(name: string, info: NodeInfo): Promise<Match[]> {
+  // `info.object` is the address of the shard's built-in key-value table.
   const builtIn = name === "table" ? info.object : name === "registry" ? info.registry : undefined;
   if (builtIn) return [{ name, to: href("object", builtIn) }];
   const [funded, objects] = await Promise.all([
@@ -111,8 +113,10 @@ async function byName(name: string, info: NodeInfo): Promise<Match[]> {
 export async function find(typed: string, info: NodeInfo): Promise<Match[]> {
   // Remove all spaces, because a number that is copied from the page has them between its digits.
   const text = typed.toLowerCase().replace(/\s/g, "");
-  // A viewing key reveals an account's private payments, so it must not be sent to the node.
+  // A viewing key reveals an account's private payments, so it must not be sent to the node. The
+  // view `secret` only shows a warning.
   if (hasViewingKey(text)) return [{ name: "", to: href("secret") }];
+  // `hashOf` recognises 64 hex digits. It does not hash anything.
   const hash = hashOf(text);
   if (hash)
     return [{ name: text, to: hash === info.genesis_hash ? href("proof") : await byHash(hash) }];

@@ -49,7 +49,8 @@ export function TrustAlerts() {
   const { error: networkError } = useNetwork();
   const { error } = useGlobalProof();
   const progress = useGenesisProgress();
-  // The CSS class `false` tints the whole page red while the node's proof is invalid.
+  // The CSS class `false` tints the whole page red while the node's proof is invalid. `isFalse`
+  // tells such an error from one that only means that no proof has arrived.
   useEffect(() => void document.documentElement.classList.toggle("false", isFalse(error)), [error]);
   return (
     <>

@@ -9,9 +9,11 @@ import { Card, Field, Notice, useAction } from "../ui.js";
  * reloads the page with `?endpoint=URL`.
  */
 export function EndpointForm({ children }: { children?: ComponentChildren }) {
+  // `run` catches what its callback throws, and puts the message into `error`.
   const { error, run } = useAction();
   const submit = (event: Event) => {
     event.preventDefault();
+    // `endpointOf` returns the node's HTTP URL, or `undefined` if the text is not acceptable.
     const chosen = endpointOf(
       String(new FormData(event.currentTarget as HTMLFormElement).get("endpoint")).trim(),
     );

@@ -11,12 +11,15 @@ import { useOfferedNetwork } from "./verified.js";
  * pin that is set in the page's files.
  */
 export function GenesisCard() {
+  // This is the node's network, even if another one is pinned.
   const { reply: network, error: missing } = useOfferedNetwork();
+  // `run` catches what its callback throws, and puts the message into `error`.
   const { error, run } = useAction();
   const hash = pinned();
   const isOther = network !== undefined && hash !== network.hash;
   const submit = (event: Event) => {
     event.preventDefault();
+    // `hashOf` normalises the text to lower-case hex, or returns `undefined` if it is no hash.
     const typed = hashOf(
       String(new FormData(event.currentTarget as HTMLFormElement).get("genesis")),
     );

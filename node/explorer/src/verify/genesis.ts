@@ -29,6 +29,8 @@ let large: Network | undefined;
  * has the file's hash and size.
  */
 async function fetchLarge(head: GenesisReply): Promise<Network> {
+  // `finish` runs the callback for each part, and returns `head` with the whole `file` added. It
+  // downloads nothing if `head` states no acceptable size.
   const reply = await download.finish(head, (params) => {
     progress.set({ done: params.offset, total: Number(head.file_bytes) });
     return connection.call("smt_getGenesis", params);

@@ -75,10 +75,12 @@ export async function checkProof(
   network: Network,
   fetchFile: () => Promise<string | undefined>,
 ): Promise<ProvenFacts> {
+  // The word "development" in place of a key selects the built-in key.
   const key = network.verifyingKey ?? (network.kind === "development" && "development");
   if (!network.hasProofs || !key)
     throw new SmtError("no_proofs", "this network has no recursive proofs");
   const file = await fetchFile();
+  // Here and in `load`, the last argument of `SmtError` marks the error as retryable.
   if (file === undefined) throw new SmtError("not_yet", "no recursive proof covers it yet", true);
   const verify = await (loaded ??= load());
   const name = network.hash + file;
@@ -91,6 +93,7 @@ export async function checkProof(
     cache.set(name, facts);
     return facts;
   } catch (error) {
+    // `GapError` is the light client's error for the case that `DatesApart` describes.
     if (error instanceof GapError) throw new DatesApart(error.dates);
     throw new SmtError("bad_proof", (error as Error).message);
   }

@@ -124,6 +124,8 @@ export function Statement<T>({ of, show }: Props<T>) {
  * loading indicator. `what` names the value at the start of a sentence, such as "The receipt".
  */
 export function Unverified({ of, what }: { of?: SmtError; what: string }) {
+  // `isFalse` means that the node has sent invalid data, rather than no data. `foreign` replaces
+  // the invisible control characters in untrusted text.
   if (of && isFalse(of))
     return (
       <Notice tone="bad">
@@ -143,5 +145,6 @@ export function Unverified({ of, what }: { of?: SmtError; what: string }) {
       </Notice>
     );
   }
+  // `Trouble` shows any other error, or the loading indicator.
   return <Trouble of={of} what={what} />;
 }

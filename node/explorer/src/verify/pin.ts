@@ -2,7 +2,7 @@
 // so the explorer shows data as verified only if its network has the pinned hash.
 //
 // There is one pin for the page's origin, whichever node the page connects to, and no URL parameter
-// can set it. Otherwise an attacker's link could make a fake network appear verified.
+// can set it. Without these rules, an attacker's link could make a fake network appear verified.
 import { preset, readStored } from "../net.js";
 import { Signal, useSignal } from "../signal.js";
 

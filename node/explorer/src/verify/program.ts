@@ -114,11 +114,14 @@ export async function checkProgram(
   if (network.isClosed)
     throw new SmtError("unverifiable", "a closed network proves nothing about its registry");
 
+  // Fetch and verify the object's record, which the registry stores under "object\0" and the
+  // address. `state` is the certified header that proves it.
   const { value: entry, state } = await checkEntry(
     network,
     registry,
     bytesToHex(concatBytes(utf8ToBytes("object\0"), address)),
   );
+  // The object may be newer than that header, so the error is marked as retryable (`true`).
   if (!entry.value)
     throw new SmtError("not_yet", "the newest signed state does not have this object", true);
   const record = new Reader(entry.value);

@@ -98,6 +98,7 @@ function Proof({ proof }: { proof: Verified<ProvenFacts> }) {
 
 /** Renders the node's explanation of why it has no proof, if it gives one. */
 function NoProofReason() {
+  // Ask the node again every five seconds.
   const reason = useReply<{ reason?: string }>("smt_getProofStatus", {}, 5000).reply?.reason;
   return reason ? (
     <p>
@@ -125,6 +126,7 @@ export function Unproven({ of: error, what }: { of: Reply<unknown>["error"]; wha
       </Notice>
     );
   }
+  // `Unverified` shows the error, or a loading indicator if there is none.
   if (!error?.is("not_yet")) return <Unverified of={error} what="The recursive proof" />;
   return (
     <Notice>

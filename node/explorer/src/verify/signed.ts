@@ -84,16 +84,19 @@ async function learnHandOvers(network: Network, shard: number): Promise<void> {
  * header. Rejects headers from before the newest known committee.
  */
 async function verifyHeader(network: Network, shard: number, reply: SignedHeader): Promise<Header> {
+  // `recall` loads the hand-overs that the journal has, and `keep` below stores any new ones.
   const certifier = await certifierOf(network, shard);
   await certifier.recall();
   // An honest node also serves the genesis header and the headers of replaced committees. So report
-  // these as `unverifiable`, which does not accuse the node of lying.
+  // these as `unverifiable`, which does not accuse the node of lying, and as retryable (`true`).
+  // `whole` only decodes the header, and `since` is a committee's first epoch.
   const { epoch } = whole(reply.header, readHeader);
   if (epoch === 0n)
     throw new SmtError("unverifiable", "no committee signs the state at genesis", true);
   if (epoch < network.succession(shard).newest.since)
     throw new SmtError("unverifiable", "the committee that signed it has been replaced", true);
   const name = JSON.stringify([network.hash, shard, reply.header, reply.signatures]);
+  // `certifier.header` verifies the signatures, after fetching any hand-overs that it lacks.
   const header = headerCache.get(name) ?? (await certifier.header(reply));
   if (headerCache.size >= CACHED_HEADERS_MAX) headerCache.clear();
   headerCache.set(name, header);
@@ -135,6 +138,7 @@ export async function checkEntry(
  * Throws if a network of 3^level shards has no such shard.
  */
 export function shardIndex(shardName: string, level: number): number {
+  // `isWord` accepts trits that are separated by dots, and the name `root`, which has no trits.
   if (!isWord(shardName) || tritsOf(shardName).length !== level)
     throw new SmtError("invalid_value", "this network has no such shard");
   return tritsOf(shardName).reduce((index, trit) => 3 * index + trit, 0);
@@ -239,6 +243,8 @@ export async function checkReceipt(
   // A receipt contains hand-overs too, which could be forged with leaked keys. If two hand-overs
   // conflict, the first one seen wins, so load the stored hand-overs before reading the receipt.
   await learnHandOvers(network, shard);
+  // `undefined` names no account whose shard must have signed, and `true` accepts only a payment
+  // that its payer has signed, not a credit.
   const paid = isArchived
     ? readHistoryReceipt(bytesOf(receipt), network, undefined, true)
     : network.verifyReceipt(receipt);
@@ -260,6 +266,7 @@ async function isConfirmed(
   { id, payer, seq }: FinalPayment,
 ): Promise<boolean> {
   const reply = await connection.call<Proof>("smt_getSeqProof", { id });
+  // This is the id of the payment that has used the seq, or `undefined` if the slot is void.
   const consumer = provenConsumer(
     bytesOf(reply.proof),
     await verifyHeader(network, shard, reply),

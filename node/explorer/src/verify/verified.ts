@@ -85,6 +85,7 @@ function useVerified<T>(
   everyMs?: number,
 ): Reply<Verified<T>> {
   const ask = async (before?: Verified<T>) => {
+    // This fails with `wrong_network` if another network than the node's is pinned.
     const network = await acceptedNetwork();
     try {
       return new Verified(await check(network, before?.value), network);
@@ -92,6 +93,7 @@ function useVerified<T>(
       throw error instanceof SmtError ? error : new SmtError("bad_proof", "it is malformed");
     }
   };
+  // `useAsked` runs `ask` and keeps its latest result and error, until the string changes.
   const { reply, error } = useAsked(ask, JSON.stringify([usePinChanges(), subject]), everyMs);
   return { reply: error && (isFalse(error) || !error.retryable) ? undefined : reply, error };
 }

@@ -56,6 +56,8 @@ export function OperationPoller() {
     if (newest !== known) announceChange(bench);
     return newest;
   };
+  // `useAsked` calls `poll` every `POLL_MS` with its previous result. It starts over when the page
+  // gets the owner's key, which a closed network requires for reading operations.
   useAsked(poll, bench.owner?.address ?? "", POLL_MS);
   return null;
 }
@@ -133,6 +135,7 @@ function viewsOf(bench: Bench, filter: string) {
   );
   // Returns the text that the filter searches: the method, arguments, outcome and caller.
   const callText = (operation: Operation) => {
+    // The node records neither for a nested call, or for a reply that no method handles.
     if (hasNoArgumentsOrAnswer(operation)) return `${name(operation)} ${operation.caller}`;
     const outcome = operation.error
       ? `${operation.error.kind}: ${operation.error.message}`
@@ -239,7 +242,11 @@ export function Activity() {
   const filter = useDebounced(text.trim().toLowerCase());
   const views = viewsOf(useBench(), filter);
   const { isMatch, columns, emptyText } = views[view];
+  // `useCursors` tracks the current page, and returns to the first when its argument changes.
+  // `back` and `towards(cursor)` are the pager's handlers, or `undefined` if there is no such page.
   const { cursor = firstCursor, back, towards } = useCursors<bigint>(`${view} ${filter}`);
+  // `search` finds one page of matches below `cursor`. `useLive` repeats it whenever the object may
+  // have changed, and passes in the previous result so that only new operations are examined.
   const { reply, error } = useLive<Found>(
     (bench, earlier) => search(operationFetcher(bench), isMatch, cursor, earlier),
     [view, filter, String(cursor)],

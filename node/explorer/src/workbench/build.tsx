@@ -13,6 +13,7 @@ import { developed, devStatus } from "./dev.js";
  */
 export function Build() {
   const bench = useBench();
+  // Poll once a second. The string identifies the request's inputs, of which there are none.
   const { reply, error } = useAsked(devStatus, "", 1000);
   // `version` counts the upgrades. After each upgrade, make the rest of the page refresh.
   useEffect(() => void announceChange(bench), [reply?.version]);

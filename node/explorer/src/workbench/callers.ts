@@ -52,6 +52,7 @@ const DEVELOPMENT_KEYS_MAX = 100;
 /** Fetches the publicly known keys of a development network. Returns none on other networks. */
 async function developmentKeys({ address_prefix }: NodeInfo): Promise<AvailableKey[]> {
   if (address_prefix !== "smtdev") return [];
+  // `insist` calls the RPC method, and retries after temporary errors.
   const { accounts } = await connection.insist<{ accounts: { name: string; secret: string }[] }>(
     "smt_getDevelopmentAccounts",
   );
@@ -98,6 +99,7 @@ export function useCallers(
   ownerAddress: string | undefined,
   node: NodeInfo,
 ): Callers | undefined {
+  // Look for the keys once for each object.
   const { reply: found } = useAsked(() => findKeys(object, node), object);
   const [choice, setChoice] = useState({ address: choices.get(object) });
   return useMemo(() => {
@@ -108,8 +110,8 @@ export function useCallers(
     }));
     const callerAt = (address?: string) => keys.find((caller) => caller.address === address);
     const owner = callerAt(ownerAddress);
-    // Default to a key without value: the owner if it is a development account, or else the tab's
-    // own key. Any other key signs calls only after the user has selected it.
+    // Default to a key that controls no real money: the owner if it is a development account, or
+    // else the tab's own key. Any other key signs calls only after the user has selected it.
     const defaultCaller =
       owner?.source === "development" ? owner : keys.find(({ source }) => source === "guest")!;
     const choose = (address: string) => {

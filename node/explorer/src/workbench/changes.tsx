@@ -43,6 +43,7 @@ interface Replayed {
  */
 export function useReplay(ordinal: string): Reply<Replayed> {
   const bench = useBench();
+  // `inspect` calls an RPC method about the page's object, and `useAsked` runs it for each ordinal.
   return useAsked(() => inspect<Replayed>(bench, "smt_replayOperation", { ordinal }), ordinal);
 }
 
@@ -92,6 +93,7 @@ const COLUMNS: Column<TouchedEntry & { info: EntryInfo }>[] = [
 export function Changes({ of: { reply, error } }: { of: Reply<Replayed> }) {
   const { description } = useBench();
   const changed = reply?.touched.filter(({ before, after }) => before !== after) ?? [];
+  // `slice` is the current page of 25 changes, and `pager` has the buttons that turn the page.
   const { slice, pager } = useSlice(changed, 25, "change");
   const rows = slice.map((touched) => ({
     ...touched,

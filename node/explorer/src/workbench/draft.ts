@@ -211,6 +211,7 @@ function parseVariant(variants: Variant[], draft: Draft, prefix: string): Plain 
   if (chosen.fields.length === 0)
     return payload === null ? index : refuse(`${chosen.name} has no fields`);
   const value = withErrorPath(chosen.name, () => parse(payloadOf(chosen), payload, prefix));
+  // If the variant has one unnamed field, `value` is that field. For any other, it is a list.
   return isNewtype(chosen) ? [index, value] : [index, ...(value as Plain[])];
 }
 

@@ -151,8 +151,8 @@ function submitOnEnter(event: KeyboardEvent) {
 }
 
 /**
- * Selects the initial 0 of a number input on focus, so that typing replaces it. Otherwise, typing 5
- * in front of the 0 would give 50.
+ * Selects the initial 0 of a number input on focus, so that typing replaces it. Without this,
+ * typing 5 in front of the 0 would give 50.
  */
 function selectZero({ currentTarget: input }: { currentTarget: HTMLInputElement }) {
   if (input.value === "0") input.select();
@@ -202,6 +202,7 @@ function TextInput({ id, name, type, draft, change, invalidId }: Props) {
 
 /** Renders a text box for bytes in hex, with a button that fills it from a file. */
 function BytesOrFile(props: Props) {
+  // `run` catches what its callback throws, and puts the message into `error`.
   const [picker, { error, run }] = [useRef<HTMLInputElement>(null), useAction()];
   const load = async () => {
     const file = picker.current!.files![0];
@@ -337,6 +338,8 @@ function EnumEditor({
   invalidId,
   variants,
 }: Props & { variants: Variant[] }) {
+  // `tag` is the selected variant's name, and `payload` is the draft of its fields. A variant with
+  // one unnamed field (`isNewtype`) has that field's draft as its payload.
   const [tag, payload] = variantParts(draft);
   const chosen = variants.find((variant) => variant.name === tag);
   const binding = {

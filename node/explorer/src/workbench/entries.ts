@@ -131,6 +131,7 @@ export function rowsAmong(entries: Entry[], { prefix, end }: Collection): Entry[
  * `COUNTERS`. Returns 0 if the entry is missing or malformed.
  */
 export function rowCount(head: Uint8Array | undefined): number {
+  // Without a type, `typed` just decodes the CBOR, in which a struct is an array of its fields.
   const { plain } = head ? typed(undefined, head) : { plain: 0 };
   const count = Array.isArray(plain) ? plain[0] : plain;
   return typeof count === "number" ? count : 0;
@@ -157,6 +158,7 @@ export function describeEntry(key: Uint8Array, { state }: Description): EntryInf
     (bytes: Uint8Array) =>
       typed(type, bytes, read);
   if (isSingle(field)) return { name, read: decoderFor(field.type) };
+  // This is a collection's head entry. Only tables and maps have a `field.key`.
   if (rest.length === 0)
     return field.key
       ? { name, read: decoderFor(COUNTERS) }

@@ -121,6 +121,8 @@ async function fetchSamples(bench: Bench, known?: Sample[]): Promise<Sample[]> {
  * up to date. It sends no requests on a network without prices.
  */
 export function useGas() {
+  // `useLive` refetches periodically and after each change of the object. It passes the previous
+  // result to the function, and starts over when a value in the list changes.
   const { reply: funds, error } = useLive(fetchFunds, [gasHolder(useBench())]);
   return { funds, error, samples: useLive(fetchSamples).reply ?? [] };
 }
@@ -265,11 +267,13 @@ function Purchase() {
   const submit = async (_: Plain[], amount: bigint) => {
     setLast({ busy: true });
     setLast(
+      // Pay the registry, with a memo that tells it for whom to buy gas.
       await pay(bench, amount, purchaseMemo(gasHolder(bench), "gas"), registry).then(
         (paid) => ({ paid }),
         (error) => ({ error: asError(error) }),
       ),
     );
+    // Make the page's cards refresh their data.
     announceChange(bench);
   };
   return (
@@ -360,6 +364,7 @@ function Funds({ funds, samples }: { funds: NonNullable<Gas["funds"]>; samples: 
 function Costs({ samples }: { samples: Sample[] }) {
   const { description, network } = useBench();
   const costs = methodCosts(samples);
+  // `slice` is the current page of 10 methods, and `pager` has the buttons that turn the page.
   const { slice, pager } = useSlice(costs, 10, "method");
   const columns: Column<(typeof costs)[number]>[] = [
     {

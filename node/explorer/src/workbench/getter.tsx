@@ -65,6 +65,8 @@ function useAnswer(method: number, values: Plain[]): Uint8Array | SmtError | und
       const outcome = readOutcome(event);
       showThrottled("error" in outcome ? outcome.error : outcome.answer);
     };
+    // The second callback receives events, and the third errors. The connection applies the node's
+    // patches, so each event has a whole answer.
     const stop = connection.subscribe(() => request, onEvent, showThrottled, {
       signer: caller.signer,
     });
@@ -85,6 +87,8 @@ const rangeArgumentIndex = (method: Method) =>
  * entered. For a paginated getter, the range of the current page is inserted among them.
  */
 function LiveAnswer({ id, method, values }: { id: string; method: Method; values: Plain[] }) {
+  // `useCursors` tracks the current page, and returns to the first when the arguments change.
+  // `back` and `towards(cursor)` are the pager's handlers, or `undefined` if there is no such page.
   const { cursor = null, back, towards } = useCursors<Plain>(bytesToHex(encode(values)));
   const index = rangeArgumentIndex(method);
   const outcome = useAnswer(

@@ -83,6 +83,7 @@ export function encodeKey(type: Type, plain: Plain): number[] {
     case "struct":
       return [7, ...encodeFields(shape.fields, plain as Plain[]), 0];
     case "enum": {
+      // `variantOf` returns the variant's index and its fields, even if CBOR has only the index.
       const [index, ...parts] = variantOf(plain);
       return [
         8,

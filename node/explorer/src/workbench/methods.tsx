@@ -31,6 +31,7 @@ export function Methods({
   body: (method: Method) => ComponentChildren;
 }) {
   const [filter, setFilter] = useState("");
+  // `isCallable` leaves out the upgrade method and the methods that the SDK reserves.
   const all = useBench().description.methods.filter(
     (method) => method.kind === kind && isCallable(method),
   );
@@ -50,6 +51,8 @@ export function Methods({
       onInput={(event) => setFilter(event.currentTarget.value)}
     />
   );
+  // `MethodsMark` tells whether the browser has verified the methods' names and types. `Reported`
+  // labels the getters' answers as unverified.
   return (
     <Card
       id={`${kind}s`}

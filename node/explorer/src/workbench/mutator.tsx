@@ -54,8 +54,8 @@ function Cost({ ordinal, ms }: { ordinal: string; ms: number }) {
  *
  * `isProven` tells whether the names and types of the object's methods can be trusted, normally
  * because they were verified against a certified snapshot header. If not, the user's own keys sign
- * nothing. A call contains only the method's id, so a dishonest node could otherwise present
- * `withdraw` under the name `like`.
+ * nothing. A call contains only the method's id, so without this rule a dishonest node could
+ * present `withdraw` under the name `like`.
  */
 export function Mutator({ method, isProven }: { method: Method; isProven: boolean }) {
   const bench = useBench();
@@ -63,6 +63,8 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
   /** Signs and sends the call. A call with money travels in the memo of a payment to the object. */
   const send = async (values: Plain[], amount: bigint): Promise<Outcome> => {
     const { caller, address } = bench;
+    // This throws if a key from a file would sign for a genesis that the user has not chosen to
+    // trust, except on a development network.
     requirePinForKeyFile(bench);
     const isUsersOwn = caller.source === "wallet" || caller.source === "file";
     if (isUsersOwn && !isProven) throw new SmtError("unproven", UNPROVEN);
@@ -100,6 +102,7 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
     };
     const reply = await bench.connection.call("smt_simulate", params, {
       signer: bench.caller.signer,
+      // Log in without being asked, so that the dry run has this key as its caller.
       needsLogin: true,
     });
     return { ...readOutcome(reply), estimate: readCost(reply).gas };
@@ -110,6 +113,8 @@ export function Mutator({ method, isProven }: { method: Method; isProven: boolea
   };
   const mayPreview = bench.network.prices && !bench.network.isClosed;
   const mayPay = method.payable && !hasValue(bench.network);
+  // `paid.replayed` means that the wallet completed an earlier, identical payment instead of
+  // signing a new one. `mayInspect` tells whether the network lets this user see operations.
   return (
     <Form
       name={method.name}

@@ -75,6 +75,8 @@ function Details({ of }: { of: Operation }) {
   const bench = useBench();
   const replay = useReplay(String(of.ordinal));
   const [method, answer] = [methodOf(bench.description, of.method), answerOf(bench, of)];
+  // `Facts` leaves out the rows whose value is `false` or `undefined`. `typed` decodes CBOR with
+  // the declared type, and `of.payer` is set only if the caller's own gas has paid.
   return (
     <>
       <Card title="Call" actions={<Reported />}>

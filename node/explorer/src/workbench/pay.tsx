@@ -31,7 +31,10 @@ export async function pay(
   payee = bench.address,
 ): Promise<Payment> {
   const { connection, caller, mayTopUp } = bench;
+  // This throws if a key from a file would sign for a genesis that the user has not chosen to
+  // trust, except on a development network.
   requirePinForKeyFile(bench);
+  // The local server of `smt-node object dev` holds this key, and signs only logins and calls.
   if (caller.source === "object dev")
     throw new SmtError(
       "invalid_value",
@@ -94,6 +97,7 @@ export function Pay() {
         (error) => ({ error: asError(error) }),
       ),
     );
+    // Make the page's cards refresh their data.
     announceChange(bench);
   };
   return (

@@ -45,6 +45,7 @@ function EntryProof({ of }: { of: DisplayedEntry }) {
   const { address, network } = useBench();
   const { reply, error } = useEntry(address, of.key);
   const program = useContext(ProvenProgram);
+  // `isFalse` means that the node has sent an invalid proof, rather than none.
   if (!reply && error)
     return (
       <Badge tone={isFalse(error) ? "bad" : "warn"} title={foreign(error.message)}>
@@ -53,6 +54,7 @@ function EntryProof({ of }: { of: DisplayedEntry }) {
     );
   if (!reply) return <Badge>checking</Badge>;
   if (!program && !network.isClosed) return <Badge tone="warn">unverified types</Badge>;
+  // These are the entry's proven bytes, or `undefined` if the entry is proven not to exist.
   const signed = reply.value.value;
   if ((signed && bytesToHex(signed)) === of.value) return <Claim of={reply} show={() => null} />;
   return (

@@ -60,6 +60,7 @@ const NOTE =
 
 /** Renders the object's next scheduled calls, five per page, and keeps them up to date. */
 export function Scheduled() {
+  // `inspect` calls an RPC method about the page's object, and `useLive` keeps the result current.
   const { reply, error } = useLive((bench) =>
     inspect<{ calls: ScheduledCall[] }>(bench, "smt_getScheduledCalls"),
   );

@@ -79,11 +79,14 @@ async function readRows(
   collection: Collection,
   { descending, from, cursor }: Range,
 ): Promise<Entry[]> {
+  // The keys of all rows begin with `prefix`. In a table they lie below `end`, where its indexes
+  // begin.
   const { prefix, end } = collection;
   // The node's bound `after` is exclusive, so the row at `from` needs a request of its own.
   const first = from && !cursor ? await entryAt(bench, from) : undefined;
   const after = cursor ?? from ?? (descending ? end : prefix);
   const rest = await fetchEntries(bench, { prefix, after, descending, limit: PER_PAGE + 1 });
+  // Drop duplicates, and entries that are not rows, such as the head entry and those of indexes.
   return rowsAmong(first ? [first, ...rest] : rest, collection);
 }
 
@@ -107,6 +110,8 @@ function Rows({
   const [descending, setDescending] = useState(collection.isAppended ?? false);
   // This is `undefined` while the "Go to key" form is closed, and gets `from` on submission.
   const [search, setSearch] = useState<{ from?: string }>();
+  // `useCursors` tracks the current page, and returns to the first when its argument changes.
+  // `back` and `towards(cursor)` are the pager's handlers, or `undefined` if there is no such page.
   const { cursor, page, back, towards } = useCursors<string>(`${descending} ${search?.from}`);
   const range = { descending, from: search?.from, cursor };
   const { reply, error } = useLive((bench) => readRows(bench, collection, range), [range]);
@@ -114,6 +119,7 @@ function Rows({
     .slice(0, PER_PAGE)
     .map(({ key, value }) => ({ key, hex: value, value: readRow(hexToBytes(value)) }));
   type Row = (typeof rows)[number];
+  // The key needs no column of its own if it is among the row's fields.
   const keyColumns = isKeyInRow
     ? []
     : [valueColumn<Row>(keyName, ({ key }) => readKey(hexToBytes(key.slice(prefix.length))))];

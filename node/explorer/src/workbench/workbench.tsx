@@ -89,7 +89,9 @@ const Placeholder = ({ address, error }: { address: string; error?: SmtError }) 
  * user who may not see the operation is offered a choice of keys, in order to load the owner's.
  */
 function ObjectLoader({ address, operation, node, network }: Props & { network: Network }) {
+  // Through this connection, calls and payments can be signed for `network` only.
   const connection = signingConnection(network);
+  // The cards fire an event here when the object may have changed, which refreshes all their data.
   const [changes] = useState(() => new EventTarget());
   // On a closed network, log in with the owner's key if it is available, because only the owner is
   // told why an upgrade or a scheduled call has failed.
@@ -243,6 +245,7 @@ function ObjectView({
   const isWide = description.state.some(
     (field) => !isSingle(field) && (fieldsOf(field.type)?.length ?? 1) > NARROW_COLUMNS_MAX,
   );
+  // `developed` is the address of the object that `smt-node object dev` is working on, if any.
   return (
     <Page
       kind="Shared object"

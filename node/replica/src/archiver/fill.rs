@@ -97,7 +97,11 @@ impl Filler {
                 continue;
             }
             if reported.is_none_or(|at| at.elapsed() >= REPORT) {
-                info!(%node, epochs = gaps.iter().map(|gap| gap.count()).sum::<u64>(), "fetching the epochs that this node has missed");
+                info!(
+                    %node,
+                    epochs = gaps.iter().map(|gap| gap.count()).sum::<u64>(),
+                    "fetching the epochs that this node has missed"
+                );
                 reported = Some(Instant::now());
             }
             let Err(reason) = self.fill_one(&gaps, &mut attempts).await else {
@@ -156,6 +160,7 @@ impl Filler {
                     debug!(node = %self.handle.node(), "fetched {span}");
                     return Ok(());
                 }
+                // In these two cases the source does not have the epochs, so try the next one.
                 Err(ArchiveError::Missing(_)) => {}
                 Err(ArchiveError::Fetch { source, .. })
                     if source.kind() == io::ErrorKind::NotFound => {}
@@ -193,6 +198,8 @@ impl Filler {
             (Arc::downgrade(&self.handle), self.folder.clone(), self.handle.swarm().clone());
         let copy = move || {
             let should_continue = |_| handle.upgrade().is_some_and(|handle| handle.is_running());
+            // The copy calls this with the segment's *head*, which lists its headers. Accept only a
+            // segment that overlaps the gap and ends on our chain of headers.
             let accept = |head: &Head| match handle.upgrade() {
                 Some(handle) if head.span.within(gap).count() > 0 => {
                     check_anchor(&handle, &folder, head)
@@ -211,6 +218,8 @@ impl Filler {
                     )
                 }
                 Source::Web(mirror) => {
+                    // In the mirror's list of files, find the segment with the newest epoch of the
+                    // gap that the mirror has.
                     let listing = mirror.listing(folder.trust().shard())?.unwrap_or_default();
                     let newest = gap
                         .among(&listing.epochs())
@@ -234,6 +243,7 @@ impl Filler {
 /// last epoch, the segment must be signed by the current committee, because a former committee's
 /// keys may have leaked.
 fn check_anchor(handle: &ReplicaHandle, folder: &Folder, head: &Head) -> Result<(), Flaw> {
+    // `head.before` is the cut just before the segment's first epoch.
     let (last, opening) = (head.span.last, head.before.epoch());
     match handle.past.digest_of(last) {
         Some(known) if head.cut(last).map(|cut| cut.header.digest()) != Some(known) => {
@@ -283,6 +293,8 @@ impl Download {
         span: Span,
         offset: Option<u64>,
     ) -> io::Result<(Vec<u8>, Option<Continuation>)> {
+        // The first timeout limits the wait while too many of our requests to the peer are in
+        // flight, and the second the wait for the answer.
         let request = self.swarm.request_when_free(
             self.peer,
             Ask::Segment(span, offset).encode(),
@@ -292,11 +304,12 @@ impl Download {
         let answer =
             tokio::runtime::Handle::current().block_on(request).map_err(io::Error::other)?;
         match Answer::decode(&answer) {
-            // Only the last part may be short. Otherwise a peer could stall this node by trickling
-            // bytes.
+            // Only the last part may be short. Without this rule, a peer could stall this node by
+            // trickling bytes.
             Ok(Answer::Segment(bytes, rest)) if rest.is_none() || bytes.len() >= PART_BYTES => {
                 Ok((bytes, rest))
             }
+            // The peer does not have these epochs.
             Ok(Answer::Gone) => Err(io::ErrorKind::NotFound.into()),
             _ => Err(io::Error::other("the answer is no part of a segment")),
         }

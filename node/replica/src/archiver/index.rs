@@ -58,6 +58,8 @@ pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, A
         }
         return Ok(true);
     }
+    // `listing.start` is the first epoch that pruning keeps. Rows also stay for any older files
+    // that still exist.
     let kept = Span {
         first: listing.epochs().first().map_or(0, |run| listing.start.min(*run.start())),
         last: u64::MAX,
@@ -67,6 +69,8 @@ pub(super) fn advance(handle: &ReplicaHandle, folder: &Folder) -> Result<bool, A
         // `oldest` shows that rows remain to be deleted.
         let shrunk = Indexed { runs: kept.among(&runs), oldest };
         let disk = Disk::new(handle.store().clone());
+        // Start at the key `[0]`, which skips `Indexed` under the empty key. Each row's key ends
+        // with its epoch, which `number_of` reads.
         let rows =
             stored::rows(&disk, Column::Archived, &[], &[0]).take_while(|_| handle.is_running());
         let old = rows.filter(|(key, _)| stored::number_of(key) < Some(kept.first));
@@ -88,6 +92,7 @@ fn index(
     segment: &Segment,
     span: Span,
 ) -> Result<Span, ArchiveError> {
+    // The segment must have the same header for the last epoch as this node's own chain.
     let last = segment.head().cut(span.last).map(|cut| cut.header.digest());
     if handle.past.digest_of(span.last) != last {
         let path = folder.path(&segment_name(segment.head().span));
@@ -96,6 +101,7 @@ fn index(
     let mut rows = Vec::new();
     for epoch in span.epochs() {
         rows.extend(
+            // Reading an epoch verifies it against its header.
             past::tags(&segment.read(epoch)?, folder.trust()).into_iter().map(|tag| (tag, epoch)),
         );
         if rows.len() >= ROWS_AT_ONCE || epoch == span.last {

@@ -51,6 +51,8 @@ const SHUTDOWN_SEAL_TIMEOUT: Duration = Duration::from_secs(2);
 /// in both the store and the archive.
 #[must_use]
 pub fn first_needed(past: &Past) -> Option<Epoch> {
+    // `start` is the first epoch that the archive keeps, and `searchable` has the epochs that are
+    // both sealed and indexed.
     let start = past.folder.as_ref()?.listing().extent().first;
     let (stored, searchable) = (past.in_store(), past.searchable());
     let mut unsealed = stored.iter().flat_map(|run| {
@@ -85,6 +87,8 @@ fn seal(
     should_continue: ShouldContinue<'_>,
 ) -> Result<(), ArchiveError> {
     let listing = folder.listing();
+    // `wanted` begins at the first epoch that the archive keeps. Its unsealed epochs are those that
+    // are in the store but in no file.
     let (files, wanted) = (listing.epochs(), Span { last: due, ..listing.extent() });
     let unsealed =
         union(wanted.among(&past.in_store()).into_iter().flat_map(|run| run.without(&files)));
@@ -116,8 +120,11 @@ fn write(
     if !should_continue(span.first) {
         return Err(ArchiveError::Interrupted);
     }
+    // A segment consists of a *head* with the epochs' headers, and of *frames*, which hold each
+    // epoch's compressed transactions. `Flaw::Body` below names an epoch whose frame is invalid.
     let frame_of = |epoch| past.frame(epoch)?.ok_or(ArchiveError::missing(epoch));
-    // Skip the payers' signatures, because this node verified them before it stored the payments.
+    // The last argument skips the check of the payers' signatures, because this node verified them
+    // before it stored the payments.
     let add = |head| {
         folder.add(
             &head,
@@ -183,7 +190,11 @@ impl Sealer {
                 Err(ArchiveError::Interrupted) => return,
                 Err(error) => {
                     let node = self.handle.node();
-                    error!(%node, "cannot write the archive, so the store keeps its old epochs: {}", chain(&error));
+                    error!(
+                        %node,
+                        "cannot write the archive, so the store keeps its old epochs: {}",
+                        chain(&error)
+                    );
                     AFTER_ERROR
                 }
             };
@@ -201,6 +212,8 @@ impl Sealer {
             return Ok(false);
         }
         if began >= self.next_scan {
+            // Delete the temporary files of crashed processes. If the list of files has changed,
+            // write it to the folder's `index.json`.
             self.folder.sweep()?;
             if self.folder.rescan()? {
                 self.folder.publish()?;
@@ -242,6 +255,8 @@ impl Sealer {
     /// lasting gap.
     fn write_checkpoint(&mut self) -> Result<(), ArchiveError> {
         let listing = self.folder.listing();
+        // These are the epochs after the newest checkpoint, up to the last sealed one. `require`
+        // below fails if the archive has a gap among them.
         let since = Span {
             first: listing.checkpoints.last().map_or(1, |epoch| epoch.saturating_add(1)),
             ..listing.extent()

@@ -173,12 +173,14 @@ impl Discovery {
             }
             tokio::select! {
                 contact = self.contacts.recv() => match contact {
-                    Ok(Contact::Met(peer)) => self.on_connected(&[peer], &mut schedule, &mut progress),
+                    Ok(Contact::Met(peer)) =>
+                        self.on_connected(&[peer], &mut schedule, &mut progress),
                     Ok(Contact::Refused(peer, refusal)) => {
                         if let Some(why) = self.on_refused(peer, refusal, &mut progress) {
                             return Some(why);
                         }
                     }
+                    // The seat has new keys, so its record is invalid. Ask for a new one soon.
                     Ok(Contact::Replaced(node)) => {
                         progress.found.remove(&node);
                         schedule.reset_backoff(Instant::now(), progress.random());
@@ -199,6 +201,7 @@ impl Discovery {
                     Err(error) => std::panic::resume_unwind(error.into_panic()),
                 },
                 Some(end) = lookups.join_next() => {
+                    // A lookup returns `true` if a host name's addresses have changed.
                     if end.unwrap_or(false) {
                         (self.announce)();
                         self.update_dialled_addresses(&mut progress);
@@ -319,6 +322,8 @@ impl Discovery {
             self.names.multiaddrs(&entry.addr).into_iter().map(move |addr| PeerAddr { peer, addr })
         };
         let fixed: Vec<PeerAddr> = self.fixed.iter().flat_map(at).collect();
+        // Merge both into one bounded list per peer: first the configured addresses, then those of
+        // replicas that have proven their peer id in a handshake, and then the others.
         let mut wanted = claims::addresses(&fixed, &claims);
         wanted.remove(&self.swarm.local_peer());
         for (peer, addrs) in &wanted {
@@ -453,9 +458,14 @@ fn add_page(
         let node = signed.as_ref().map(|signed| signed.record.node).ok();
         match signed.and_then(|signed| records.take(signed)) {
             Ok(Some(record)) => {
-                info!(replica = %record.node, sequence = record.sequence, "found through an address record");
+                info!(
+                    replica = %record.node,
+                    sequence = record.sequence,
+                    "found through an address record"
+                );
                 updated.push(record.node);
             }
+            // We already have this record, or a newer one.
             Ok(None) => {}
             Err(error @ (RecordError::Address(_) | RecordError::Replaced(_))) => {
                 debug!(%peer, %error, "ignoring an address record")

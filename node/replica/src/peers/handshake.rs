@@ -5,8 +5,10 @@
 //! ```text
 //! proof    = 0                                       a follower, which has no seat
 //!          | 1 · node · ed25519 signature            a replica whose key is in the genesis
-//!          | 2 · node · epoch · ed25519 signature    a replica whose key has held the seat since that epoch
-//! signed   = BLAKE3 in the domain `Handshake` of (genesis hash, node, prover's peer id, verifier's peer id, verifier's nonce)
+//!          | 2 · node · epoch · ed25519 signature    a replica whose key has held the seat
+//!                                                    since that epoch
+//! signed   = BLAKE3 in the domain `Handshake` of (genesis hash, node, prover's peer id,
+//!            verifier's peer id, verifier's nonce)
 //! ```
 //!
 //! The connection authenticates both peer ids, and the nonce is fresh. So a recorded or forwarded
@@ -178,8 +180,8 @@ impl Authenticator {
             // that can supply the signature.
             let is_announced = self.peer_book.announced().is_some_and(|key| is_signed_by(&key));
             // Also admit a peer that the operator trusts, unless its peer id belongs to a known
-            // replica. Otherwise an attacker who had stolen that replica's libp2p key could take
-            // over its connection.
+            // replica. Without that exception, an attacker who had stolen that replica's libp2p key
+            // could take over its connection.
             let is_trusted = self.trusted.contains(&challenge.speaker)
                 && self.peer_book.node(&challenge.speaker).is_none();
             if is_announced {
@@ -254,8 +256,8 @@ impl Admission for Authenticator {
             Ok(Proof::Successor(node, since, signature)) => {
                 self.admit(node, since, challenge, &signature)
             }
-            // Refuse a follower that has a replica's peer id. Otherwise an attacker who had stolen
-            // that replica's libp2p key could take over its connection.
+            // Refuse a follower that has a replica's peer id. Without this rule, an attacker who
+            // had stolen that replica's libp2p key could take over its connection.
             Ok(Proof::Follower) => match self.peer_book.node(&challenge.speaker) {
                 Some(node) => Err(format!(
                     "it has the peer id of replica {node}, but does not prove to have its \
@@ -280,7 +282,8 @@ impl Admission for Authenticator {
         }
     }
 
-    /// Returns the position of the peer's seat among our partners.
+    /// Returns the position of the peer's seat among our partners. The swarm reserves memory for
+    /// the messages of each such number.
     fn partner_number(&self, peer: PeerId) -> Option<usize> {
         let node = self.peer_book.node(&peer)?;
         self.partners.iter().position(|partner| *partner == node)

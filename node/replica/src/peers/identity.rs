@@ -110,6 +110,7 @@ impl Identity {
              vote.\nversion = {VERSION}\nidentity = \"{}\"\n",
             identity.peer, *hex
         ));
+        // If we run as root, give the file to the directory's owner, the user that runs the node.
         match durable::create(&file, text.as_bytes()).and_then(|()| durable::give_to_owner(&file)) {
             Ok(()) => Ok(identity),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
@@ -128,6 +129,7 @@ impl Identity {
         let file = dir.join(FILE);
         let failed =
             |source| IdentityError::Io { operation: "reading", file: file.clone(), source };
+        // `foreign_mode` returns the permission bits of users other than the file's owner.
         match durable::foreign_mode(&file) {
             Ok(0) => {}
             Ok(_) => return Err(IdentityError::TooOpen { file }),

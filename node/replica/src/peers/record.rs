@@ -3,7 +3,8 @@
 //! record on, but nobody can alter it.
 //!
 //! ```text
-//! record = node · peer id · sequence number: u64 · 1 to ADDRESSES_MAX addresses, each an IP address and a port
+//! record = node · peer id · sequence number: u64 · 1 to ADDRESSES_MAX addresses,
+//!          each an IP address and a port
 //! signed = BLAKE3 in the domain `AddressRecord` of (genesis hash, record)
 //! ```
 //!

@@ -98,7 +98,8 @@ impl Visits {
     }
 
     /// Dials `node` like [`Self::reach_another`], but also if this node is a follower in the same
-    /// district. Otherwise a follower connects to only half of another shard's replicas there.
+    /// district. A follower needs this because it stays connected to only half of the replicas of
+    /// another shard there.
     pub async fn reach_replica(&self, node: NodeId) {
         if node.shard == self.node.shard {
             return;
@@ -203,6 +204,7 @@ impl Visits {
                 listed.map(|entry| visit.names.multiaddrs(&entry.addr)).unwrap_or_default();
             addrs.extend(record.iter().flat_map(|record| record.multiaddrs()));
             addrs.dedup();
+            // The swarm dials at once, and keeps the peer connected until `leave` is called.
             self.swarm.visit(peer, addrs);
             if let Some(outdated) =
                 visit.dialled.insert(node, peer).filter(|before| *before != peer)
@@ -265,6 +267,7 @@ impl Visits {
     /// Connects to a shard at its known addresses, dialling first one replica and then all of them.
     /// Returns a connected replica, or `None` if none answers in time.
     async fn connect(&self, shard: ShardAddress) -> Option<(NodeId, PeerId)> {
+        // Resolve the shard's host names first.
         self.with_visit(shard, |visit| visit.names.clone()).look_up().await;
         for seats in [vec![self.counterpart(shard)?], self.view.network.seats(shard).collect()] {
             if self.connected(shard).is_none()

@@ -294,6 +294,7 @@ impl<'a> Plan<'a> {
     /// Returns the requests to send now, and goes back to the survey if the current stage is stuck.
     /// The caller must report the outcome of each request with [`Plan::answered`].
     pub fn next(&mut self, now: Time) -> Vec<(NodeId, Ask)> {
+        // First ask any peer that knows a newer committee for the hand-overs after our newest one.
         if let Some((node, peer)) = self.peers.iter_mut().find(|(_, peer)| peer.knows_more) {
             (peer.knows_more, peer.requests) = (false, peer.requests.saturating_add(1));
             let newest = self.succession.newest();
@@ -441,7 +442,13 @@ impl<'a> Plan<'a> {
     ) -> Vec<Event> {
         let Some(peer) = self.peers.get_mut(&from) else { return Vec::new() };
         peer.requests = peer.requests.saturating_sub(1);
-        let is_answered = |(of, _): &(Tree, u8), (asked, _): &mut (KeyPath, Time)| matches!(ask, Ask::Chunk(_, tree, path) if of == tree && asked.to_bytes() == *path);
+        // If the request was for a chunk, free its range and find out when it was sent.
+        let is_answered = |(of, _): &(Tree, u8), (asked, _): &mut (KeyPath, Time)| {
+            matches!(
+                ask,
+                Ask::Chunk(_, tree, path) if of == tree && asked.to_bytes() == *path
+            )
+        };
         let asked_at =
             self.ranges.extract_if(.., is_answered).last().map_or(now, |(_, (_, since))| since);
         if peer.is_excluded {
@@ -479,6 +486,8 @@ impl<'a> Plan<'a> {
                         from,
                         "a snapshot of another epoch than requested".to_owned(),
                     ),
+                    // The head's committee is not known here yet, or has been replaced. The peer
+                    // may be honest in both cases.
                     Err(error @ (SnapshotError::Unknown(_) | SnapshotError::Closed(_))) => {
                         peer.fail(now);
                         peer.knows_more = matches!(error, SnapshotError::Unknown(_));
@@ -496,6 +505,7 @@ impl<'a> Plan<'a> {
                 else {
                     return Vec::new();
                 };
+                // Verify the chunk and mark it as arrived. `fresh` counts only its new bytes.
                 match coverage.take(&chunk, asked).map(|fresh| fresh.bytes()) {
                     Ok(fresh) => {
                         let bytes = u64::try_from(chunk.bytes()).unwrap_or(u64::MAX);
@@ -511,6 +521,8 @@ impl<'a> Plan<'a> {
                     Err(error) => self.exclude_peer(from, error.to_string()),
                 }
             }
+            // These are the requested hand-overs. Verify and add each that our newest committee has
+            // signed, and skip the others.
             (Ask::Follow(_), Answer::Messages(messages)) => {
                 for message in messages {
                     if let Message::HandOver(hand_over) = message
@@ -531,6 +543,7 @@ impl<'a> Plan<'a> {
                 Vec::new()
             }
             (Ask::Chunk(..), Answer::Gone) => {
+                // The peer no longer holds the cut, so its status is out of date.
                 peer.standing = None;
                 peer.fail(now);
                 Vec::new()
@@ -702,6 +715,7 @@ fn epoch_of(coverage: &Coverage) -> Epoch {
 /// Returns the first key path in `range` of `tree` that has not been fetched yet, or `None` if the
 /// range is complete.
 fn missing_in(coverage: &Coverage, tree: Tree, range: u8) -> Option<KeyPath> {
+    // `start` is the trie's lowest path, and `depth` the number of trits that all its paths share.
     let (start, depth) = coverage.start(tree);
     // A range starts at the path whose first trits below the root are its number in base 3.
     let start_of = |number: u8| {

@@ -158,7 +158,11 @@ impl Search {
         let kept = block_in_place(|| resume_from_file(file, own, &mut succession, &checker));
         let (coverage, mut output) = kept.unzip();
         if let Some(coverage) = &coverage {
-            info!(%node, has = %Progress::of(coverage), "continuing with the state that an earlier run has fetched in part");
+            info!(
+                %node,
+                has = %Progress::of(coverage),
+                "continuing with the state that an earlier run has fetched in part"
+            );
         }
         let mut plan = Plan::new(own, is_forced, succession, &checker, coverage);
         let started = Instant::now();
@@ -168,6 +172,7 @@ impl Search {
         loop {
             plan.connected(&self.peers());
             if let Some(known) = self.roster.of(node.shard) {
+                // Pass on any hand-overs that the node has learnt in the meantime.
                 plan.learn(&known);
             }
             for (to, ask) in plan.next(now()) {
@@ -180,8 +185,11 @@ impl Search {
             let Ok((from, ask, outcome)) = answer else { continue };
             for event in block_in_place(|| plan.answered(now(), from, &ask, outcome)) {
                 match event {
+                    // The node can catch up cut by cut.
                     Event::Near => return Ok(None),
+                    // A certified header proves that the node needs a state.
                     Event::Far => report(Step::Needed),
+                    // The head of a cut has arrived, which makes any earlier chunks obsolete.
                     Event::Began => output = self.begin(&plan, file)?,
                     Event::Chunk(chunk) => {
                         if let Some(writer) = &mut output {
@@ -189,15 +197,26 @@ impl Search {
                         }
                     }
                     Event::Dropped(peer, why) => {
-                        warn!(%node, %peer, why, "a peer has sent invalid data of the state and is not asked again");
+                        warn!(
+                            %node,
+                            %peer,
+                            why,
+                            "a peer has sent invalid data of the state and is not asked again"
+                        );
                     }
+                    // The state has rules that this release does not support.
                     Event::Unusable(error) => return Err(error.into()),
                     Event::Complete => {
                         let Some((coverage, writer)) = plan.coverage().zip(output) else {
                             return Ok(None);
                         };
                         let progress = Progress::of(coverage);
-                        info!(%node, has = %progress, ms = now(), "received all accounts and objects");
+                        info!(
+                            %node,
+                            has = %progress,
+                            ms = now(),
+                            "received all accounts and objects"
+                        );
                         self.finish(coverage.head(), plan.succession(), &checker, writer, report)
                             .await?;
                         return Ok(Some(progress));
@@ -250,7 +269,12 @@ impl Search {
                 let Some(stretch) = self.next_stretch(&mut backlog, liars, &mut spent).await?
                 else {
                     // Usually the destination shard has consumed these credits in the meantime.
-                    warn!(node = %self.node, %shard, credits, "no replica has the oldest credits to a shard any more");
+                    warn!(
+                        node = %self.node,
+                        %shard,
+                        credits,
+                        "no replica has the oldest credits to a shard any more"
+                    );
                     break;
                 };
                 block_in_place(|| writer.append(&Part::Parcels(stretch)))?;
@@ -272,6 +296,7 @@ impl Search {
         succession: &Succession,
         checker: &CachedChecker,
     ) -> Result<Vec<Outbox>, SearchError> {
+        // The head has one *link* for each adjacent shard, which counts the credits sent there.
         let used: Vec<_> = head.opening.links.0.iter().filter(|link| link.sent.count > 0).collect();
         if used.is_empty() {
             return Ok(Vec::new());
@@ -325,6 +350,7 @@ impl Search {
                 let total = spent.entry(*peer).or_default();
                 *total = total.saturating_add(started.elapsed());
                 match answer {
+                    // `take` verifies the stretch, and removes its credits from the missing ones.
                     Ok(Answer::Parcels(stretch)) if backlog.take(&stretch).is_ok() => {
                         return Ok(Some(stretch));
                     }
@@ -408,6 +434,7 @@ fn resume_from_file(
     let mut coverage = Coverage::new(head);
     let (mut at, mut count) = (reader.at(), reader.count());
     while let Ok(Some(Part::Chunk(chunk))) = reader.part() {
+        // Verify the chunk and mark it as arrived. With `None`, it may cover any part of the state.
         if coverage.take(&chunk, None).is_err() {
             break;
         }

@@ -100,6 +100,7 @@ impl StateServer {
                 let outbox = |(destination, _)| Outbox {
                     destination,
                     consumed: replica.consumed_by(destination),
+                    // This is our newest certified header that lists the channel to that shard.
                     shown_by: links::own_header_for(disk, shard, destination),
                 };
                 Answer::Outboxes(Bounded::truncated(replica.ledger().links().map(outbox).collect()))
@@ -110,6 +111,7 @@ impl StateServer {
                 if let Hold::Offered(_, lease) = &mut self.hold {
                     lease.record_request(now);
                 }
+                // Send the parcels with the credits `first..count`, or the newest ones that fit.
                 stored::stretch(disk, Column::Outbox, *destination, *first, *count)
                     .map_or(Answer::Gone, Answer::Parcels)
             }

@@ -40,7 +40,10 @@ pub enum ImportError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The snapshot belongs to another network, or to a shard that this network does not have.
-    #[error("the snapshot {} belongs to shard {shard} of network {network}, not to this network", file.display())]
+    #[error(
+        "the snapshot {} belongs to shard {shard} of network {network}, not to this network",
+        file.display()
+    )]
     Foreign {
         /// The file.
         file: PathBuf,
@@ -84,6 +87,7 @@ impl ShardState {
         let mut reader = Reader::open(&self.file)?;
         for (outbox, at) in &self.outboxes {
             reader.seek(*at)?;
+            // A *stretch* is a run of consecutive parcels. Any other record ends this outbox.
             while let Some(Part::Parcels(stretch)) = reader.part()? {
                 let row = |parcel| stored::put_parcel(Column::Outbox, outbox.destination, parcel);
                 if !store.commit_in_parts(&mut stretch.0.iter().map(row), should_continue)? {
@@ -131,19 +135,24 @@ impl ShardState {
             .committee(header.shard)
             .filter(|_| header.network == network.id)
             .ok_or_else(foreign)?;
+        // Follow the hand-overs from the genesis committee, to learn who may sign the head.
         let succession = Succession::verify(committee.clone(), &hand_overs, checker);
         let succession =
             succession.map_err(|error| ImportError::HandOver(file.to_owned(), error))?;
         head.verify(&succession, checker).map_err(refused)?;
+        // `assembly` verifies and collects the chunks of accounts and objects. The outboxes follow
+        // the chunks, each with its parcels. `backlog` verifies the current outbox's parcels.
         let (mut assembly, mut outboxes, mut backlog) =
             (Assembly::new(head), Vec::new(), None::<Backlog>);
         loop {
             let count = reader.count();
+            // A file that stops before its `End` record is torn.
             let torn = FileError::Torn { file: file.to_owned(), bytes: reader.at() };
             match reader.part()?.ok_or(torn)? {
                 Part::Chunk(chunk) if backlog.is_none() => {
                     assembly.take(&chunk).map_err(refused)?
                 }
+                // `MAX_SOURCES` is the maximum number of adjacent shards.
                 Part::Outbox(outbox) if outboxes.len() < MAX_SOURCES => {
                     backlog = Some(
                         outbox
@@ -155,6 +164,7 @@ impl ShardState {
                 Part::Parcels(stretch) => {
                     backlog.as_mut().ok_or_else(order)?.take(&stretch).map_err(refused)?
                 }
+                // `End` has the number of records before it, and must be the last record.
                 Part::End(before) if before == count && reader.part()?.is_none() => break,
                 _ => return Err(order()),
             }

@@ -78,6 +78,8 @@ impl FaucetService {
         let replica = ReplicaIndex(
             self.forwarder.forward::<GetNodeInfo>(shard, &schema::Empty {}).await?.replica,
         );
+        // The call may wait at the replica until the client's deadline. `ask_patiently` waits a
+        // little longer, so that an answer sent at the deadline still arrives.
         let request = Request::waiting(CallFaucet::NAME, params);
         match self.forwarder.ask_patiently::<Submitted>(NodeId { shard, replica }, &request).await {
             // `holders` counts the replicas that could have acted on the call. If there is one, a
@@ -98,6 +100,8 @@ impl FaucetService {
     pub(crate) async fn faucet(&self, params: schema::Faucet) -> Result<Submitted, RpcError> {
         let (purse, payee) = (self.purse()?, self.node.address(&params.address)?);
         let amount = Amount(params.amount.map_or(purse.allowance.amount, |amount| amount.0));
+        // `context::payer` is the party whose rate limit this request counts against. A development
+        // faucet needs no IP address, and waits for `final` by default.
         let (client, wait) = match context::payer().client() {
             _ if purse.is_development() => (Ipv4Addr::LOCALHOST.into(), params.wait_for()),
             Some(client) => (client.ip, params.wait.unwrap_or(WaitFor::Credited)),
@@ -168,6 +172,7 @@ impl FaucetService {
                 .map(|account| (account.balance, account.next_seq)),
         });
         let (balance, next_seq) = account.await?.unwrap_or_default();
+        // `cut_us` is the newest cut's timestamp, which determines the day for the daily limits.
         Ok(AccountState { balance, next_seq, time_us: self.node.handle.pulse().cut_us })
     }
 }

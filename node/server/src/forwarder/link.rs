@@ -91,6 +91,7 @@ impl Link {
     pub(super) fn open(handle: &ReplicaHandle, peer: PeerId) -> Link {
         let (calls, queued) = mpsc::unbounded_channel();
         handle.spawn(run(handle.swarm().clone(), peer, queued));
+        // The 0 means that no connection is guaranteed a part of this memory.
         let memory = Memory::new(MEMORY_BYTES, 0);
         Link { calls, own: Share::of(&memory), memory, turns: Mutex::default() }
     }
@@ -152,6 +153,7 @@ impl Link {
             return Err(RpcError::new(ErrorKind::BodyTooLarge, text));
         }
         let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
+        // Find the client's share of this link's memory limit.
         let share = payer
             .client()
             .map_or_else(|| self.own.clone(), |client| client.memory.within(&self.memory));
@@ -159,7 +161,9 @@ impl Link {
         // serves the clients with the lowest load first.
         let load =
             u32::try_from(share.held().div_ceil(CALL_BYTES).saturating_add(1)).unwrap_or(u32::MAX);
+        // The replica learns a pseudonym for the client's IP network, and the client's login.
         let (client, viewer) = (payer.widest_party(), context::viewer());
+        // `next_request` fills in the id and the timeout when the call is sent.
         let call =
             Call { id: 0, method: method.to_owned(), params, timeout_ms: 0, load, client, viewer };
         let pending = Pending {
@@ -209,14 +213,20 @@ async fn run(
         }
         tokio::select! {
             count = queued.recv_many(&mut new, CALLS_MAX) => {
+                // The channel is closed, so the link has been dropped.
                 if count == 0 {
                     return;
                 }
                 for (call, pending) in new.drain(..) {
-                    calls.unsent.push(call.params.len().saturating_add(ENVELOPE_BYTES), (call, pending));
+                    calls
+                        .unsent
+                        .push(call.params.len().saturating_add(ENVELOPE_BYTES), (call, pending));
                 }
             }
-            Some(response) = requests.next() => match response.ok().and_then(|body| forwarded::decode_response(&body)) {
+            Some(response) = requests.next() => match response
+                .ok()
+                .and_then(|body| forwarded::decode_response(&body))
+            {
                 Some(answers) => calls.deliver(answers),
                 // The lost response may have contained the answer to any call, so fail them all.
                 None => calls.sent.clear(),

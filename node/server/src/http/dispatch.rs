@@ -88,13 +88,19 @@ struct Erased<B>(Arc<B>);
 macro_rules! handler {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
-              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
+            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?,
+              $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+              $permission:ident, $audience:ident, $cost:literal, $per_item:expr,
+              $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }
     ) => {
         impl<B: Backend> Handler for Erased<B> {
-            fn call<'a>(&'a self, row: &'static MethodRow, params: &str) -> Result<Work<'a, String>, RpcError> {
+            fn call<'a>(
+                &'a self,
+                row: &'static MethodRow,
+                params: &str
+            ) -> Result<Work<'a, String>, RpcError> {
                 match row.name {
                     $($name => {
                         let params = decode::<$params>(params)?;
@@ -104,12 +110,18 @@ macro_rules! handler {
                 }
             }
 
-            fn subscribe<'a>(&'a self, request: Subscribe, sink: EventSink) -> BoxFuture<'a, Result<(), RpcError>> {
+            fn subscribe<'a>(
+                &'a self,
+                request: Subscribe,
+                sink: EventSink
+            ) -> BoxFuture<'a, Result<(), RpcError>> {
                 Box::pin(self.0.subscribe(request, sink))
             }
 
             fn submit(&self, operation: HexBytes) -> Work<'_, schema::OperationResult> {
-                Box::pin(self.0.submit_operation(schema::SubmitOperation { operation, timeout_ms: None }))
+                Box::pin(self.0.submit_operation(
+                    schema::SubmitOperation { operation, timeout_ms: None }
+                ))
             }
 
             fn realm(&self) -> Realm {
@@ -261,6 +273,7 @@ impl Dispatcher {
             self.run_single(calls, caller).await
         };
         if let Some(reply) = &mut answer.reply {
+            // Keep as much of the calls' reservation as the reply needs, until the reply is sent.
             for_calls.shrink(reply.text.len());
             reply.charges.push(for_calls);
         }
@@ -388,6 +401,7 @@ impl Dispatcher {
         caller: Caller<'a>,
     ) -> Result<Work<'a, CallResult>, RpcError> {
         self.traffic.called(row);
+        // A *free* client is exempt from the rate limit.
         if !caller.client.is_free {
             caller.client.pay(row.cost_of(params))?;
         }
@@ -521,6 +535,8 @@ impl Dispatcher {
                         (request.topic, request.patches.unwrap_or_default());
                     let (memory, outlet) =
                         (caller.client.memory.clone(), subscriptions.outlet.clone());
+                    // These are the two ends of the subscription's queue. The connection's `outlet`
+                    // is a lock that keeps answers together if they change together.
                     let (sink, source) =
                         EventSink::new(self.config.subscription_queue_max, memory, outlet);
                     if let Err(error) = self.handler.subscribe(request, sink).await {
@@ -542,6 +558,7 @@ impl Dispatcher {
                 now(encode(&login::challenge(&self.handler.realm()))?)
             }
             SetWill::NAME => {
+                // Deposit, replace or withdraw a will, and reply with the number of wills.
                 let wills = caller.wills.ok_or_else(websocket_only)?;
                 now(encode(&wills.set(
                     decode(params)?,

@@ -136,6 +136,7 @@ impl Decoder {
         let [header_bytes, missing] =
             [rest.position(), length].map(|n| usize::try_from(n).unwrap_or(usize::MAX));
         self.consumed = self.consumed.saturating_add(header_bytes);
+        // A client must mask its frames, and must not set the bits reserved for extensions.
         let FrameHeader {
             is_final,
             rsv1: false,
@@ -181,6 +182,7 @@ impl Decoder {
             return;
         }
         let room = needed.saturating_mul(2).min(if is_final { *length } else { self.bytes_max });
+        // Release the old reservation, because the new one covers the whole buffer.
         charge.shrink(0);
         match self.memory.take(room) {
             Ok(larger) => {

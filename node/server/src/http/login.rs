@@ -59,9 +59,9 @@ pub(super) fn verify(
     }
     let host = String::from_utf8_lossy(&login.host);
     let is_named = names.iter().any(|name| name.eq_ignore_ascii_case(&host));
-    // The login must name this endpoint's host. Otherwise a malicious endpoint could reuse its own
-    // clients' logins here. A network that is not closed skips this check, because all its data is
-    // public anyway. So its endpoints need not know their public addresses.
+    // The login must name this endpoint's host. Without this check, a malicious endpoint could
+    // reuse its own clients' logins here. A network that is not closed skips this check, because
+    // all its data is public anyway. So its endpoints need not know their public addresses.
     if realm.is_closed && !is_named && !is_own(&host, local) {
         return Err(bad(format!(
             "the login was signed for the host {host:?}. If that is this endpoint, its operator \

@@ -21,8 +21,8 @@ use smt_base::host::without_port;
 pub(crate) const PREFLIGHT: [(header::HeaderName, HeaderValue); 3] = [
     (header::ACCESS_CONTROL_ALLOW_METHODS, HeaderValue::from_static("POST, GET")),
     (header::ACCESS_CONTROL_ALLOW_HEADERS, HeaderValue::from_static("content-type")),
-    // Browsers may cache the response for this many seconds. Otherwise they would send a preflight
-    // request before every call.
+    // Browsers may cache the response for this many seconds. Without caching, they would send a
+    // preflight request before every call.
     (header::ACCESS_CONTROL_MAX_AGE, HeaderValue::from_static("600")),
 ];
 

@@ -257,6 +257,8 @@ async fn accept(
         };
         let (ip, evicted) = (peer.ip().to_canonical(), CancellationToken::new());
         let (clients, is_proxy) = (&shared.dispatcher.clients, shared.proxies.has(ip));
+        // Give the connection its own memory account. Local and exempt clients are free of the
+        // per-address limits, unless they are proxies.
         let memory = Share::of(&clients.memory);
         let client =
             clients.client(ip, (ip.is_loopback() || shared.exempt.has(ip)) && !is_proxy, &memory);
@@ -377,6 +379,7 @@ async fn connection(stream: TcpStream, peer: Arc<Peer>, payer: Payer) {
         async move { Ok::<_, Infallible>(identify(request, &peer).await) }
     });
     let (shared, config) = (&peer.shared, &peer.shared.dispatcher.config);
+    // Fail the connection if the client stops reading its responses.
     let stream = StallLimit::new(stream, Duration::from_millis(u64::from(config.write_timeout_ms)));
     let connection = http_builder(config.header_timeout_ms)
         .serve_connection(TokioIo::new(stream), service)
@@ -410,6 +413,8 @@ async fn identify(request: Request<Incoming>, peer: &Arc<Peer>) -> Response<Body
         (known.unwrap_or(peer.client.ip), known.is_some_and(|ip| peer.shared.exempt.has(ip)));
     let client = peer.shared.dispatcher.clients.client(ip, is_free, &peer.memory);
     match peer.shared.place_for(ip, &peer.evicted) {
+        // `meter` charges the request's CPU time to the client, and pauses the request while the
+        // client is over its limit.
         Ok(place) => {
             client
                 .paying(Budget::Connections)
@@ -435,6 +440,7 @@ async fn handle(
         Ok(origin) => origin,
         Err(error) => return error_response(StatusCode::FORBIDDEN, &error),
     };
+    // A request without `Origin` needs no CORS headers. `OPTIONS` is a browser's preflight.
     let Some(origin) = origin else { return route(request, peer, client, place).await };
     let mut response = if request.method() == Method::OPTIONS {
         let mut response = Response::new(Body::empty());

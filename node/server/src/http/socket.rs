@@ -156,6 +156,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
             if self.may_read()
                 && self.last_message.elapsed() > self.pings.period().saturating_mul(2)
             {
+                // The client has been silent for two ping intervals.
                 return Err(CloseCode::Policy);
             }
             // Queue the ping even if the output is full. A client that only subscribes sends
@@ -176,6 +177,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
             if !is_busy {
                 break;
             }
+            // Work may remain after the last iteration, so ask to be polled again after yielding.
             if round == 0 {
                 context.waker().wake_by_ref();
             }
@@ -203,6 +205,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
     fn read(&mut self, context: &mut Context<'_>) -> Result<bool, CloseCode> {
         let Some(received) = self.decoder.decode()? else {
             let mut room = [MaybeUninit::uninit(); READ_BYTES_MAX];
+            // `missing` is the number of bytes that the current frame still lacks.
             let wanted = self.decoder.missing().clamp(BUFFER_BYTES, READ_BYTES_MAX);
             let mut buffer = ReadBuf::uninit(room.split_at_mut(wanted).0);
             match Pin::new(&mut self.stream).poll_read(context, &mut buffer) {
@@ -214,7 +217,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
             }
             return Ok(true);
         };
-        // A pong in the middle of a message does not count as activity. Otherwise pongs could keep
+        // A pong in the middle of a message does not count as activity. If it did, pongs could keep
         // an unfinished message in memory forever.
         if !self.decoder.is_within_message() {
             self.last_message = Instant::now();
@@ -228,6 +231,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
                     Ok((body, charge)) => {
                         self.calls.push(self.dispatcher.process(body, charge, self.caller).boxed())
                     }
+                    // The decoder has discarded the message, because the client has no memory left.
                     Err(error) => self.answers.push_back(Answer::failed(&error)),
                 }
             }

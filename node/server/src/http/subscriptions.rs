@@ -84,7 +84,7 @@ impl Active {
     /// Encodes a getter's answer in the state at `ordinal`.
     ///
     /// A client that wants patches gets a binary frame. The frame has a patch if `version` offers
-    /// one against the answer last sent, and otherwise the whole answer. Other clients get a JSON
+    /// one against the answer last sent, or else the whole answer. Other clients get a JSON
     /// notification. A getter's error is always sent as JSON.
     fn answer(&mut self, ordinal: u64, version: &Version, has_more: bool) -> Outgoing {
         let previous = self.sent.replace(version.number);
@@ -213,7 +213,10 @@ impl Subscriptions {
         let (together, mut table, mut taken) = (self.outlet.lock(), lock(&self.table), Vec::new());
         while taken.is_empty() {
             let Some(first) = lock(&self.ready.ids).pop_front() else { return Vec::new() };
-            let is_answer = |id: &u64| matches!(table.active.get(id), Some((Some(active), _)) if active.start.topic == Topic::Answer);
+            let is_answer = |id: &u64| {
+                matches!(table.active.get(id), Some((Some(active), _))
+                    if active.start.topic == Topic::Answer)
+            };
             let mut ids = VecDeque::new();
             if is_answer(&first) {
                 let mut ready = lock(&self.ready.ids);
@@ -221,6 +224,7 @@ impl Subscriptions {
             }
             for id in std::iter::once(first).chain(ids) {
                 let Some((Some(active), _)) = table.active.get(&id) else { continue };
+                // If the queue is empty, it keeps the waker for its next delivery.
                 taken
                     .extend(active.start.source.take(&active.waker).map(|delivery| (id, delivery)));
             }
@@ -233,6 +237,7 @@ impl Subscriptions {
             match active.encode(delivery, memory, has_more) {
                 Ok(message) => {
                     messages.push(message);
+                    // The queue may have more deliveries, so check it again later.
                     lock(&self.ready.ids).push_back(id);
                 }
                 Err(reason) => {

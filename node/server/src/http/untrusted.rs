@@ -13,8 +13,10 @@ use smt_api::{for_each_method, schema};
 macro_rules! readers {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
-              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
+            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?,
+              $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+              $permission:ident, $audience:ident, $cost:literal, $per_item:expr,
+              $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }
     ) => {

@@ -72,6 +72,8 @@ impl Cache {
             generations.young.get(query).or_else(|| generations.old.get(query))?.clone()
         };
         let position = entry.position.load(Ordering::Relaxed);
+        // The answer cannot be validated if it is newer than the journal, or if the journal does
+        // not reach back to it.
         let mut changed =
             journal.since(position).filter(|_| position <= journal.end())?.enumerate();
         if changed.any(|(count, key)| count >= keys_max || entry.queried.reads.contains(key)) {

@@ -89,6 +89,7 @@ impl Groups {
         start: impl FnOnce(Arc<Group>),
     ) -> Membership<'_> {
         let mut table = lock(&self.0);
+        // All subscriptions of a connection share one outlet, so its id identifies the connection.
         let group = table.entry((sink.outlet().id(), query.object)).or_default().clone();
         let member = Arc::new(Member {
             query: Arc::new(query),
@@ -127,7 +128,8 @@ impl Drop for Membership<'_> {
     fn drop(&mut self) {
         let Member { query, sink, group, state } = &*self.1;
         // End the subscription first, so that the client learns of the end before it gets further
-        // answers of the remaining members.
+        // answers of the remaining members. The reason `behind` applies only if the subscription
+        // has not already ended for another reason.
         sink.end(ErrorKind::Behind.word());
         *lock(state) = MemberState::default();
         let (mut table, mut members) = (lock(&self.0.0), lock(&group.members));

@@ -96,6 +96,7 @@ impl Watchers {
             return charge.shrink(bytes);
         }
         self.payer = None;
+        // `hold` reserves the memory. If a watcher has too little, it ends that subscription.
         self.payer = self
             .members
             .iter()

@@ -6,8 +6,8 @@
 //!
 //! So the gateway first runs a *trial* of a guest's call on a copy of its state, and charges the
 //! CPU time to the client. It *admits* the call only if the trial succeeds. The copy includes the
-//! writes of the calls that were admitted earlier and have not run yet. Otherwise many copies of a
-//! call that can succeed only once would all pass.
+//! writes of the calls that were admitted earlier and have not run yet. Without those writes, many
+//! duplicates of a call that can succeed only once would all pass.
 //!
 //! A guest's call skips the trial only if it cannot cause a new run: it is already admitted, has
 //! expired, or repeats a used seq. The core then reports the outcome.
@@ -160,8 +160,8 @@ impl Admission {
                 Step::Try(_) | Step::RetryLater => tokio::time::sleep(PAUSE_MAX).await,
                 Step::Wait => {
                     self.node.check_fresh()?;
-                    // Back off before waiting for the next log entry. Otherwise every entry would
-                    // wake all waiting calls, including those that can never run.
+                    // Back off before waiting for the next log entry. Without this pause, every
+                    // entry would wake all waiting calls, including those that can never run.
                     tokio::time::sleep(began.elapsed().div_f64(8.0).min(PAUSE_MAX)).await;
                     objects.changed().await.map_err(|_| paused())?;
                 }
@@ -192,6 +192,7 @@ impl Admission {
         let mut guests = lock(&self.guests);
         let live = self.node.handle.live_objects()?;
         let found = live.lane(&operation.lane_id()).zip(self.guests_funds(&live, operation));
+        // If the object is gone or the caller is no longer a guest, leave the call to the core.
         let Some((lane, Funds { holder: sponsor, allowance, shortage, .. })) = found else {
             return Ok(Step::Submit(None));
         };
@@ -217,8 +218,9 @@ impl Admission {
             };
         }
 
-        // The allowance must cover this call and all admitted calls. Otherwise tell the client how
-        // long the missing gas takes to refill.
+        // The allowance must cover this call and all admitted calls. This call counts as at least
+        // `CALL_GAS`, the cost of the most expensive call. If the allowance is too low, tell the
+        // client how long the missing gas takes to refill.
         let promised = admitted.iter().map(|call| call.gas).fold(0, u64::saturating_add);
         let gas = tried.as_ref().filter(|tried| tried.outcome.is_ok()).map_or(0, |tried| tried.gas);
         if let Some(shortfall @ 1..) =
@@ -231,12 +233,15 @@ impl Admission {
         if operation.seq > lane.next || !lane.is_open {
             return Ok(Step::Wait);
         }
+        // Keep one client from using up the allowance: its recent gas must not exceed what would be
+        // left after this call.
         let (headroom, now) =
             (allowance.saturating_sub(promised).saturating_sub(CALL_GAS), Instant::now());
         if !guests.usage.admits(sponsor, parties, headroom, now) {
             let text = "your network address has used its share of the rate at which the object \
                         pays for guests. Repeat the call later or pay with your own gas. The \
                         owner can raise the rate with `smt-node object sponsor`";
+            // With 0, the client is told the minimum wait.
             return Err(retry_later(text, 0).into());
         }
 
@@ -272,6 +277,7 @@ impl Admission {
             live.simulate(attempt, self.node.time_for_calls_us(live))
                 .ok_or(Rejected::Core(Unordered::UnknownObject))
         };
+        // `after` applies the admitted calls' writes to the copy.
         let tried = try_on(&live.clone().after(&ahead))?;
         if tried.outcome.is_ok() {
             check_fuel(fuel, tried.fuel)?;

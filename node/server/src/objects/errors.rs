@@ -154,6 +154,8 @@ pub(super) fn unordered(why: &Unordered) -> RpcError {
         Unordered::SeqUsed { next, .. } => {
             RpcError::new(ErrorKind::SeqUsed, text).with("next_seq", next)
         }
+        // In the next two cases, the operation can no longer run. With `Forgotten`, this replica
+        // cannot tell whether it did run.
         Unordered::Forgotten => RpcError::new(ErrorKind::OutcomeUnknown, text),
         Unordered::NeverRan => RpcError::new(ErrorKind::OperationExpired, text),
         Unordered::ExpiresTooLate { .. } => RpcError::new(ErrorKind::ExpiresTooLate, text),
@@ -163,7 +165,10 @@ pub(super) fn unordered(why: &Unordered) -> RpcError {
         Unordered::SeqTooHigh { next, ahead, .. } => RpcError::new(ErrorKind::SeqTooHigh, text)
             .with("next_seq", next)
             .with("ahead_max", ahead),
+        // The replica has stopped retrying, or the expiry has passed by its clock but not yet by
+        // the log's time. In both cases, the client may send the same bytes again.
         Unordered::Expired | Unordered::Overdue => RpcError::new(ErrorKind::Expired, text),
+        // A used-up rate refills by itself, unlike an empty gas balance.
         Unordered::Unpaid(Unpaid { shortage, wait_us }) if shortage.is_rate() => {
             retry_later(&text, wait_us.unwrap_or(0))
         }

@@ -45,6 +45,7 @@ impl Log {
 
     /// Returns the entry at `position`, and the epoch of the cut that contains the entry, if any.
     pub(super) fn entry(&self, position: u64) -> Option<(Entry, Option<Epoch>)> {
+        // Entries are stored by position and term. The cut that contains an entry records its term.
         let cut = stored::log_cut(&self.reader(), position);
         let term = cut.map_or(self.newest, |(_, _, _, term)| term);
         Some((stored::entry(&self.reader(), position, term)?, cut.map(|(epoch, ..)| epoch)))
@@ -151,6 +152,7 @@ impl Log {
         let Some(last) = ordinals.clone().next_back() else { return Ok(Vec::new()) };
         let [first, end] = [position_of(ordinals.start).0, position_of(last).0.saturating_add(1)]
             .map(|position| stored::object_log_key(&object, position));
+        // This index has one key for each object and position. `number_of` extracts the position.
         let rows = self.handle.store().scan(
             Column::ObjectLog,
             &KeyRange::all().from(&first).before(&end),
@@ -187,6 +189,8 @@ impl Log {
         let (reader, text) =
             (self.reader(), |address: &Address| smt_api::convert::address_text(address, self.hrp));
         let (id, mut outcome) = stored::outcome_at(&reader, ordinal, item)?;
+        // The *notes* are a call's outputs besides its answer. `log` has its debug lines, `calls`
+        // its nested calls, and `due` the method and arguments of a queued call.
         let Notes { mut events, mut log, mut sent, calls, due, mut gas } =
             stored::notes(&reader, &id);
         let (mut lane, mut credit, mut payer) = (None, None, None);

@@ -131,6 +131,7 @@ impl Accounts {
             while epoch < end {
                 reads.next()?;
                 let from = stored::paid_key(&payer, Epoch(epoch), Seq(0));
+                // Read the payer's first row from `from` on.
                 let rows = reader.range(Column::History, &payer.0, &from, 1);
                 let Some((found, is_out, number)) =
                     rows.first().and_then(|(key, _)| stored::read_history_key(key))
@@ -196,6 +197,7 @@ impl Accounts {
         let missing: Vec<PaymentId> =
             ids.into_iter().filter(|id| !found.contains_key(id)).collect();
         let stored = missing.iter().filter_map(|id| Some((*id, stored::credited(&reader, id)?)));
+        // `reading` keeps a long series of store reads from blocking other tasks.
         reading(missing.len(), || found.extend(stored));
         found
     }

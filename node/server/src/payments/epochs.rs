@@ -39,6 +39,7 @@ pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<Epoch
         return node.check_fresh().map(|()| empty);
     };
     let (handle, genesis) = (node.handle.clone(), node.view.genesis.clone());
+    // Read on a getter thread, in a separate queue for reads of whole epochs.
     let page = getters::run(LineId::Epochs, move || {
         read(&handle.past, &genesis, Span { first, last }, empty)
     })
@@ -54,6 +55,7 @@ pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<Epoch
 
 /// Returns the first epoch of the newest gapless run of epochs that this node can serve.
 fn first_readable(past: &Past) -> Epoch {
+    // Unite the epochs in the store with the indexed epochs in the archive.
     Epoch((&past.in_store() | &past.searchable()).last().map_or(0, |run| *run.start()))
 }
 
@@ -61,6 +63,7 @@ fn first_readable(past: &Past) -> Epoch {
 async fn until_certified(node: &Node, epoch: u64) -> u64 {
     loop {
         let mut headers = node.handle.events.headers();
+        // `in_store` lists ranges of epochs, each of which ends with a certified header.
         if let Some(newest) = node
             .handle
             .past

@@ -84,6 +84,7 @@ impl Query {
         // left.
         let (mut page, mut records, epochs_max) =
             (Page::default(), 0u64, self.limit.saturating_add(1));
+        // The archive's index lists the epochs in which the account has paid or was paid.
         for (epoch, count) in
             past.epochs_of(&self.address, span, self.order, epochs_max).into_iter().zip(1..)
         {
@@ -118,6 +119,7 @@ impl Accounts {
         params: schema::AccountHistory,
     ) -> Result<schema::History, RpcError> {
         let address = self.node.address(&params.address)?;
+        // Fail if the operator has turned account histories off.
         self.check_histories()?;
         // Serve only epochs that the index thread has finished. A later epoch's entries may be
         // partly written, and a polling client would move its cursor past the missing entries.
@@ -136,6 +138,7 @@ impl Accounts {
             limit: usize::try_from(params.page_size()).unwrap_or(100),
         };
         let (recent, stored_from) = tokio::task::block_in_place(|| self.read_store(&query))?;
+        // This is the epoch from which the archive and the store together have no gap.
         let first = self.node.handle.past.first_complete(stored_from);
         if before.is_some_and(|key| epoch_of(&key) < first.0) {
             return Err(node::pruned("older payments were deleted here", first));
@@ -204,6 +207,8 @@ impl Accounts {
         let first = self.first_in_store();
         entries.retain(|(key, _)| epoch_of(key) >= first.0);
         let stop = rows.last().filter(|_| rows.len() == query.limit).map(|(key, _)| key.clone());
+        // The archive supplies the deleted epochs. So a descending page must not stop within them,
+        // and an ascending page stops no earlier than their end.
         let stop = match query.order {
             Order::Descending => stop.filter(|key| epoch_of(key) >= first.0),
             Order::Ascending => {
@@ -256,12 +261,14 @@ impl Accounts {
             direction: if entry.out { Direction::Out } else { Direction::In },
             counterparty: address_text(&entry.counterparty, self.node.view.hrp()),
             amount: Decimal(entry.amount.0),
+            // A `returned` entry is an object's reply that gives money back, and has no fee.
             fee: fee.filter(|_| entry.out && !entry.returned),
             seq: Decimal(entry.seq.0),
             stage,
             memo: HexBytes(entry.memo),
             returned: entry.returned.then_some(true),
             refusal: entry.refusal.map(|(kind, text)| schema::Refusal { kind, text }),
+            // A `collected` entry is the sum of a cut's fees, paid to the fee account.
             collected: entry.collected.then_some(true),
             epoch: Some(Decimal(entry.epoch.0)),
             cursor: hex::encode(key),

@@ -76,6 +76,8 @@ impl Lookup {
         search: Search,
     ) -> Result<schema::Transaction, RpcError> {
         let params = &schema::ById { id };
+        // Try this node first. If its state is outdated, `guard` turns "not found" into `behind`.
+        // `caveat` warns the client if the search covers only a part of the network.
         let mut failure =
             match self.node.guard::<GetTransaction>(self.get_transaction(params.clone())).await {
                 Err(error) if error.kind == ErrorKind::Pruned => error,
@@ -97,6 +99,7 @@ impl Lookup {
             _ => error,
         };
         // The search includes our own shard, because another replica may know more than this node.
+        // `homes` remembers in which shard an id was found, and that shard is asked first.
         let ask = |shard| async move {
             self.forwarder
                 .forward::<GetTransaction>(shard, params)
@@ -207,6 +210,7 @@ impl Lookup {
         slot: Slot,
         taken: Epoch,
     ) -> Result<schema::SeqProof, RpcError> {
+        // Get the newest certified header, and the components of its state root.
         let (certified, parts) =
             self.node.at_certified(move |replica| Some(replica.ledger().parts())).await?;
         let header = &certified.header;
@@ -215,6 +219,7 @@ impl Lookup {
             let history = StoredHistory::new(&reader, header.epoch);
             let proof = SeqProof {
                 parts,
+                // Rebuild that epoch's transaction trie, and prove the slot's leaf in it.
                 slot: self.paths.transactions_of(taken)?.1.prove(&slot, &history).ok()?,
             };
             // Verify the proof before returning it, because the store may lack some of the data if
@@ -240,6 +245,7 @@ impl Lookup {
         // A node that lags behind its shard can safely report a final payment, because finality
         // cannot change. For any other payment the node must be up to date, because the payment may
         // have become final at other replicas in the meantime.
+        // `Expired` ranks above `Final`, but means only that this replica has stopped retrying.
         if rank(found.stage) < rank(Stage::Final) || found.stage == Stage::Expired {
             self.node.check_fresh()?;
         }
@@ -303,6 +309,7 @@ impl Lookup {
             let joined = stored::payment(&reader, id).map(Known::Joined);
             Some((*id, joined.or_else(|| stored::void(&reader, id).map(Known::Void))?))
         });
+        // `reading` keeps a long series of store reads from blocking other tasks.
         let mut known: BTreeMap<PaymentId, Known> = node::reading(ids.len(), || stored.collect());
         let missing: BTreeSet<PaymentId> =
             ids.iter().filter(|id| !known.contains_key(id)).copied().collect();
@@ -367,6 +374,7 @@ impl Lookup {
                 (signed.as_ref().clone(), *position, *stage, None)
             }
             Known::GivenUp(signed, reject) => {
+                // The stage is `rejected`, `void` or `expired`, depending on the reason.
                 (signed.as_ref().clone(), None, end_stage(reject), None)
             }
             Known::Void((digest, index, epoch)) => {
@@ -383,7 +391,7 @@ impl Lookup {
                 let signed = batch.payments.get(usize::from(*index))?.clone();
                 let here = self.node.id().shard;
                 // An epoch whose header has been pruned counts as certified, because later headers
-                // build on it.
+                // build on it. `thinned` is the first epoch whose header is still kept.
                 let reader = self.node.committed();
                 let read = || {
                     *epoch < stored::thinned(&reader)
@@ -417,6 +425,8 @@ impl Lookup {
             index: u32::from(*index),
         });
         let quorum = self.node.quorum();
+        // For a final payment that is in no cut yet, report the latest epoch that its receipt
+        // names.
         let of_receipt = || {
             record
                 .filter(|_| is_final)

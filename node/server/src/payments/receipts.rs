@@ -82,6 +82,7 @@ impl Receipts {
         let stored = wanted.iter().map(|payment| {
             stored::payment(&reader, &payment.id).map(|(digest, index, _)| Some((digest, index)))
         });
+        // `reading` keeps a long series of store reads from blocking other tasks.
         let mut positions: Vec<Option<Option<(Digest, u16)>>> =
             node::reading(wanted.len(), || stored.collect());
         let not_in_store: Vec<Wanted> =
@@ -132,6 +133,8 @@ impl Receipts {
         let each = wanted.iter().zip(positions).map(|(Wanted { id, .. }, position)| {
             let (digest, index) =
                 position.ok_or_else(|| self.node.unknown(id))?.ok_or_else(|| not_yet(id))?;
+            // If this node lacks old epochs, a missing batch may have been deleted. `unknown` then
+            // returns the error `pruned`.
             let missing = || {
                 if self.node.first_kept() == Epoch(0) { not_yet(id) } else { self.node.unknown(id) }
             };
@@ -170,6 +173,7 @@ impl Receipts {
                     .within(self.node.handle.timeout(Wait::Receipts));
                 let asked = self.forwarder.ask_replica(node, &request).await;
                 let Ok(found) = asked as Result<Vec<Option<HexBytes>>, RpcError> else { break };
+                // `reading` keeps the verification of many receipts from blocking other tasks.
                 node::reading(part.len(), || {
                     for (at, bytes) in part.iter().zip(found) {
                         let receipt = bytes
@@ -240,6 +244,7 @@ impl Receipts {
         finals: Vec<(Wanted, Option<(Digest, u16)>)>,
     ) -> HashMap<PaymentId, Receipt> {
         let (mut receipts, mut lacking) = (HashMap::new(), Vec::new());
+        // First try the cache of recent batches. `reading` keeps this from blocking other tasks.
         node::reading(finals.len(), || {
             for (payment, position) in finals {
                 match position.and_then(|position| {

@@ -35,6 +35,7 @@ impl Records {
         &self,
         params: schema::OutcomeQuery,
     ) -> Result<schema::MessageOutcome, RpcError> {
+        // The id of the reply is derived from the id of the payment.
         let id = PaymentId::from(params.id).reply();
         let Ok(epoch) =
             tokio::time::timeout_at(context::deadline(), self.until_recorded(&id)).await
@@ -164,6 +165,7 @@ impl Records {
         epoch: Epoch,
         find: impl FnOnce(&Body) -> Option<Record> + Send + 'static,
     ) -> Result<HistoryReceipt, RpcError> {
+        // `parts` are the components of the header's state root, among them the history's root.
         let (certified, parts) =
             self.node.at_certified(|replica| Some(replica.ledger().parts())).await?;
         let (header, signatures) = (certified.header, certified.signatures);
@@ -183,6 +185,8 @@ impl Records {
             let slot = transactions
                 .prove_leaf(&record.key(), &StoredHistory::new(&reader, header.epoch))
                 .ok()?;
+            // `MARK` identifies the encoding as a history receipt. The proof has the same format as
+            // that of a payment's slot, hence the names `SeqProof` and `slot`.
             let (mark, proof) = (HistoryReceipt::MARK, SeqProof { parts, slot });
             let receipt = HistoryReceipt { mark, header, signatures, hand_overs, proof, record };
             // Verify the proof before returning it, because the store may lack some of the data if

@@ -32,10 +32,13 @@ impl Lookup {
         // Ask the core before reading the store. In this order nothing is missed, because a payment
         // that the core no longer holds is already in the store.
         let asked = self.node.ask(move |replica, _| {
+            // A slot's *holder* is the payment that occupies it in the core's memory. `cut_seq` is
+            // the payer's next seq at the newest cut.
             let held: Vec<_> = slots.iter().map(|slot| (*slot, replica.holder(slot))).collect();
             (held, replica.ledger().cut_seq(&payer))
         });
         let (held, cut_seq) = asked.await?;
+        // `paid_at` searches the payer's stored history. Each store read uses one item of `reads`.
         let mut reads = 0..HISTORY_READS_MAX;
         let wanted = held.into_iter().map_while(|(slot, holder)| {
             Some(Wanted {
@@ -46,6 +49,7 @@ impl Lookup {
         let wanted: Vec<Wanted> = tokio::task::block_in_place(|| wanted.collect());
         let (mut page, mut bytes) = (PayerReceipts::default(), 0);
         for found in receipts.build_or_fetch(&wanted).await {
+            // `for_client` adds the hand-overs that a client needs to verify the receipt.
             let found = found
                 .ok()
                 .filter(|_| bytes < PAGE_BYTES)
@@ -62,6 +66,8 @@ impl Lookup {
         if first.seq >= cut_seq {
             return Err(RpcError::new(ErrorKind::NotYet, text));
         }
+        // The search needs account histories, which an operator can turn off. `first_in_store` is
+        // the epoch from which they are complete, so 0 means that nothing has been pruned.
         self.accounts.check_histories()?;
         match (
             tokio::task::block_in_place(|| self.voided_in(&first)),
@@ -85,6 +91,7 @@ impl Lookup {
         let (reader, mut reads) = (self.node.committed(), 0..HISTORY_READS_MAX);
         let mut from = self.accounts.last_paid_in(slot, &mut reads)?;
         for _ in reads {
+            // Find the next epoch with a void slot. `reads` limits the number of these look-ups.
             let (key, _) = reader.range(Column::Voided, &[], &stored::epoch_key(from), 1).pop()?;
             let epoch = Epoch(u64::from_be_bytes(*key.first_chunk()?));
             if stored::decision(&reader, epoch)

@@ -74,6 +74,7 @@ impl Gateway {
                 params.wait,
             )
             .await;
+        // An error has a stage only if the replica had accepted the payment.
         let is_declined = |error: &RpcError| {
             matches!(error.kind, ErrorKind::ShardUnavailable | ErrorKind::Overloaded)
                 && error.stage.is_none()
@@ -179,6 +180,8 @@ impl Gateway {
             return;
         }
         let slots: Vec<Slot> = open.iter().map(|(_, slot, _)| *slot).collect();
+        // A slot's *holder* is the payment that occupies it in the core's memory. For other slots,
+        // `paid_at` searches the payer's history, within a shared limit on store `reads`.
         let asked = self
             .node
             .ask(move |replica, _| slots.iter().map(|slot| replica.holder(slot)).collect());
@@ -220,6 +223,7 @@ impl Gateway {
                 && rank(reached.stage) >= rank(Stage::Final)
                 && reached.stage != Stage::Void
         };
+        // `final_at` is the payment's batch and its index there, if they are known.
         let finals = ids_and_slots.iter().zip(&reached).filter_map(|(&(id, slot), reached)| {
             Some((
                 Wanted { id, slot: Some(slot) },
@@ -270,6 +274,8 @@ impl Gateway {
     /// Serves `smt_getCounters`: the totals of payments and commits, and the current sizes of the
     /// queues.
     pub(crate) async fn get_counters(&self, _: schema::Empty) -> Result<Counters, RpcError> {
+        // Count the payments in the mempool, the batches that cuts have not fully decided with
+        // their payments, and the contested slots.
         let asked =
             self.node.ask(|replica, _| (replica.queued(), replica.live(), replica.contested()));
         let (pool, (live_batches, live_payments), contested) = asked.await?;
@@ -294,6 +300,7 @@ impl Gateway {
                 })
                 .collect(),
             waiting: gauge(payments.waiting()),
+            // These are the waiting payments whose signatures are not verified yet.
             unchecked: gauge(payments.unchecked()),
         })
     }

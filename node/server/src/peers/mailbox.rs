@@ -86,6 +86,7 @@ struct Accounts {
 
 impl Accounts {
     fn new() -> Accounts {
+        // The 0 means that no caller is guaranteed a minimum of this memory.
         Accounts { calls: Memory::new(CALLS_BYTES, 0), answers: Memory::new(ANSWERS_BYTES, 0) }
     }
 
@@ -133,6 +134,7 @@ impl Mailboxes {
             self.router.node.handle.spawn(Box::pin(task));
             mailbox
         });
+        // If the mailbox is full, the request is dropped without a response.
         drop(mailbox.try_send((calls, request.reply)));
     }
 
@@ -162,14 +164,21 @@ impl Mailboxes {
                     for call in calls {
                         let load = call.load;
                         match for_calls.take(call.held_bytes()) {
-                            Ok(charge) => running.push(self.run(call, node, is_guest).map(move |answer| (answer, load, charge))),
+                            Ok(charge) => running.push(
+                                self.run(call, node, is_guest)
+                                    .map(move |answer| (answer, load, charge))
+                            ),
                             Err(error) => outbox.fail(call.id, &error),
                         }
                     }
                 }
                 Some(first) = running.next() => {
-                    let ready = std::iter::from_fn(|| running.next().now_or_never()?).take(ANSWERS_PER_YIELD);
-                    [first].into_iter().chain(ready).for_each(|(answer, load, charge)| outbox.push(answer, load, charge));
+                    let ready = std::iter::from_fn(|| running.next().now_or_never()?)
+                        .take(ANSWERS_PER_YIELD);
+                    [first]
+                        .into_iter()
+                        .chain(ready)
+                        .for_each(|(answer, load, charge)| outbox.push(answer, load, charge));
                 }
                 () = &mut timer => {
                     // `deliver` holds the same lock, so no request can arrive between the check for
@@ -195,6 +204,8 @@ impl Mailboxes {
     /// rate limit.
     async fn run(&self, call: Call, node: Party, is_guest: bool) -> Answer {
         let timeout = Duration::from_millis(call.timeout_ms.min(TIMEOUT_MS_MAX).into());
+        // The work is charged to the calling node's client. `payer.meter` below adds its CPU time
+        // to `spent`, and `context.scope` gives the services the client's login and the deadline.
         let remote = Arc::new(Remote {
             node,
             client: call.client,

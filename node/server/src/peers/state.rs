@@ -129,16 +129,22 @@ async fn until_certified(handle: &ReplicaHandle, epoch: Epoch) {
 async fn answer(handle: &ReplicaHandle, clock: Clock, ask: Ask) -> Option<Answer> {
     let (reader, here) = (Committed(handle.store()), handle.node().shard);
     match ask {
+        // A follower cannot send protocol messages, so it wraps its queries, such as for a missing
+        // batch, in this request.
         Ask::Follow(ask) => Some(Answer::Messages(block_in_place(|| {
             follow::answer(&reader, here, clock.now(), &ask)
         }))),
+        // The peer wants the decided cuts from this position on.
         Ask::Cuts(from) => Some(block_in_place(|| {
             stream::answer(&reader, here, Epoch(handle.status().epoch), from)
         })),
+        // The peer wants an archive file with epochs of `span`, or its rest from `offset` on.
+        // `Gone` tells it that this node has no such file.
         Ask::Segment(span, offset) => Some(
             block_in_place(|| handle.past.serve(span, offset))
                 .map_or(Answer::Gone, |(bytes, rest)| Answer::Segment(bytes, rest)),
         ),
+        // All other requests belong to state sync.
         ask => {
             let (sender, answered) = oneshot::channel();
             handle.push(Job::Sync(ask, sender)).await.ok()?;

@@ -77,6 +77,7 @@ impl ProofExchange {
         &self,
         params: TriangleProofQuery,
     ) -> Result<schema::TriangleProof, RpcError> {
+        // `provable` parses the triangle, and fails if it is too small to have a proof of its own.
         let triangle = self.store.provable(&params.triangle)?;
         if is_in(&self.node.id().shard, &triangle) {
             return self.get_triangle_proof(params).await;
@@ -199,8 +200,8 @@ impl ProofExchange {
         self.one_at_a_time(|| self.store.keep_proof(checked)).await
     }
 
-    /// Asks the replicas inside one part of `join` whether they hold `part`, the proof that was
-    /// joined.
+    /// Returns whether the replicas of `part.triangle` confirm that they hold `part`, which is one
+    /// of the three proofs that `join` combines.
     ///
     /// Without this check, an attacker could build a `Join` on a proof that those replicas have
     /// never seen or have refused. They would then be unable to accept any proof of a larger
@@ -210,8 +211,10 @@ impl ProofExchange {
         join: &RoundProof,
         part: &TriangleProof,
     ) -> Result<bool, RpcError> {
+        // `round_of` is the round under which this node would store `join`.
         let (round, triangle_text) =
             (self.store.held()?.round_of(join), ShardWord::from(part.triangle));
+        // A replica answers `PROVEN` with the list of its proofs (see `list_proofs`).
         let request = || Request::query(PROVEN, &triangle_text);
         let lists_part = |listing: Listing| {
             listing.iter().any(|(root, rounds)| {
@@ -236,9 +239,9 @@ impl ProofExchange {
                 return Ok(true);
             }
         }
-        // Too few shards have confirmed, perhaps because the whole part is down. Accept the part
-        // anyway if no shard has denied having its proof, and the proof is not new. It counts as
-        // not new if the `Join` that we already hold contains it, or if we hold no `Join` yet.
+        // Too few shards have confirmed, perhaps because their whole triangle is down. Accept the
+        // proof anyway if no shard has denied having it, and it is not new. It counts as not new if
+        // the `Join` that we already hold contains it, or if we hold no `Join` yet.
         let is_unchanged = self
             .store
             .held()?
@@ -268,8 +271,8 @@ impl ProofExchange {
     }
 
     /// Moves the connected shards to the front, because each attempt to dial an unreachable shard
-    /// takes seconds. If fewer than two shards are connected, the order is kept. Otherwise a single
-    /// Byzantine shard could always come first.
+    /// takes seconds. If fewer than two shards are connected, the order is kept, so that a single
+    /// Byzantine shard cannot always come first.
     fn connected_first(&self, mut shards: Vec<ShardAddress>) -> Vec<ShardAddress> {
         let connected = self.node.view.peer_book.among(self.node.handle.swarm().connected());
         let is_connected = |shard: &ShardAddress| connected.keys().any(|node| node.shard == *shard);
@@ -288,8 +291,11 @@ impl ProofExchange {
     ) -> Result<M::Reply, RpcError> {
         let contacts = self.contacts(triangle);
         for shard in self.connected_first(shuffled(contacts.clone()).collect()) {
+            // A reply counts only if `check` returns it.
             match self.forwarder.forward_checked::<M, _>(shard, params, &check).await {
                 Err(error) if error.kind == ErrorKind::ShardUnavailable => {
+                    // Dial all contacts at once, so that unreachable shards do not each add a
+                    // delay.
                     self.forwarder.reach_all(&contacts).await
                 }
                 answer => return answer,
@@ -323,6 +329,7 @@ impl ProofExchange {
             .await?;
         let listed =
             listing.iter().flat_map(|(root, rounds)| rounds.iter().map(|round| (root.0, *round)));
+        // Bound the work that the peer's list can cause, and fetch the newest proofs first.
         let listed: Vec<_> = listed.take(ROUNDS_MAX).collect();
         for (root, round) in listed.into_iter().rev() {
             let Ok(root) = Field::from_bytes(root) else { break };

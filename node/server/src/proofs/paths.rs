@@ -111,10 +111,12 @@ impl Paths {
     /// Builds the light proof of an account. Returns `None` if nothing is proven yet, or the proven
     /// cut is no longer in memory.
     async fn light_account(&self, address: Address) -> Option<Vec<u8>> {
+        // `top` is the newest global proof, and `file` is its encoding for light clients.
         let top = self.store.top().ok()?;
         let (file, place, epoch) =
             (self.store.proof_file(&top).ok()?, proven_header_path(&top), top.header.epoch);
         let trie = self.accounts_at(epoch).await?;
+        // `sums` proves that the balances add up along the path to the account.
         let path =
             light::account(&place, &address, &trie.account_proof(&address), &trie.sums(&address))?;
         Some([file, path].concat())
@@ -154,6 +156,8 @@ impl Paths {
         let top = self.store.top()?;
         let (file, place, proven) =
             (self.store.proof_file(&top)?, proven_header_path(&top), top.header.epoch);
+        // Ask the core thread for the payment's batch, index and epoch if a cut includes it, and
+        // for the values that are hashed into the proven cut's state root.
         let asked = self.node.ask(move |replica, disk| {
             (replica.joined(disk, &id), replica.ledger().parts_at(proven))
         });

@@ -1,5 +1,6 @@
 //! Serves the RPC methods for snapshot headers, global cuts, hand-overs and *links*. A link proves
-//! that one header of a shard descends from an earlier one.
+//! that one header of a shard descends from an earlier one. A `Succession` is a shard's known
+//! committees, with the hand-overs between them.
 //!
 //! Each method has two functions. The function whose name begins with `get_` answers from this
 //! node's own data. Its counterpart without that prefix serves clients, and asks other nodes if
@@ -179,6 +180,7 @@ impl Snapshots {
             return self.node.certified(shard, epoch);
         }
         let reader = self.node.committed();
+        // `from` returns the first stored header at or after an epoch.
         let from = |epoch: u64| stored::headers(&reader, shard, Epoch(epoch), 1).pop();
         let end_us = self.node.handle.folded().end_us(round);
         let is_own = shard == self.node.id().shard;
@@ -311,6 +313,7 @@ impl Snapshots {
         if self.node.is_replica_of(shard)
             || (self.node.is_in(shard) && (params.round.is_none() || !self.node.is_time_ahead()))
         {
+            // `guard` reports `behind` if this node's state is too old to answer reliably.
             return self.node.guard::<GetSnapshot>(self.get_snapshot(params)).await;
         }
         // Check the local store first: every node knows the genesis headers, and this node may have
@@ -349,6 +352,7 @@ impl Snapshots {
         shard: ShardAddress,
         params: &schema::SnapshotQuery,
     ) -> Result<schema::Snapshot, RpcError> {
+        // `OneHonest` waits for so many valid answers that one is from an honest replica.
         let enough = if params.epoch.is_some() { Enough::Any } else { Enough::OneHonest };
         let mut succession = self.known_succession(shard)?;
         let served = loop {
@@ -369,6 +373,8 @@ impl Snapshots {
                 None => break served,
             }
         };
+        // If the shard fails to serve a round's header, and waiting will not help, report it as
+        // unavailable. `snapshot` then asks other shards for their copies.
         served.best(|snapshot| snapshot.epoch.0).map_err(|error| match error.kind {
             _ if params.round.is_none() || params.epoch.is_some() => error,
             ErrorKind::NotYet | ErrorKind::ShardUnavailable => error,
@@ -418,6 +424,7 @@ impl Snapshots {
         if self.node.view.clock.now() < end_us.saturating_add(OLD_ROUND_US) {
             return None;
         }
+        // Connect to the shard if it is outside our district.
         self.node.handle.visits.reach(shard).await;
         let replicas = self.node.view.network.seats(shard);
         let request = Request::of::<GetSnapshot>(params);
@@ -489,6 +496,8 @@ impl Snapshots {
         let found = match self.node.is_in(other) {
             true => self.get_snapshot(params.clone()).await,
             false => {
+                // A time limit of zero leaves the replica only the forwarder's grace period to
+                // answer.
                 self.forwarder
                     .ask_shard(other, &Request::of::<GetSnapshot>(params).within(Duration::ZERO))
                     .await
@@ -519,10 +528,12 @@ impl Snapshots {
         let shard = self.node.shard(&params.shard)?;
         let is_own = shard == self.node.id().shard;
         let newest = self.node.handle.status().epoch;
+        // This is the first epoch whose header is kept. Epochs before `thinned` have lost theirs.
         let first = self.node.first_in_store().max(stored::thinned(&self.node.committed()));
         let certified = match (&params.epoch, &params.round) {
             (Some(epoch), _) => self.node.certified(shard, Epoch(epoch.0)),
             (None, Some(round)) => self.snapshot_of_round(shard, round.0),
+            // The newest cuts may not have a certified header yet, so look back a few epochs.
             (None, None) if is_own => (newest.saturating_sub(8)..=newest)
                 .rev()
                 .find_map(|epoch| self.node.certified(shard, Epoch(epoch))),

@@ -98,6 +98,7 @@ impl ProofStore {
             let genesis = &self.node.view.genesis;
             self.light_key()?;
             let tiling = Tiling::new(genesis.level, genesis.committees.first()?.len())?;
+            // The end of round 1 gives the length of a round.
             let rounds = Rounds::new(tiling, self.node.handle.folded().end_us(1));
             let (shard, network) = (self.node.id().shard, &self.node.view.network);
             Held::new(shard, tiling, rounds, &network.genesis_headers, &network.genesis_tree)
@@ -170,6 +171,7 @@ impl ProofStore {
         Ok(schema::ProofStatus {
             reason: top.is_none().then(|| self.why_no_proof()),
             epochs: claim.map(|claim| Decimal(claim.epochs)),
+            // This is the time of the oldest proven header. A genesis header has the time 0.
             time_us: claim.map(|claim| claim.oldest_us).filter(|time| *time > 0).map(Decimal),
             submitted: Decimal(submitted),
             submitted_us: submitted_us.map(Decimal),
@@ -178,6 +180,7 @@ impl ProofStore {
 
     /// Explains to the user why this node has no global proof.
     fn why_no_proof(&self) -> String {
+        // This is set if the process has started a prover (`Ok`), or knows why it has none (`Err`).
         match self.node.view.about.prover.get() {
             Some(Ok(())) => "A prover was started with this network, and has not finished its \
                              first proof yet."
@@ -309,13 +312,15 @@ impl ProofStore {
         let last = succession.hand_over_after(epoch).map(|hand_over| &hand_over.header);
         let names_known_committee = header.is_of(succession.at(epoch));
         // A *closing* header is the last one of its committee. If we know a hand-over for this
-        // epoch, the header must equal the closing header in that hand-over. Otherwise it must not
-        // be a closing header.
+        // epoch, the header must equal the closing header in that hand-over. If we know none, it
+        // must not be a closing header.
         let agrees_on_closing =
             last.filter(|last| last.epoch == epoch) == header.is_closing().then_some(header);
         if names_known_committee && agrees_on_closing {
             return Ok(());
         }
+        // A missed hand-over cannot explain the mismatch if we know how this epoch's committee has
+        // ended, or if the header names a known committee that did not serve in this epoch.
         if last.is_some()
             || matches!(self.node.view.roster.signer_of(header), Err(Refused::Closed(_)))
         {

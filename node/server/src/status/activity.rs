@@ -96,6 +96,8 @@ impl Monitor {
                     silent.push(shard.into());
                     continue;
                 };
+                // The answer is not trusted. So take one status of bounded size from it, and label
+                // that status with the shard that we have asked.
                 let status =
                     part.shards.pop().filter(|status| status.connected.len() <= MAX_REPLICAS);
                 statuses.extend(status.map(|status| ShardStatus { shard: shard.into(), ..status }));
@@ -119,6 +121,7 @@ impl Monitor {
             self.node.ask(|replica, _| (replica.committee().clone(), replica.misbehaviour()));
         let (committee, evidence) = asked.await?;
         let others = committee.indices().filter(|replica| *replica != me.replica);
+        // A replica answers `TIMED` with its `gateway_activity`.
         let request = Request::query(TIMED, &()).within(GATEWAY_TIMEOUT);
         let answers = join_all(
             others.map(|replica| self.forwarder.ask_replica(NodeId { replica, ..me }, &request)),
@@ -134,6 +137,7 @@ impl Monitor {
         let now_us = self.node.view.clock.now();
         let live = self.node.handle.live_objects()?;
         parts.extend([self.gateway_activity().await, self.rates(now_us)]);
+        // Add the newest operations and the busiest objects.
         parts.push(block_in_place(|| objects::list(&self.node, &live, now_us)));
         Ok(Activity {
             shards: vec![self.shard_status(&live, evidence, now_us)],

@@ -96,7 +96,11 @@ impl Logged {
             }
         }
         if self.sequencer.replace(inputs.status.sequencer) != Some(inputs.status.sequencer) {
-            info!(%node, sequencer = %format_args!("{}/{}", node.shard, inputs.status.sequencer), "a seat is now the sequencer");
+            info!(
+                %node,
+                sequencer = %format_args!("{}/{}", node.shard, inputs.status.sequencer),
+                "a seat is now the sequencer"
+            );
         }
     }
 
@@ -121,7 +125,15 @@ impl Logged {
         let payments = total.saturating_sub(std::mem::replace(&mut self.payments, total));
         let (state, epoch, peers) =
             (inputs.health().readiness.word(), inputs.status.epoch, self.peers.len());
-        info!(%node, state, epoch, payments, peers, signing = (!inputs.follows).then(|| inputs.signing()), "progress of the last minute");
+        info!(
+            %node,
+            state,
+            epoch,
+            payments,
+            peers,
+            signing = (!inputs.follows).then(|| inputs.signing()),
+            "progress of the last minute"
+        );
         self.progress_at = Instant::now();
     }
 }

@@ -39,6 +39,7 @@ impl GenesisFile {
             .shards(genesis.level)
             .filter(|_| params.offset.is_none());
         let is_short = file.len() <= GENESIS_PART_BYTES;
+        // This is the light client's verifying key, or `None` on a network without proofs.
         let key = self.proofs.light_key();
         Ok(schema::GenesisReply {
             hash: self.node.view.genesis_hash.into(),
@@ -101,6 +102,7 @@ fn describe_committee(committee: &Committee) -> schema::GenesisShard {
     schema::GenesisShard {
         shard: committee.shard().into(),
         committee: committee.digest().into(),
+        // This is the Poseidon hash by which headers and circuits identify the committee.
         element: Hex32(*committee.element().as_bytes()),
         quorum: u8::try_from(committee.quorum()).unwrap_or(u8::MAX),
         replicas: replicas.collect(),

@@ -81,6 +81,7 @@ impl HealthInputs {
                 .then(|| format!("{reachable} of the {quorum} needed replicas are reachable")),
         );
         let effect = if self.follows { "" } else { ", so the replica signs nothing" };
+        // `difference` describes how far this node's clock is from its peers' clocks.
         let wrong = status.clock.difference().filter(|_| status.clock.is_wrong());
         note(
             Readiness::Impaired,
@@ -94,6 +95,7 @@ impl HealthInputs {
             Readiness::CatchingUp,
             is_comparing.then(|| "waiting for peers to confirm this clock".to_owned()),
         );
+        // `syncing` describes the progress of a state sync.
         note(Readiness::CatchingUp, status.syncing.clone().filter(|_| !too_few_reachable));
         let starting =
             !self.follows && !status.voting && status.not_voting.is_none() && !too_few_reachable;
@@ -111,7 +113,10 @@ impl HealthInputs {
         let live = silence <= SILENCE_MAX_US;
         let why = || format!("the core's thread has not answered for {} s", silence / 1_000_000);
         note(Readiness::Impaired, (!live).then(why));
+        // A replica is paused while it lacks disk space.
         note(Readiness::Impaired, status.paused.clone());
+        // `NoCuts` means that no cut was executed for too long. A node that is behind for any other
+        // reason is starting, or is still executing old cuts.
         let is_stuck = matches!(self.behind, Some(Behind::NoCuts { .. }));
         let signing = self.signing();
         let lacks_signers = is_stuck && !self.follows && !too_few_reachable && signing < quorum;
@@ -124,9 +129,12 @@ impl HealthInputs {
         note(state, self.behind.map(|why| format!("reads are refused: {why}")));
         // The remaining problems are reported without affecting readiness, because this node still
         // accepts payments. Some are faults of other shards, and a faulty shard must not be able to
-        // take this shard's nodes out of service.
+        // take this shard's nodes out of service. The first problem, `broken`, is a fork of another
+        // shard.
         note(Readiness::Ready, status.broken.clone());
+        // The money in the global cut does not add up to the genesis supply.
         note(Readiness::Ready, status.false_sum.clone());
+        // This node has keys that are waiting for a seat, or have lost it.
         note(Readiness::Ready, status.seat.clone());
         let seconds = (self.time_ahead_us > MAX_DRIFT_US).then_some(self.time_ahead_us / 1_000_000);
         let why = |seconds: u64| {

@@ -34,6 +34,7 @@ pub(crate) async fn measure(node: &Node, inputs: HealthInputs) -> Sample {
         pulse: inputs.pulse,
         core,
         storage: priced.map(|live| (live.units_in_use(), live.unit_price().map(|price| price.0))),
+        // These are the unanswered payments, and those of them that are not verified yet.
         waiting: (payments.waiting(), payments.unchecked()),
         getters_waiting: crate::getters::waiting(),
         store: store.counters(),
@@ -45,6 +46,7 @@ pub(crate) async fn measure(node: &Node, inputs: HealthInputs) -> Sample {
         swarm: node.handle.swarm().stats(),
         peers: measure_peers(node),
         cut: node.handle.folded().cut(),
+        // These count the headers and summaries received by gossip, by their triangle's level.
         snapshots: node
             .handle
             .folded()
@@ -76,23 +78,31 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
     let read = node.handle.ask(move |replica, _| {
         let (budget, budgets) = (replica.ledger().budget().at(now), replica.budgets());
         let rates = Cost { fuel: budgets.fuel_per_second, bytes: budgets.bytes_per_second };
+        // The budget is two token buckets, for fuel and bytes, that each hold one second's worth.
+        // `total` is the use since genesis, and `taken` is what the buckets lack now.
         let [used, [fuel, bytes], rates @ [fuel_max, bytes_max]] =
             [budget.total, budget.taken(&budgets), rates]
                 .map(|cost| [cost.fuel as f64, cost.bytes as f64]);
         let (log, shard) = (replica.log_head(), replica.me().shard);
         let reports = replica.reported().iter();
         CoreSample {
+            // `queued` counts the payments in the mempool, and `pooled` the operations.
             queued: replica.queued(),
+            // This counts the batches that cuts have not fully decided, and their payments.
             live: replica.live(),
             contested: replica.contested(),
             convictions: replica.misbehaviour(),
+            // `patience` is how often the timeout for the sequencer has been doubled.
             log: (replica.ledger().ran(), log.sequencer.0, log.patience),
+            // These are the final log entries that have not run yet.
             backlog: replica.backlog(),
+            // These are the payments and messages that wait to be delivered to objects.
             arrivals: replica.ledger().live_objects().arrivals() as u64,
             budget: [used, [fuel_max - fuel, bytes_max - bytes], rates],
             uncut_bytes: replica.ledger().uncut_bytes(),
             pooled: replica.pooled(),
             committee_since: replica.committee().since().0,
+            // Count the changes of seats, rules or budgets that each seat's newest report approves.
             approvals: reports
                 .map(|(seat, (_, all))| (format!("{shard}/{seat}"), all.len()))
                 .collect(),

@@ -36,6 +36,8 @@ impl Committee {
         // command could miss a report with that approval that was made between the two reads.
         let approvals = self.service.approvals().into_iter().map(|(approval, waits)| OwnApproval {
             change: change(&approval.change),
+            // The approval expires at the epoch `lapses`. `waits` says why it is held back, if it
+            // is.
             lapses: Decimal(approval.lapses.0),
             waits,
         });
@@ -61,6 +63,7 @@ impl Committee {
                     .collect(),
                 approvals,
                 candidates,
+                // This is the change that a cut has decided, but that has not taken effect yet.
                 announced: replica.announced().map(change),
             }
         });

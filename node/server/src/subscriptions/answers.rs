@@ -118,9 +118,12 @@ impl Answers {
         query: Query,
         sink: EventSink,
     ) -> Result<(), RpcError> {
+        // Charge the subscription's memory to its connection. If there is no room, `hold` ends the
+        // subscription.
         let Some(_arguments) = sink.hold(query.arguments.len().saturating_add(MEMBER_BYTES)) else {
             return Ok(());
         };
+        // The closure starts the group's task if the group is new. `membership.1` is our member.
         let membership =
             self.groups.join(Query { caller: query.caller, ..query.anonymous() }, sink, |group| {
                 let (answers, context) =
@@ -161,6 +164,7 @@ impl Answers {
         let watcher = self.watches.join(query, member, dismissal);
         if watcher.is_first() {
             let (answers, watch) = (self.clone(), watcher.watch.clone());
+            // The guard marks the watch as ended, however its task exits.
             let guard = watch.ended.clone().drop_guard();
             self.node.handle.spawn(Box::pin(async move {
                 if let Some(Err(error)) =
@@ -188,6 +192,7 @@ impl Answers {
             // Only watchers that have joined by now get this run. Later ones wait for the next,
             // because they may already have seen a newer state than this run reads.
             let (joined, began) = (watch.issued(), Instant::now());
+            // Pick the oldest watcher that is within its rate limit and has not been refused.
             let Some(payer) = watch.payer(&refused) else {
                 refused.clear();
                 sleep(TICK).await;
@@ -210,6 +215,7 @@ impl Answers {
                     run => run?,
                 };
             if has_read_caller {
+                // The answer depends on the caller, so logged-in watchers need their own watches.
                 watch.dismiss_logged_in();
             }
             let version = match last {
@@ -219,12 +225,14 @@ impl Answers {
                 }
                 last => Arc::new(context.scope(next_version(&watch.query, last, outcome)).await),
             };
+            // Charge the watch's memory to the oldest watcher that can afford it.
             watch.charge(version.bytes().saturating_add(reads.bytes()).saturating_add(WATCH_BYTES));
             let waiter = waiter.insert(self.feeds.await_change(
                 &watch.query.object,
                 position_of(ordinal).0,
                 &reads,
             ));
+            // Pass the run to the watchers. The probe tells their groups whether it is still valid.
             watch.offer(
                 joined,
                 &Arc::new(Run { ordinal, version: version.clone(), probe: waiter.probe() }),
@@ -233,6 +241,7 @@ impl Answers {
             tokio::select! {
                 changed = waiter.changed() => changed.map(drop)?,
                 () = watch.joined.notified() => {}
+                // A volatile answer can change without any key changing, as with the time.
                 () = sleep(TICK), if reads.is_volatile() => {}
             }
             if let Some(rest) = pause.checked_sub(began.elapsed()) {
@@ -244,8 +253,8 @@ impl Answers {
     /// Runs a getter here, or on a replica of its object's shard.
     ///
     /// `after` is the ordinal of the previous run. A remote replica answers only once it has
-    /// reached that ordinal. Otherwise answers could go back in time, because a different replica
-    /// may answer each time.
+    /// reached that ordinal. Without that wait, answers could go back in time, because a different
+    /// replica may answer each time.
     async fn run_getter(&self, query: &Arc<Query>, after: u64) -> Result<GetterResult, RpcError> {
         let shard = query.object.shard(self.node.level());
         if self.node.is_replica_of(shard) {
@@ -267,6 +276,7 @@ impl Answers {
             read: None,
             after: Some(Decimal(after)),
         };
+        // `EVALUATE` runs the getter, and also returns the ranges of keys that it has read.
         let Evaluation { ordinal, outcome, reads, has_read_caller } =
             self.forwarder.ask_shard(shard, &Request::query(EVALUATE, &read)).await?;
         let reads =

@@ -75,6 +75,7 @@ pub(super) async fn follow_elsewhere(
     from: Option<u64>,
     sink: EventSink,
 ) -> Result<(), RpcError> {
+    // The feed wakes us when a replica of the shard reports a new header.
     let mut feed = router.feeds.activity(shard);
     // Ask only the shard's own replicas, because other shards do not keep its past headers.
     let get = async |epoch: Option<u64>| {

@@ -42,7 +42,11 @@ impl DiskWatch {
             free.filter(|free| *free < DISK_FREE_BYTES_MIN && before >= DISK_FREE_BYTES_MIN)
         {
             let free_mib = free >> 20;
-            tracing::error!(dir = %dir.display(), free_mib, "the disk is nearly full; soon the replica will pause until there is space");
+            tracing::error!(
+                dir = %dir.display(),
+                free_mib,
+                "the disk is nearly full; soon the replica will pause until there is space"
+            );
         }
     }
 }

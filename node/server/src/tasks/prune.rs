@@ -58,6 +58,7 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
             break;
         }
         let (decided, began) = (Epoch(status.epoch), Instant::now());
+        // `Written` has the bytes written per epoch. The first pass loads it from the store.
         let restore = || {
             block_in_place(|| Written::restore(&disk, decided, store.table_bytes().unwrap_or(0)))
         };
@@ -67,6 +68,8 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
         // The number of epochs to keep. 0 means that all epochs are kept.
         let retained = retention.epochs(written, decided);
         let horizon = block_in_place(|| Horizon::new(&disk, node.shard, decided, retained));
+        // `horizon.whole` is the first epoch that is kept in full. The archive may still need
+        // earlier ones.
         let unarchived = block_in_place(|| archiver::first_needed(&handle.past))
             .filter(|first| *first < horizon.whole);
         let horizon = spare_needed_epochs(
@@ -77,6 +80,7 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
         if retained > 0 && pass.is_multiple_of(PASSES_PER_SAVE) {
             disk.push([written.write()]);
         } else if pass == 0 && Written::is_stored(&disk) {
+            // All epochs are kept now, so delete the counts that an earlier run has saved.
             disk.push([Written::delete()]);
         }
         let mut rows = 0usize;
@@ -93,6 +97,8 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
             debug!(%node, first = horizon.epoch.0, rows, "deleted old epochs");
         }
         if retained > 0 {
+            // `forget` drops the counts of the deleted epochs and returns their bytes. The
+            // reclaimer compacts the store once enough has been deleted.
             block_in_place(|| reclaimer.reclaim(&store, written.forget(stored::pruned(&disk))))?;
         }
     }
@@ -108,6 +114,8 @@ fn spare_needed_epochs(
     needed_from: Option<Epoch>,
 ) -> Horizon {
     if let Some(needed_from) = needed_from {
+        // These are the first epoch whose payments are kept, the first that is kept in full, and
+        // the first whose header of this shard is kept.
         for first in [&mut horizon.epoch, &mut horizon.whole]
             .into_iter()
             .chain(horizon.headers.get_mut(&here))

@@ -97,6 +97,7 @@ impl Shard {
             Name::Seat(key) => self.seats.seats.iter().any(|seat| fingerprint_of(seat.key) == key),
             Name::Rules(rules) => rules.0 <= self.seats.rules,
             Name::Budgets(new) => {
+                // Budgets are numbered in sequence, so a lower number has been superseded.
                 new == self.seats.budgets.into() || new.number < self.seats.budgets.number
             }
         };
@@ -176,6 +177,7 @@ impl Shard {
         if new == old {
             return Ok(None);
         }
+        // Refuse rates outside the range that the protocol allows.
         new.check()?;
         Ok(Some(Budgets { number: old.number.saturating_add(1), ..new }))
     }
@@ -197,6 +199,7 @@ impl Shard {
             }
             Reconfiguration::Rules(rules) => {
                 let what = match *rules {
+                    // These rules exist only so that operators can practise a change.
                     Rules::DRILL => "be the same as rules 1",
                     _ => "be as the release notes say",
                 };
@@ -239,6 +242,8 @@ impl Shard {
                 open.push((name, replica));
             }
         }
+        // Find the seat whose new keys began the current committee. Skip this on a follower, which
+        // does not see who signs.
         let newest =
             seats.iter().find(|seat| since.0 > 0 && seat.since == *since && self.own().is_some());
         let outcome = newest.map(|seat| {

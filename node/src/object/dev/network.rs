@@ -19,9 +19,9 @@ impl Network {
         command
             .args(flags.public_limits.then_some("--public-limits"))
             .args(flags.closed.then_some("--closed"));
-        // Keep Ctrl-C from reaching the child. Otherwise the child would see two interrupts, the
-        // Ctrl-C and then our exit, and a second interrupt makes it abort without deleting its
-        // files.
+        // Keep Ctrl-C from reaching the child. In our process group, the child would see two
+        // interrupts, the Ctrl-C and then our exit, and a second interrupt makes it abort without
+        // deleting its files.
         command.process_group(0);
         let mut network =
             Network(command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().map_err(failed)?);

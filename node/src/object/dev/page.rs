@@ -35,6 +35,7 @@ pub(super) fn write_clients(folder: &Path, description: &Description) -> Result<
         let (language, out) =
             Language::from_str(language, false).ok().zip(out.as_str()).ok_or_else(malformed)?;
         let source = folder.to_string_lossy().into_owned();
+        // Detect whether the library has to be copied, and replace an old client without asking.
         write_for_folder(
             &Client { source, out: folder.join(out), language, library: None, yes: true },
             description,

@@ -107,8 +107,12 @@ impl Site {
     /// missing, hidden, or outside `web` once symbolic links are resolved.
     fn find(&self, name: &Path) -> Option<PathBuf> {
         let is_visible = |path: &Path| {
-            path.components()
-                .all(|part| matches!(part, Component::Normal(name) if !name.as_encoded_bytes().starts_with(b".")))
+            path.components().all(|part| {
+                matches!(
+                    part,
+                    Component::Normal(name) if !name.as_encoded_bytes().starts_with(b".")
+                )
+            })
         };
         let is_within =
             |path: &Path, folder: &Path| path.strip_prefix(folder).is_ok_and(is_visible);

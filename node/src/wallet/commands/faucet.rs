@@ -25,6 +25,7 @@ const MAY_HAVE_PAID: [&str; 2] = [ErrorKind::Timeout.word(), "unreachable"];
 /// Runs `wallet faucet`. Sends one request to the faucet, and then waits until the account's
 /// balance has grown or, if the account is an object, until the object has replied.
 pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failure> {
+    // `None` means that the user has given no genesis hash to check.
     let network = context.network(None)?;
     let payee = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
     let address = network.show(&payee);
@@ -60,7 +61,10 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
     loop {
         let balance = balance_of(&context.remote, &address).unwrap_or(before);
         if let Some(received) = balance.checked_sub(before).filter(|received| *received > 0) {
-            let json = json!({ "address": address, "id": id, "amount": received.to_string(), "balance": balance.to_string() });
+            let json = json!({
+                "address": address, "id": id, "amount": received.to_string(),
+                "balance": balance.to_string()
+            });
             return Ok(Report::new(format!("received {received}\n{address} has {balance}"), json));
         }
         if started.elapsed() >= timeout {
@@ -81,6 +85,8 @@ fn find_faucet(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
     if network.genesis().kind() == NetworkKind::Value {
         return Err(no_faucet("this network's money has value, so it has no faucet"));
     }
+    // `preferring` falls back to any endpoint that answers, so its result has to be checked. It
+    // also counts the endpoints that did not answer.
     let (own, _) = remote.preferring(|info| info.faucet.is_some())?;
     if own.node_info()?.faucet.is_some() {
         return Ok(own);

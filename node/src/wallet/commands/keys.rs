@@ -25,10 +25,12 @@ pub(super) fn new(context: &Context, flags: &New) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
     let passphrase = flags.passphrase.ask_new(name.as_str())?;
+    // `ROOT` contains every address, so without `--shard` the first phrase will do.
     let phrase = phrase_in(flags.shard.unwrap_or(ShardAddress::ROOT))?;
     // Write the phrase before storing the key, so that no key is left behind if the phrase's file
     // already exists.
     flags.phrase_out.as_deref().map(|path| write_phrase(&name, &phrase, path)).transpose()?;
+    // `Cost` sets how expensive Argon2id makes each guess at the passphrase.
     let entry = keystore.create_with_phrase(&name, &phrase, &passphrase, Cost::DEFAULT)?;
     if flags.phrase_out.is_none() && !show_phrase(&name, &phrase) {
         say(&format!("back the key up: `smt-node wallet phrase {name}` shows its recovery phrase"));
@@ -50,6 +52,7 @@ fn phrase_in(shard: ShardAddress) -> Result<Phrase, Failure> {
     }
     loop {
         let phrase = Phrase::generate()?;
+        // A phrase yields many numbered keys, and `wallet new` uses number 0.
         if shard.contains(&address_of(&phrase.key(0))) {
             return Ok(phrase);
         }
@@ -108,6 +111,7 @@ fn write_phrase(name: &KeyName, phrase: &Phrase, path: &Path) -> Result<(), Fail
 pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
+    // Derive both the signing key and the secret for its private payments.
     let seeds = Phrase::parse(&read_words(flags.phrase_file.as_deref())?)?.seeds(flags.account);
     let entry = keystore.create_recovered(
         &name,
@@ -116,6 +120,7 @@ pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Fail
         Cost::DEFAULT,
     );
     let entry = entry.map_err(|error| match &error {
+        // The wallet already has this key, under the name `held`.
         KeystoreError::Held(held) => {
             let text = format!(
                 "{error}. If you have lost its passphrase, first move {} away",

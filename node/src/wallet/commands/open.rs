@@ -22,6 +22,7 @@ const NONE: &str = "no open payments";
 /// Runs `wallet open`: lists an account's open payments, both public and private. Asks for the
 /// passphrase only if there are private ones, because reading those needs the key's secrets.
 pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
+    // `None` means that the user has given no genesis hash to check.
     let network = context.network(None)?;
     let payer = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
     let open = network.journal(payer).open_entries().map_err(IntoFailure::into_failure)?;
@@ -35,6 +36,7 @@ pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
     if smt_private::has_open_payments(&network, &payer) {
         let keystore = Keystore::open(&context.dir)?;
         for KeyEntry { name, .. } in keystore.list()?.iter().filter(|key| key.address == payer) {
+            // Decrypt both the signing key and the secret for its private payments.
             let seeds = keystore.unlock_both(name, &flags.passphrase.ask(name.as_str())?)?;
             private = smt_private::report::open_payments(&network, &seeds)?;
         }
@@ -62,7 +64,9 @@ pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failur
     for (entry, sent) in finished.map_err(IntoFailure::into_failure)? {
         let (outcome, text) = match &sent {
             Ok(_) => ("paid", "paid; receipt verified".to_owned()),
+            // It is proven that the payment's seq is void or went to another payment.
             Err(error @ SendError::Dead { .. }) => ("void", format!("not paid: {error}")),
+            // The payee is an object, and has refused the payment.
             Err(SendError::Returned { refusal, .. }) => (
                 "refused",
                 one_line(&format!(
@@ -72,6 +76,7 @@ pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failur
             ),
             Err(error) => ("unknown", format!("still open: {error}")),
         };
+        // `settled` returns the seq only for the two proven errors above.
         settled_seqs.extend(sent.as_ref().map_or_else(SendError::settled, |_| Some(entry.seq())));
         lines.push(format!("{}\n  {text}", line(&network, &entry)));
         let mut fields = fields(&network, &entry);

@@ -144,6 +144,7 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let key = SecretKey::from_seed(*seed.as_bytes());
     let sender =
         Sender::new(&context.remote, &network, key.public().address()).with_on_resend(on_resend);
+    // Warn if the payee is in another shard that has signed no header for a long time.
     silence::warn(&network, &context.remote, &key.public().address(), &payee);
     let keyed =
         flags.once.idempotency_key.as_deref().map(|key| sender.journal.by_key(key)).transpose();
@@ -196,6 +197,7 @@ pub(crate) fn pay(
     timeout: Duration,
 ) -> Result<(Report, Vec<u8>), Failure> {
     let sender = Sender::new(remote, network, key.public().address()).with_on_resend(on_resend);
+    // Warn if the payee is in another shard that has signed no header for a long time.
     silence::warn(network, remote, &key.public().address(), &request.payee);
     // Reserve a new idempotency key, so that it cannot be used for a private payment as well.
     let is_new = |name: &&str| !sender.journal.by_key(name).is_ok_and(|earlier| earlier.is_some());
@@ -224,6 +226,7 @@ pub(super) fn submit(context: &Context, flags: &Submit) -> Result<Report, Failur
     }
     let sender = Sender::new(&context.remote, &network, signed.payment.payer.address());
     let patience = patience(&flags.until, &signed.payment.payee);
+    // Warn if the payee is in another shard that has signed no header for a long time.
     silence::warn(
         &network,
         &context.remote,
@@ -249,6 +252,8 @@ pub(super) fn report_outcome(
             // Mark the payment as reported only if its outcome is final. Any other payment stays
             // open in the journal, so that repeating the command continues it.
             let settled = error.settled();
+            // An `Unfinished` payment has not reached the requested stage, but may be final
+            // already.
             let seq = match &error {
                 SendError::Unfinished { seq, .. } => Some(*seq),
                 _ => None,
@@ -319,19 +324,28 @@ pub(super) fn sent_report(sender: &Sender<'_>, sent: &Sent) -> Report {
             "\nproof: not checked here, but by `smt-node light verify`\n{trust}"
         ));
     }
+    // Add a line if an earlier command had already made this payment.
     human.push_str(resumed(sent.resumed, sent.entry.key.is_some()));
+    // `resent` has the earlier open payments that had to get their outcomes before this one.
     let word = |state: &State| if *state == State::Paid { "final" } else { "void" };
     let resent: Vec<_> = sent
         .resent
         .iter()
-        .map(|(seq, id, state)| json!({ "seq": seq.to_string(), "id": id.to_string(), "stage": word(state) }))
+        .map(|(seq, id, state)| {
+            json!({
+                "seq": seq.to_string(), "id": id.to_string(), "stage": word(state)
+            })
+        })
         .collect();
     let json = json!({
-        "id": id.to_string(), "stage": stage, "paid": (!may_return).then_some(is_paid), "seq": payment.seq.to_string(),
-        "payer": network.show(&payment.payer.address()), "payee": payee, "amount": payment.amount.to_string(),
+        "id": id.to_string(), "stage": stage, "paid": (!may_return).then_some(is_paid),
+        "seq": payment.seq.to_string(),
+        "payer": network.show(&payment.payer.address()), "payee": payee,
+        "amount": payment.amount.to_string(),
         "fee": network.fee().to_string(),
         "memo": hex::encode(&*payment.memo), "epoch": epoch.map(|epoch| epoch.to_string()),
-        "receipt": sent.paid.as_ref().map(|paid| hex::encode(&paid.receipt)), "resumed": sent.resumed, "resent": resent,
+        "receipt": sent.paid.as_ref().map(|paid| hex::encode(&paid.receipt)),
+        "resumed": sent.resumed, "resent": resent,
         "idempotency_key": sent.entry.key, "trust": trust.map(Trust::as_str),
         "answer": answer.map(hex::encode), "reply_receipt": reply_receipt.map(hex::encode),
     });
@@ -345,6 +359,8 @@ pub(super) fn sent_report(sender: &Sender<'_>, sent: &Sent) -> Report {
 /// Runs `wallet sign`: signs a payment at the given seq without contacting a node, records it in
 /// the journal, and outputs it in hex for `wallet submit`.
 pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
+    // Take the chosen network's id from the genesis that the wallet has stored. The text is the
+    // advice in case it has none.
     let chosen = || context.choice.pinned(None, "give --network-id").map(|network| network.id());
     let id = flags.network_id.map_or_else(chosen, |number| Ok(NetworkId(number)))?;
     if context.choice.network.is_some() && context.remote.name().is_some() && chosen()? != id {
@@ -413,6 +429,7 @@ fn record(
     request: &Request,
     signed: SignedPayment,
 ) -> Result<SignedPayment, SendError> {
+    // `Patience` only supplies the deadline here, so its stage does not matter.
     let lock = block_on(
         journal.lock(Patience::new(Progress::Received, Duration::from_secs(30)).deadline),
     )?;

@@ -22,6 +22,7 @@ use std::time::Duration;
 /// Runs `wallet shield`: moves money from a key's public account into its private balance.
 pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failure> {
     let (node, seeds) = (node(context, flags.timeout)?, seeds(context, None, &flags.payer)?);
+    // The flags in `once` keep a repeated command from paying twice, unless `again` is set.
     let deposit = Deposit {
         amount: flags.amount.amount(),
         idempotency_key: flags.once.idempotency_key.clone(),
@@ -41,9 +42,11 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
         ));
     }
     let timeout = flags.until.timeout.map_or(Timeout::USUAL, |seconds| Timeout { seconds });
+    // `network_of` checks the network against `--genesis-hash` and `--network-id`.
     let node = node_of(context, network_of(context, flags)?, timeout)?;
     let (found, payee) = PrivateAddress::parse(&flags.what.to)
         .map_err(|error| bad_address(format!("not a private address: {error}")))?;
+    // The address's prefix, `found`, must be the network's prefix (its `hrp`).
     check_prefix(found, node.network().hrp(), "the private address")?;
     pay(
         context,
@@ -89,6 +92,7 @@ fn pay(
 /// complete its interrupted payments, or export its viewing key.
 pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Failure> {
     match action {
+        // `hrp` returns the address prefix that the flags ask for, or else the network's.
         Account::Address { owner, prefix } => {
             let address =
                 viewing_key(&owner.seeds(context)?).address().to_bech32(hrp(context, prefix)?);
@@ -128,6 +132,7 @@ fn viewer(context: &Context, flags: &View) -> Result<(Node, ViewingKey, Option<S
     };
     let bad =
         |error| Failure::text(Exit::Failed, "not_a_key", format!("not a viewing key: {error}"));
+    // `read_words` reads a secret text from a file. `found` is the key's network prefix.
     let (found, key) = ViewingKey::parse(read_words(Some(path))?.trim()).map_err(bad)?;
     check_prefix(found, node.network().hrp(), "the viewing key").map(|()| (node, key, None))
 }
@@ -141,10 +146,13 @@ pub(super) fn pool(context: &Context, action: &Pool) -> Result<Report, Failure> 
         Pool::Create(flags) => {
             let node = node(context, flags.timeout)?;
             let pool = NetworkPool::of(&node)?;
+            // `create_pool` is a callback that creates the pool's object on the chosen network.
             (context.create_pool)(&context.choice, &node, &pool, Some(flags))?;
             report::pool(&node, &pool)
         }
         Pool::MakeKey { out } => {
+            // `solo` generates a key without a setup ceremony, and writes it into the folder `out`.
+            // The second element of its result is the file's path.
             let made = Prover::solo(out)
                 .map_err(|error| Failure::new(Exit::Failed, "bad_proving_key", &error));
             let file = made?.1.display().to_string();
@@ -166,6 +174,8 @@ fn existing_pool(context: &Context, node: &Node) -> Result<NetworkPool, Failure>
         false if node.network().genesis().pool.is_none() => {
             say("creating this development network's shielded pool; that happens once, and costs \
                  you nothing");
+            // `quietly` hides the progress messages, and `None` stands for the absent flags of
+            // `wallet pool create`.
             quietly(|| (context.create_pool)(&context.choice, node, &pool, None))?;
         }
         false => {
@@ -179,6 +189,7 @@ fn existing_pool(context: &Context, node: &Node) -> Result<NetworkPool, Failure>
 
 /// Contacts the chosen network, and returns the client through which `smt_private` calls a node.
 fn node(context: &Context, timeout: Timeout) -> Result<Node, Failure> {
+    // `None` means that the command has no genesis hash of its own to check the network against.
     node_of(context, context.network(None)?, timeout)
 }
 

@@ -38,6 +38,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// shard of the given account. With `--outcome`, it is the history receipt of the reply in which an
 /// object has accepted or refused the payment.
 pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report, Failure> {
+    // Contact the chosen network. `None` means that this command has no flag for a genesis hash.
     let network = context.network(None)?;
     let id = PaymentId(flags.id);
     let wrong_receipt = |found| {
@@ -55,6 +56,7 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
         if found != flags.id || !shard.contains(&address) {
             return Err(wrong_receipt(format!("{found} in shard {shard}")));
         }
+        // `write_out` saves the receipt if `--out` is given, and returns the report.
         return write_out(flags.out.as_deref(), &bytes, report);
     }
     let reply =
@@ -114,11 +116,14 @@ pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
                 network::read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, wanted)?;
             smt_client::Network::trusted(genesis, hash)
         }
+        // Load a genesis that the wallet has stored. The text is the advice if it has none.
         (None, hash) => smt_client::Network::clone(&*flags.choice.pinned(
             hash,
             "give --genesis FILE, which `smt-node wallet genesis --out FILE` fetches from any node",
         )?),
     };
+    // `origin_of` finds the earlier network that issued the receipt, if it is from before a
+    // restart.
     match restarted::origin_of(&bytes, &network, flags)? {
         Some(origin) => origin.check_kept(verify_on(&origin.network, &bytes)?, flags),
         None => verify_on(&network, &bytes),
@@ -175,10 +180,19 @@ pub(super) fn payment_report(
         payment.network,
     );
     let json = json!({
-        "id": proven.id().to_string(), "stage": Stage::Final.word(), "paid": caveat.is_empty().then_some(true), "epoch": proven.epoch().to_string(),
-        "payer": payer, "payee": payee, "amount": payment.amount.to_string(), "seq": payment.seq.to_string(),
-        "memo": hex::encode(&*payment.memo), "network": payment.network.0, "genesis_hash": hash.to_hex(),
-        "committee_since": since.to_string(), "committee_until": until.map(|until| until.to_string()),
+        "id": proven.id().to_string(),
+        "stage": Stage::Final.word(),
+        "paid": caveat.is_empty().then_some(true),
+        "epoch": proven.epoch().to_string(),
+        "payer": payer,
+        "payee": payee,
+        "amount": payment.amount.to_string(),
+        "seq": payment.seq.to_string(),
+        "memo": hex::encode(&*payment.memo),
+        "network": payment.network.0,
+        "genesis_hash": hash.to_hex(),
+        "committee_since": since.to_string(),
+        "committee_until": until.map(|until| until.to_string()),
         "receipt": hex::encode(bytes),
     });
     Report::new(human, json)
@@ -213,8 +227,12 @@ fn verified_record(
         format!("network {}, genesis {}", network.number(), network.hash()),
     ]);
     let common = json!({
-        "id": id.to_hex(), "shard": shard.to_string(), "epoch": epoch.to_string(), "network": network.number(),
-        "genesis_hash": network.hash().to_hex(), "receipt": hex::encode(bytes),
+        "id": id.to_hex(),
+        "shard": shard.to_string(),
+        "epoch": epoch.to_string(),
+        "network": network.number(),
+        "genesis_hash": network.hash().to_hex(),
+        "receipt": hex::encode(bytes),
     });
     json.as_object_mut()
         .into_iter()
@@ -260,9 +278,16 @@ fn credit_report(hrp: Hrp, credit: &Credit, shard: ShardAddress) -> (Vec<String>
     // is the object, but the user who has paid the object would take "payer" to mean themselves.
     let place = if outcome.is_some() && !has_arrived { "this outcome is final" } else { place };
     let json = json!({
-        "record": "credit", "payer": payer, "payee": payee, "amount": amount.to_string(), "seq": seq.to_string(),
-        "memo": hex::encode(memo), "arrived": has_arrived, "answer": outcome.clone().and_then(Result::ok).map(hex::encode),
-        "refusal": outcome.and_then(Result::err).map(|(kind, text)| json!({ "kind": kind, "text": text })),
+        "record": "credit",
+        "payer": payer,
+        "payee": payee,
+        "amount": amount.to_string(),
+        "seq": seq.to_string(),
+        "memo": hex::encode(memo),
+        "arrived": has_arrived,
+        "answer": outcome.clone().and_then(Result::ok).map(hex::encode),
+        "refusal": outcome.and_then(Result::err)
+            .map(|(kind, text)| json!({ "kind": kind, "text": text })),
     });
     (vec![format!("verified: {payer} {what}"), place.to_owned()], json)
 }
@@ -282,8 +307,11 @@ fn operation_report(hrp: Hrp, ran: &RanOperation) -> (Vec<String>, Value) {
         events.push(json!({ "object": object, "name": name, "value": hex::encode(value) }));
     }
     let json = json!({
-        "record": "operation", "ordinal": ran.ordinal.to_string(), "answer": ran.outcome.as_ref().ok().map(hex::encode),
-        "error": ran.outcome.as_ref().err(), "events": events,
+        "record": "operation",
+        "ordinal": ran.ordinal.to_string(),
+        "answer": ran.outcome.as_ref().ok().map(hex::encode),
+        "error": ran.outcome.as_ref().err(),
+        "events": events,
     });
     (text, json)
 }
@@ -301,7 +329,11 @@ pub(super) fn genesis(context: &Context, flags: &FetchGenesis) -> Result<Report,
     };
     let report = Report::new(
         format!("network {}, genesis {} ({trust})", network.id(), network.hash()),
-        json!({ "network": network.id().0, "genesis_hash": network.hash().to_hex(), "bytes": bytes.len() }),
+        json!({
+            "network": network.id().0,
+            "genesis_hash": network.hash().to_hex(),
+            "bytes": bytes.len()
+        }),
     );
     write_out(flags.out.as_deref(), &bytes, report)
 }

@@ -63,8 +63,14 @@ pub(super) fn one_balance(
     let account = match context.remote.account(&text) {
         Ok(account) => account,
         Err(failure) if failure.kind == ErrorKind::UnknownAccount.word() => {
-            let value = json!({ "account": label, "address": text, "balance": "0", "incoming": "0", "next_seq": "0",
-                "known": false });
+            let value = json!({
+                "account": label,
+                "address": text,
+                "balance": "0",
+                "incoming": "0",
+                "next_seq": "0",
+                "known": false
+            });
             return Ok((
                 format!("{label}  0  (no public payment yet; see also `wallet private balance`)"),
                 value,
@@ -86,8 +92,15 @@ pub(super) fn one_balance(
             |payment| json!({ "id": payment.id, "payer": payment.payer, "amount": payment.amount }),
         )
         .collect();
-    let value = json!({ "account": label, "address": text, "balance": account.balance,
-        "incoming": incoming.to_string(), "incoming_payments": payments, "next_seq": account.next_seq, "known": true });
+    let value = json!({
+        "account": label,
+        "address": text,
+        "balance": account.balance,
+        "incoming": incoming.to_string(),
+        "incoming_payments": payments,
+        "next_seq": account.next_seq,
+        "known": true
+    });
     Ok((line, value))
 }
 
@@ -132,6 +145,7 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
         .collect();
     let mut descriptions = BTreeMap::new();
     lines.extend(page.entries.iter().map(|entry| {
+        // This entry is not a payment, but the fees that a fee account has collected in one epoch.
         if entry.collected == Some(true) {
             return format!(
                 "+{} in fees of epoch {}",
@@ -150,6 +164,7 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
                 descriptions.entry(payee).or_insert_with(|| description_of(context, payee));
             Some(call_text(&description.as_ref()?.method(method)?.name, arguments))
         });
+        // An object's reply that returns money has no memo. Show the reason instead, if it has one.
         let memo = match &entry.refusal {
             Some(refusal) => one_line(&format!("  returned: {} ({})", refusal.text, refusal.kind)),
             None if entry.returned == Some(true) => "  returned".to_owned(),
@@ -177,7 +192,12 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
     let open: Vec<_> = open
         .iter()
         .map(|Open { seq, id, amount, payee, .. }| {
-            json!({ "id": id.to_string(), "seq": seq.to_string(), "amount": amount.to_string(), "payee": payee })
+            json!({
+                "id": id.to_string(),
+                "seq": seq.to_string(),
+                "amount": amount.to_string(),
+                "payee": payee
+            })
         })
         .collect();
     Ok(Report::new(
@@ -236,6 +256,8 @@ fn unlisted_payments(
     let older = page.next.as_ref().and(outgoing_seqs.max());
     let mut unlisted = UnlistedPayments::default();
     for seq in journal.seqs().map_err(IntoFailure::into_failure)?.into_iter().rev() {
+        // For each seq, the journal has a note with the payment's status, an entry with the signed
+        // payment, and possibly a receipt.
         let note = journal.note(seq).map_err(IntoFailure::into_failure)?;
         let is_certified = note.is_certified || note.state == State::Paid;
         if note.state == State::Dead || (is_certified && older.is_some_and(|older| seq.0 <= older))
@@ -259,6 +281,8 @@ fn unlisted_payments(
         // The receipt was verified before it was stored, so decoding it is enough.
         let receipt = Receipt::from_bytes(&receipt, MAX_RECEIPT_BYTES)
             .map_err(|error| ProofError::from(error).into_failure())?;
+        // Each signer states the first epoch for which it had not reported yet. A cut includes the
+        // payment by the latest of these epochs.
         let epoch = receipt.applied.iter().map(|part| part.open_epoch.0).max().unwrap_or_default();
         unlisted.paid.push(HistoryEntry {
             id: id.into(),

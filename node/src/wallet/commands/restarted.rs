@@ -146,6 +146,8 @@ impl Origin {
                 "--report is not the report that the genesis after this receipt's network names",
             )
         })?;
+        // `settled` lists recent payments that the last headers already included. The other two
+        // lists have what the restart itself has completed.
         Ok(report.settled.contains(id)
             || report.operations.contains(id)
             || report.payments.iter().any(|made| made.id == *id))

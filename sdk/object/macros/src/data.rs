@@ -58,7 +58,9 @@ pub(crate) fn derive(item: &DeriveInput) -> Result<Tokens> {
             fn write(&self, to: &mut ::smt_object::cbor::Writer) {
                 #write
             }
-            fn read(from: &mut ::smt_object::cbor::Reader) -> ::core::result::Result<Self, ::smt_object::Malformed> {
+            fn read(
+                from: &mut ::smt_object::cbor::Reader
+            ) -> ::core::result::Result<Self, ::smt_object::Malformed> {
                 ::core::result::Result::Ok({ #read })
             }
         }
@@ -81,9 +83,13 @@ fn struct_bodies(title: &Tokens, fields: &Fields) -> Bodies {
     let parts = quote!(#(<#types as ::smt_object::Data>::TYPE),*);
     match (fields, count) {
         (Fields::Named(_), _) => {
+            // `from.record` reads the array's length, and accepts fewer fields than the struct has.
+            // `from.tuple`, further down, requires the exact number.
             let (described, read) = (describe(fields), read_fields(fields));
             Bodies {
-                described: quote!(&::smt_object::description::Type::Record { #title, fields: #described }),
+                described: quote!(&::smt_object::description::Type::Record {
+                    #title, fields: #described
+                }),
                 write: quote_spanned!(span => to.array(#count); #write),
                 read: quote_spanned!(span => let count = from.record(#count)?; Self #read),
             }
@@ -124,10 +130,14 @@ fn enum_bodies(title: &Tokens, of: &DataEnum, ascends: &Tokens) -> Bodies {
                 #(<#types as ::smt_object::Data>::write(#values, to);)*
             }
         });
+        // `from.variant()` returns the variant's number and how many fields the input has, which
+        // can be fewer than the variant has now.
         reads.push(quote_spanned!(span => (#number, count @ 0..=#count) => Self::#name #read,));
     }
     Bodies {
-        described: quote!(&::smt_object::description::Type::Choice { #title, cases: &[#(#cases),*], ascends: #ascends }),
+        described: quote!(&::smt_object::description::Type::Choice {
+            #title, cases: &[#(#cases),*], ascends: #ascends
+        }),
         write: quote_spanned!(span => match *self { #(#writes)* }),
         read: quote_spanned! { span =>
             match from.variant()? {
@@ -174,7 +184,9 @@ fn describe(fields: &Fields) -> Tokens {
         Member::Named(name) => name.unraw().to_string(),
         Member::Unnamed(place) => place.index.to_string(),
     });
-    quote!(&[#(::smt_object::description::Named { name: #names, of: <#types as ::smt_object::Data>::TYPE }),*])
+    quote!(&[#(::smt_object::description::Named {
+        name: #names, of: <#types as ::smt_object::Data>::TYPE
+    }),*])
 }
 
 /// Generates the braced part of a struct expression that reads `fields`. The generated code expects

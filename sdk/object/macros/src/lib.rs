@@ -151,7 +151,9 @@ fn named(of: &Fields) -> Result<(Vec<Ident>, Vec<Type>)> {
 fn descriptions(names: &[Ident], types: &[Type]) -> Vec<Tokens> {
     let description = |(name, of): (&Ident, &Type)| {
         let name = name.unraw().to_string();
-        quote!(::smt_object::description::Named { name: #name, of: <#of as ::smt_object::Data>::TYPE })
+        quote!(::smt_object::description::Named {
+            name: #name, of: <#of as ::smt_object::Data>::TYPE
+        })
     };
     names.iter().zip(types).map(description).collect()
 }

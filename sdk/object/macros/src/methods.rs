@@ -138,10 +138,13 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
         return Err(Error::new_spanned(signature, text));
     }
     let (name, text) = (&signature.ident, documentation(&method.attrs));
+    // `named` describes each argument, and `read` is the code that decodes the arguments from the
+    // reader `from` into variables.
     let (described, named, read) =
         (name.unraw().to_string(), descriptions(&arguments, &types), read(&arguments, &types));
     // Both functions load the object's state for the call. `change` also stores it afterwards.
     let access = if kind == "getter" { quote!(view) } else { quote!(change) };
+    // `init` gets a reserved id, and `no_answer` compiles only if it returns `()` or `Result<()>`.
     let (id, encode) = match id {
         Some(id) => (quote!(#id), quote!(<#returns as ::smt_object::call::Answer>::into_bytes)),
         None => (
@@ -166,7 +169,9 @@ fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
                 #read
                 from.end()?;
                 #open
-                ::smt_object::dispatch::#access::<Self, _>(|object| #encode(Self::#name(object, #(#arguments),*)))
+                ::smt_object::dispatch::#access::<Self, _>(
+                    |object| #encode(Self::#name(object, #(#arguments),*))
+                )
             },
         }
     })
@@ -181,10 +186,14 @@ fn hook(kind: &str, signature: &Signature) -> Result<Tokens> {
             format!("a `#[{kind}]` method takes one argument: `user: Address`"),
         ));
     }
+    // `change` loads the object's state, and stores it if the method succeeds. `no_answer` compiles
+    // only if the method returns `()` or `Result<()>`.
     let (name, returns) = (&signature.ident, returns(signature));
     Ok(quote_spanned! { Span::mixed_site() =>
         ::smt_object::dispatch::Hook = Some(|user| {
-            ::smt_object::dispatch::change(|object| ::smt_object::call::no_answer::<#returns>(Self::#name(object, user)))
+            ::smt_object::dispatch::change(
+                |object| ::smt_object::call::no_answer::<#returns>(Self::#name(object, user))
+            )
         })
     })
 }
@@ -259,7 +268,10 @@ fn emit_checks(object: &Type, code: Tokens) -> Tokens {
                 format!("the event `{0}` is declared: write `self.{0}.emit(&value)`", name.value());
             checks.extend(quote_spanned! { name.span() =>
                 const _: () = assert!(
-                    !::smt_object::description::declares(<#object as ::smt_object::state::State>::FIELDS, #name), "{}", #text
+                    !::smt_object::description::declares(
+                        <#object as ::smt_object::state::State>::FIELDS, #name
+                    ),
+                    "{}", #text
                 );
             });
         }

@@ -67,26 +67,36 @@ pub(crate) fn derive(item: &ItemStruct) -> Result<Tokens> {
     }
     let texts = item.fields.iter().map(|field| documentation(&field.attrs));
     let methods = methods(name, &types);
+    // `load_noting` records a plain field's bytes in `loaded`, so that `store` can detect a change.
+    // `fill_index` tries each field until one has the index that `prefix` identifies.
     Ok(quote_spanned! { Span::mixed_site() =>
         impl ::smt_object::state::State for #name {
             const NAME: &'static str = stringify!(#name);
             const TEXT: &'static str = #text;
-            const FIELDS: &'static [::smt_object::description::Field] = &[#(::smt_object::description::Field {
-                name: #names,
-                text: #texts,
-                kind: <#types as ::smt_object::state::Stored>::KIND,
-            }),*];
+            const FIELDS: &'static [::smt_object::description::Field] =
+                &[#(::smt_object::description::Field {
+                    name: #names,
+                    text: #texts,
+                    kind: <#types as ::smt_object::state::Stored>::KIND,
+                }),*];
             #[inline(never)]
             fn load(loaded: &mut ::smt_object::state::Loaded) -> Self {
-                Self { #(#fields: <#types as ::smt_object::state::Stored>::load_noting(#names, loaded)),* }
+                Self {
+                    #(#fields: <#types as ::smt_object::state::Stored>
+                        ::load_noting(#names, loaded)),*
+                }
             }
             #[inline(never)]
             fn store(&self, loaded: &mut ::smt_object::state::Loaded) {
                 #(<#types as ::smt_object::state::Stored>::store(&self.#fields, #names, loaded);)*
             }
-            fn fill_index(prefix: &[u8], cursor: &[u8]) -> ::core::option::Option<::smt_object::state::Filled> {
+            fn fill_index(
+                prefix: &[u8], cursor: &[u8]
+            ) -> ::core::option::Option<::smt_object::state::Filled> {
                 ::core::option::Option::None
-                    #(.or_else(|| <#types as ::smt_object::state::Stored>::fill_index(#names, prefix, cursor)))*
+                    #(.or_else(|| <#types as ::smt_object::state::Stored>::fill_index(
+                        #names, prefix, cursor
+                    )))*
             }
         }
         #methods
@@ -121,10 +131,12 @@ fn methods(name: &Ident, fields: &[Type]) -> Tokens {
             const __GROUPS: &[__dispatch::Group] =
                 &[#(#name::#slots,)* #(__dispatch::Probe::<(#name, #fields)>::METHODS,)*];
             const __COUNT: usize = __dispatch::count(__GROUPS);
-            const __TABLE: __dispatch::Methods<__COUNT> = __dispatch::collect::<#name, __COUNT>(__GROUPS);
+            const __TABLE: __dispatch::Methods<__COUNT> =
+                __dispatch::collect::<#name, __COUNT>(__GROUPS);
 
             impl __dispatch::Object for #name {
-                const METHODS: &'static [::smt_object::description::Method] = &{ __TABLE.descriptions };
+                const METHODS: &'static [::smt_object::description::Method] =
+                    &{ __TABLE.descriptions };
                 const HANDLERS: &'static [(u32, __dispatch::Handler)] = &{ __TABLE.handlers };
                 const JOINED: __dispatch::Hook = #name::#joined;
                 const LEFT: __dispatch::Hook = #name::#left;

@@ -216,11 +216,17 @@ fn write(parts: &[Part]) -> Tokens {
     let (span, count) = (Span::mixed_site(), parts.len());
     let values: Vec<_> =
         (0..count).map(|place| format_ident!("part{place}", span = span)).collect();
-    let bindings = parts.iter().zip(&values).map(|(Part { name, of, is_optional }, value)| match is_optional {
-        _ if matches!(of, Type::Verbatim(_)) => quote_spanned!(span => let #value = &();),
-        true => quote_spanned!(span => let ::core::option::Option::Some(#value) = &self.#name else { return };),
-        false => quote_spanned!(span => let #value = &self.#name;),
-    });
+    // `Type::Verbatim` marks an unknown field, for which `part` has already generated an error.
+    let bindings =
+        parts.iter().zip(&values).map(
+            |(Part { name, of, is_optional }, value)| match is_optional {
+                _ if matches!(of, Type::Verbatim(_)) => quote_spanned!(span => let #value = &();),
+                true => quote_spanned!(span =>
+                    let ::core::option::Option::Some(#value) = &self.#name else { return };
+                ),
+                false => quote_spanned!(span => let #value = &self.#name;),
+            },
+        );
     let head = (count > 1).then(|| quote_spanned!(span => to.array(#count);));
     quote_spanned!(span => #(#bindings)* #head #(::smt_object::Data::write(#values, to);)*)
 }
@@ -246,19 +252,26 @@ fn refuse_unordered(Part { name, of, .. }: &Part) -> Tokens {
         "`{name}` cannot be in a key or an index: round floats to integers, and sort an enum's \
          variants by their discriminants"
     );
-    quote_spanned!(name.span() => const _: () = assert!(::smt_object::table::is_ordered(<#of as ::smt_object::Data>::TYPE), #text);)
+    quote_spanned!(name.span() => const _: () = assert!(
+        ::smt_object::table::is_ordered(<#of as ::smt_object::Data>::TYPE), #text
+    );)
 }
 
 /// Generates `set_number`, which assigns an automatic key. The number is encoded and decoded again,
 /// so that the key can also be a newtype around an integer.
 fn set_number(Part { name, of, .. }: &Part) -> Tokens {
     let check = quote_spanned! { name.span() =>
-        const _: () = assert!(<#of as ::smt_object::Data>::TYPE.is_integer(), "an automatic key is an integer, such as `u64`");
+        const _: () = assert!(
+            <#of as ::smt_object::Data>::TYPE.is_integer(),
+            "an automatic key is an integer, such as `u64`"
+        );
     };
     quote_spanned! { Span::mixed_site() =>
         fn set_number(&mut self, number: u64) -> ::core::option::Option<()> {
             #check
-            ::smt_object::Data::from_bytes(&::smt_object::Data::to_bytes(&number)).ok().map(|key| self.#name = key)
+            ::smt_object::Data::from_bytes(&::smt_object::Data::to_bytes(&number))
+                .ok()
+                .map(|key| self.#name = key)
         }
     }
 }

@@ -65,7 +65,10 @@ macro_rules! wide_integers {
                 let number = match from.head()? {
                     (cbor::UNSIGNED, number) => Some(number.into()),
                     (cbor::NEGATIVE, number) => Self::checked_sub(0, Self::from(number) + 1),
-                    (cbor::BYTES, 16) => Some(Self::from_be_bytes(*from.chunk()?)).filter(|wide| head(*wide).is_none()),
+                    // Refuse this form for a number that fits a head, so that each number has only
+                    // one encoding.
+                    (cbor::BYTES, 16) => Some(Self::from_be_bytes(*from.chunk()?))
+                        .filter(|wide| head(*wide).is_none()),
                     _ => None,
                 };
                 number.ok_or(Malformed)

@@ -9,6 +9,7 @@ use crate::crypto::algorithms;
 
 /// Returns the SHA-256 hash.
 pub fn sha256(bytes: &[u8]) -> [u8; 32] {
+    // The price includes copying the 32 bytes of the hash to the program.
     check_and_charge(SHA256_FUEL + 32 * BYTE_FUEL, &[bytes]);
     algorithms::sha256(bytes)
 }

@@ -97,6 +97,7 @@ pub(super) fn decoding_fuel(bytes: &[u8]) -> u64 {
 fn cbor_fuel(bytes: &[u8], item_fuel: u64, string_fuel: u64, text_byte_fuel: u64) -> u64 {
     let mut from = Reader(bytes);
     let next = || {
+        // A float takes 9 bytes. For any other item, `head` reads its type and its length or value.
         if from.peek()? == FLOAT {
             return from.take(9).ok().map(|_| item_fuel);
         }

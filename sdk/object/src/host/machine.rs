@@ -136,6 +136,7 @@ pub(crate) fn enter<A>(
     });
     let outcome = catch_unwind(AssertUnwindSafe(|| {
         with(|machine| {
+            // Charge the base price of a call, and an estimate for starting its module.
             machine.charge(CALL_FUEL + START_FUEL, 0);
             machine
                 .shard
@@ -176,6 +177,8 @@ pub(crate) fn enter<A>(
 
 /// Runs a method of the current object with encoded arguments, and returns its encoded answer.
 pub(crate) fn handle(method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
+    // Count this function as one level of nesting. A method measures its own arguments and answer
+    // only at the outermost level, so they are not charged twice.
     nest(1);
     charge_arguments(arguments);
     with(|machine| machine.object().program.handle)(method, arguments)
@@ -244,6 +247,8 @@ pub(crate) fn nest(step: i32) -> Option<i32> {
 /// Checks the size of a call's arguments, and charges fuel for copying and decoding them.
 pub(crate) fn charge_arguments(bytes: &[u8]) {
     check_length("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
+    // The node charges for these bytes twice: when the call starts, and when it copies them into
+    // the module's memory.
     with(|machine| machine.charge(HOST_FUEL + decoding_fuel(bytes), 2 * bytes.len()));
 }
 

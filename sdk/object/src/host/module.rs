@@ -255,7 +255,9 @@ macro_rules! of_signature {
     ($($name:ident)+) => { $(
         pub fn $name(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
             let (at, len) = (signature.as_ptr(), signature.len());
-            unsafe { smt::$name(key.as_ptr(), key.len(), message.as_ptr(), message.len(), at, len) == 1 }
+            unsafe {
+                smt::$name(key.as_ptr(), key.len(), message.as_ptr(), message.len(), at, len) == 1
+            }
         }
     )+ };
 }

@@ -89,6 +89,8 @@ pub fn ordinal() -> u64 {
 
 /// Returns the value under this key.
 pub fn read(key: &[u8]) -> Option<Vec<u8>> {
+    // `KEY_FUEL` and `decoding_fuel` estimate the SDK's own work. The value's bytes count twice,
+    // because the node charges for reading them and again for copying them into the module.
     with_charge(READ_FUEL + KEY_FUEL, key.len(), |machine| {
         machine
             .object()
@@ -122,6 +124,7 @@ fn find_entry(
         let found = pick(machine.object().state.range::<[u8], _>(bounds))
             .filter(|(key, _)| key.starts_with(prefix));
         let found = found.map(|(key, value)| (key.clone(), value.clone()));
+        // As in `read`, the bytes count twice.
         found.inspect(|(key, value)| {
             machine.charge(decoding_fuel(value), 2 * (key.len() + value.len()))
         })
@@ -142,6 +145,7 @@ pub fn remove(key: &[u8]) {
 fn set(key: &[u8], value: Option<&[u8]>) {
     let bytes = value.unwrap_or_default();
     with_storage_charge(WRITE_FUEL + encoding_fuel(bytes), key.len() + bytes.len(), |machine| {
+        // `invoke` charges for each changed key. `machine.set` records how to undo the write.
         machine.changed.insert(key.to_vec());
         machine.set(|object| &mut object.state, key.to_vec(), value.map(<[u8]>::to_vec));
     });
@@ -230,6 +234,9 @@ pub fn pay(payee: &Address, amount: u64, memo: &[u8]) {
         };
         machine.counters().balance = rest;
         machine.push(|object| &mut object.paid, (*payee, amount));
+        // An object's address has a bit pattern that `of_object` imposes, so that function leaves
+        // it unchanged. The test's own objects and the registry count too, whatever their
+        // addresses.
         let is_object =
             *payee == Address::of_object(payee.0) || machine.shard.objects.contains_key(payee);
         let is_object = is_object || *payee == REGISTRY;
@@ -257,6 +264,7 @@ fn record_sent(
     content: Content,
     calls_program: bool,
 ) {
+    // If no program runs, the reply is a success from the start. `turn` orders the deliveries.
     let (reply, turn) = ((!calls_program).then(|| Ok(().to_bytes())), Some(machine.shard.ordinal));
     let message = Message { to, amount, content, gas: None, then: None, reply, turn };
     let number = calls_program.then(|| store_pending(machine, None, message.clone()));
@@ -267,6 +275,7 @@ fn record_sent(
 /// number.
 fn store_pending(machine: &mut Machine, number: Option<u64>, message: Message) -> u64 {
     let number = number.unwrap_or_else(|| {
+        // `calls` is the counter that numbers an object's messages and scheduled calls.
         machine.counters().calls += 1;
         machine.object().counters.calls
     });
@@ -362,6 +371,7 @@ fn call(object: Address, method: u32, bytes: &[u8]) -> Result<Vec<u8>> {
         );
         return create(caller, bytes);
     }
+    // `enter` starts a nested call that is rolled back on failure, and `handle` runs the method.
     machine::enter(object, Some(caller), || machine::handle(method, bytes)).map_err(seen_by_caller)
 }
 
@@ -379,6 +389,7 @@ fn create(caller: Address, bytes: &[u8]) -> Result<Vec<u8>> {
         let program = machine.shard.programs.iter().find(|program| program.hash == hash).copied();
         let program = program
             .ok_or_else(|| Refusal::new("unknown_program", "publish it with `Local::publish`"))?;
+        // `machine.calls` counts the operation's calls, so each new object gets another address.
         let address = Address::of_object(digest((caller, machine.shard.ordinal, machine.calls)));
         Ok((address, Instance::new(program, machine.object().owner)))
     })?;
@@ -406,6 +417,7 @@ pub fn schedule(time: u64, every: u64, method: u32, bytes: &[u8]) -> u64 {
     check_length("the arguments", bytes.len(), ARGUMENT_BYTES_MAX);
     with_storage_charge(SEND_FUEL + encoding_fuel(bytes), bytes.len(), |machine| {
         machine.counters().calls += 1;
+        // A program offers its getters and mutators, except for the method that runs in an upgrade.
         if !machine.object().program.offers(method) {
             abort("bad_schedule", format!("the program has no mutator {method} to schedule"));
         }
@@ -446,6 +458,8 @@ pub(crate) fn scratch<T>(act: impl FnOnce(&mut Scratch) -> T) -> T {
 
 /// Charges `fuel`, if a call is running.
 pub(crate) fn charge(fuel: u64) {
+    // `nest(0)` reads the nesting depth of methods without changing it. It is `None` outside a
+    // call.
     if machine::nest(0).is_some() {
         with_charge(fuel, 0, |_| ());
     }

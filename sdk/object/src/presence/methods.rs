@@ -110,6 +110,7 @@ fn ensure_scheduled() -> Result<()> {
 
 /// Returns the store for the sessions of the object's presence field.
 fn session_store<O: Object>() -> SessionStore {
+    // `presence_field` finds the field's name, with which all of the store's keys begin.
     SessionStore(
         const { presence_field(O::FIELDS).expect("only a presence field brings these methods") },
     )
@@ -134,8 +135,10 @@ fn join<O: Object>(session: u64, value: Vec<u8>) -> Result<()> {
     if sessions.due.is_none() && session_store::<O>().first_due().is_none() {
         set_timer(Some(now + LEASE_MS));
     }
+    // `farewell` is the number of a scheduled `#[left]` call that has not succeeded yet.
     let (was_present, farewell) = (sessions.is_present(), sessions.farewell.take());
     sessions.renew(session, value, now);
+    // `store` also updates the count of present users, and the time at which this user is due.
     session_store::<O>().store(&user, sessions, was_present, now);
     match (farewell, O::JOINED) {
         // The user is back before `#[left]` has run. Cancel that call and skip `#[joined]`, so that
@@ -178,6 +181,7 @@ fn farewell<O: Object>(user: Address) -> Result<()> {
         return Ok(());
     }
     if sessions.farewell.take().is_some() {
+        // The argument `false` tells the store that the user was absent before this change too.
         session_store::<O>().store(&user, sessions, false, now());
     }
     O::LEFT.map_or(Ok(()), |left| left(user).map(drop))

@@ -66,8 +66,8 @@ impl Sessions {
     }
 
     /// Opens or renews a session. If the user already has the maximum number of sessions, a new
-    /// session replaces the one whose lease ends first. Otherwise the sessions of lost connections
-    /// could lock their user out.
+    /// session replaces the one whose lease ends first. If new sessions were refused instead, the
+    /// sessions of lost connections could lock their user out.
     pub(super) fn renew(&mut self, id: u64, value: Vec<u8>, now: u64) {
         let until = now + LEASE_MS;
         if let Some(same) = self.open.iter_mut().find(|open| open.id == id && open.value == value) {
@@ -146,6 +146,7 @@ impl SessionStore {
     /// Returns the earliest time at which the sweep is due, and the user that it is due for.
     pub(super) fn first_due(self) -> Option<(u64, Address)> {
         let prefix = key(self.0, &[DUE]);
+        // Read the first entry with this prefix. Its key has the form that `due_key` builds.
         let (found, _) = host::next(&prefix, &prefix)?;
         Some((
             u64::from_be_bytes(*found[prefix.len()..].first_chunk()?),

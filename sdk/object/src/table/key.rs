@@ -112,8 +112,12 @@ impl<T: Data, const LEN: usize> AsKey<Vec<T>, Borrowed> for &[T; LEN] {
 /// key, the type that the caller passes, the position and the `How` marker. The markers in brackets
 /// are generic.
 macro_rules! borrowing {
-    ($($len:literal: $($part:ident $given:ident $place:tt $how:ident),+ [$($free:ident)*];)+) => { $(
-        impl<$($part, $given: AsKey<$part, $how>,)+ $($free),*> AsKey<($($part,)+), ($($how,)+)> for ($($given,)+) {
+    ($(
+        $len:literal: $($part:ident $given:ident $place:tt $how:ident),+ [$($free:ident)*];
+    )+) => { $(
+        impl<$($part, $given: AsKey<$part, $how>,)+ $($free),*> AsKey<($($part,)+), ($($how,)+)>
+            for ($($given,)+)
+        {
             fn write_key(&self, to: &mut Writer) {
                 to.array($len);
                 $(self.$place.write_key(to);)+
@@ -146,7 +150,9 @@ impl<K: Data, How, Q: AsKey<K, How>> KeyPrefix<K, (Parts<0>, How)> for Q {
 macro_rules! leading {
     ($($key:tt: $($count:literal $parts:ty),+;)+) => { $($(leading!(@one $key $count $parts);)+)+ };
     (@one ($($part:ident)+) $count:literal $parts:ty) => {
-        impl<$($part: Data,)+ How, Q: AsKey<$parts, How>> KeyPrefix<($($part,)+), (Parts<$count>, How)> for Q {
+        impl<$($part: Data,)+ How, Q: AsKey<$parts, How>>
+            KeyPrefix<($($part,)+), (Parts<$count>, How)> for Q
+        {
             const PARTS: &'static Type = <$parts>::TYPE;
             fn write_prefix(&self, to: &mut Writer) {
                 write_parts($count, <$parts>::TYPE, &cbor_of(self), to);

@@ -47,6 +47,7 @@ impl Layout {
         prefix.put(self.0.as_bytes());
         prefix.put(&[0]);
         if let Some(index) = index {
+            // `BEYOND` is the byte `ff`, so index entries sort after all rows.
             prefix.put(&[BEYOND]);
             prefix.put(index.name.as_bytes());
             prefix.put(&[0]);
@@ -63,6 +64,7 @@ impl Layout {
     pub(super) fn slot_with(self, write_key: impl FnOnce(&mut Writer)) -> Slot {
         let mut entry = self.prefix(None);
         write_key(&mut entry);
+        // `END` is the trailing `00`.
         entry.put(&[END]);
         Slot { table: self, entry: entry.0 }
     }
@@ -197,6 +199,7 @@ impl Slot {
         let fields = fields.filter(|fields| !fields.is_empty())?;
         let mut entry = self.table.prefix(Some(index));
         order::encode(index.key, fields, &mut entry);
+        // The indexed fields identify the row if they are unique or include its whole key.
         if !index.is_unique && !index.includes_key {
             entry.put(self.key());
         }

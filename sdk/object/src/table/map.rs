@@ -47,6 +47,7 @@ impl<K: Data, V: Data> Map<K, V> {
     #[track_caller]
     pub fn insert(&mut self, key: &K, value: &V) {
         let slot = self.slot(key);
+        // `slot.entry` is the full key under which the object's state stores the value.
         or_panic(self.layout.check_length(&slot.entry));
         if slot.read().is_none() {
             self.layout.adjust_len(1);
@@ -58,17 +59,20 @@ impl<K: Data, V: Data> Map<K, V> {
     pub fn remove(&mut self, key: &K) {
         let slot = self.slot(key);
         if slot.read().is_some() {
+            // This also decrements the stored count of keys.
             slot.remove();
         }
     }
 
     /// Returns all keys with their values.
     pub fn iter(&self) -> Query<K, (K, V)> {
+        // `None` scans the entries themselves instead of an index. A map's "row" is its value.
         Query::new(Scan::new(self.layout, None), |found| Some((found.key(), found.row())))
     }
 
     /// Returns the entries after `key`, which need not be in the map.
     pub fn iter_after(&self, key: &K) -> Query<K, (K, V)> {
+        // The type arguments say that the bounds are whole keys, passed by reference.
         self.range::<(Parts<0>, Borrowed)>((Bound::Excluded(key), Bound::Unbounded))
     }
 

@@ -80,6 +80,7 @@ pub const fn is_ordered(of: &Type) -> bool {
 
 /// Converts a key of the type `of` from CBOR to the ordered encoding, and appends it to `to`.
 pub(super) fn encode(of: &Type, cbor: &[u8], to: &mut Writer) {
+    // A native unit test cannot count instructions, so it is charged an estimate of the fuel.
     #[cfg(not(target_arch = "wasm32"))]
     crate::host::charge(crate::host::limits::CONVERSION_FUEL);
     encode_value(of, &mut Reader(cbor), to)

@@ -71,6 +71,7 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
     where
         K: Data,
     {
+        // `Parts<0>` selects the whole key instead of some of its leading parts.
         self.within(&bytes_of::<K, (Parts<0>, How)>(&key))
     }
 
@@ -95,6 +96,7 @@ impl<K, T, F: FnMut(&Found) -> Option<T>> Query<K, T, F> {
         // Strip the end markers of the string and of the tuples around it. This removes nothing
         // else, because an encoded string contains no zero.
         while low.pop_if(|last| *last == END).is_some() {}
+        // This bound sorts after every key that begins with `low`.
         let high = [&low[..], &[BEYOND; KEY_BYTES_MAX]].concat();
         self.scan.narrow(Included(&low), Included(&high));
         self

@@ -92,6 +92,7 @@ impl<R: Row> Table<R> {
     pub fn insert_with_key(&mut self, row: R) -> R::Key {
         let key = or_panic(self.put(&row, true));
         if let (true, Ok(number)) = (R::KEYS.is_auto, u64::from_bytes(&key.to_bytes())) {
+            // The counters are the number of rows, and the highest automatic key so far.
             let (len, highest) = self.layout.counters();
             self.layout.set_counters((len, highest.max(number)));
         }
@@ -126,7 +127,9 @@ impl<R: Row> Table<R> {
     pub fn remove<How>(&mut self, key: impl AsKey<R::Key, How>) -> Option<R> {
         let slot = self.slot(&cbor_of(&key));
         let row = slot.get()?;
+        // Remove the row from all indexes: it has its old indexed fields, and no new ones.
         or_panic(slot.reindex(R::KEYS.indexes, &all_indexed(&row), &[]));
+        // This also decrements the stored count of rows.
         slot.remove();
         Some(row)
     }
@@ -172,11 +175,14 @@ impl<R: Row> Table<R> {
     fn append(&mut self, mut row: R) -> Result<R::Key> {
         // Refuse a row whose automatic key is already set. The caller has probably read the row,
         // changed it and inserted it again, and would not want a second copy under a new key.
+        // `primary` returns the key's CBOR, which for the number 0 is a single zero byte.
         if !matches!(primary(&row)[..], [0]) {
             let text = "numbers its rows itself: give a new row the key 0, or use `update` or \
                         `insert_with_key`";
             return Err(refuse("has_key", self.layout, text));
         }
+        // The counters are the number of rows, and the highest automatic key so far. `set_number`
+        // fails if the key's type is too small for the next number.
         let (len, highest) = self.layout.counters();
         let number = highest.checked_add(1).filter(|number| row.set_number(*number).is_some());
         let number = number.ok_or_else(|| {
@@ -212,6 +218,7 @@ impl<R: Row> Table<R> {
     ) -> Result<Option<T>> {
         let slot = self.slot(key);
         let Some(mut row) = slot.get() else { return Ok(None) };
+        // Remember the row's fields for each index, so that `store` can move its index entries.
         let old = all_indexed(&row);
         let answer = change(&mut row)?;
         if primary(&row) != key {
@@ -228,10 +235,12 @@ impl<R: Row> Table<R> {
 /// Writes a row and updates its indexes. `old` has the encoded fields of each index before the
 /// change, and is empty for a new row.
 fn store<R: Row>(slot: &Slot, old: &[Vec<u8>], row: &R) -> Result<()> {
+    // Refuse a key or a row that is too long, before anything is written.
     slot.table.check_length(&slot.entry)?;
     let bytes = row.to_bytes();
     slot.table.check_row(&bytes)?;
     if !R::KEYS.indexes.is_empty() {
+        // This fails without any change if an index key is too long or violates a unique index.
         slot.reindex(R::KEYS.indexes, old, &all_indexed(row))?;
     }
     host::write(&slot.entry, &bytes);
@@ -268,9 +277,11 @@ impl<R: Row> Stored for Table<R> {
 /// It stops after using a quarter of the call's fuel. A program never frees memory during a call,
 /// so with large rows a longer run would exhaust the memory.
 fn fill<R: Row>(table: Layout, place: usize, cursor: &[u8]) -> Filled {
+    // Scan the rows themselves instead of an index, from `cursor` to the end of the table.
     let (mut scan, reserve) = (Scan::new(table, None), host::fuel() / 4 * 3);
     scan.resume(cursor, None);
     while let Some(found) = scan.next() {
+        // Add the row to this one index, in which it has no old entry (`&[]`).
         found.slot.reindex(
             &R::KEYS.indexes[place..=place],
             &[],

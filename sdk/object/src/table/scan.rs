@@ -140,6 +140,7 @@ impl Scan {
                 let entry = if is_down { &self.high } else { &self.low }.clone();
                 return Some(Found { slot: Slot { table: self.table, entry }, bytes: Some(value) });
             };
+            // An index entry's value is the row's primary key, from which we locate the row.
             let slot = self.table.slot_with(|entry| entry.put(&value));
             if visited.insert(value) {
                 return Some(Found { slot, bytes: None });

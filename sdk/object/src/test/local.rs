@@ -5,6 +5,10 @@
 //! A call can fail in two ways. The program can return an error, a *refusal*, which is passed on to
 //! the test. Or the call is *aborted*, because the program panics or breaks a rule of the network.
 //! Methods such as `by` and `get` then panic, while their `try_` variants return an error.
+//!
+//! `machine` stands in for the node. `machine::run` runs a closure as one operation or query with a
+//! fuel limit. Within that, `machine::enter` runs a closure as one call of an object by a caller,
+//! and rolls its changes back if it fails.
 
 use core::cell::Cell;
 use core::marker::PhantomData;
@@ -44,6 +48,7 @@ impl<T: Object> Local<T> {
             address,
             Shard { time: 1_767_225_600_000, programs: vec![program], ..Shard::default() },
         );
+        // `machine::create` adds the object to the shard, and runs `init` with `owner` as caller.
         local.operate(|| {
             machine::create(address, Instance::new(program, owner), owner, &arguments)
         })?;
@@ -116,6 +121,8 @@ impl<T: Object> Local<T> {
     ) -> Result<A> {
         let (address, mut answer) = (self.address, None);
         let change = || {
+            // Add the money to the object's balance. Then load the object's fields, run the
+            // mutator, and write the fields back unless it has refused.
             machine::receive(amount);
             dispatch::change(|object| {
                 answer.insert(mutator(object)).refusal().cloned().map_or(Ok(()), Err)
@@ -149,6 +156,7 @@ impl<T: Object> Local<T> {
     /// encoded. Unlike a client, a test can call the method with the id 0, which migrates the state
     /// in an upgrade.
     pub fn call(&mut self, caller: Address, method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
+        // `offers` accepts only getters and mutators, and so not, for example, `init`.
         crate::ensure!(
             method == 0 || program::<T>().offers(method),
             "unknown_method",
@@ -193,6 +201,7 @@ impl<T: Object> Local<T> {
     /// Makes a plain payment from `payer` to the object. After an error the money is returned to
     /// the payer.
     pub fn pay(&mut self, payer: Address, amount: u64, memo: &str) -> Result<()> {
+        // Deliver it as a message with the default gas (`None`) to the `#[receiver]` method.
         self.receive(self.address, payer, amount, None, &Content::Memo(memo.to_owned())).map(drop)
     }
 
@@ -323,6 +332,7 @@ impl<T: Object> Local<T> {
     /// Runs `act` as the shard's next operation with a limit of `fuel`, and records the fuel used.
     pub(super) fn operate_with<A>(&mut self, fuel: u64, act: impl FnOnce() -> A) -> A {
         self.shard().ordinal += 1;
+        // `false` means that this is an operation, not a read-only query.
         let (answer, fuel) = machine::run(&mut self.shard, false, fuel, act);
         self.fuel_used.set(fuel);
         answer
@@ -331,6 +341,7 @@ impl<T: Object> Local<T> {
     /// Runs `getter` as a read-only call, and records the fuel used. `caller` is `None` for a
     /// client without a login.
     fn query<A>(&self, caller: Option<Address>, getter: impl FnOnce(&T) -> A) -> Result<A> {
+        // `dispatch::view` loads the object's fields for the getter, and `true` marks a query.
         let view = || machine::enter(self.address, caller, || Ok(dispatch::view(getter)));
         let (answer, fuel) = machine::run(&mut self.shard.clone(), true, FUEL_MAX, view);
         self.fuel_used.set(fuel);
@@ -363,6 +374,7 @@ impl<T: Object> Local<T> {
             self.shard().time = now;
             let waiting = &mut self.shard().object(&object).scheduled;
             let call = waiting[&number].clone();
+            // `every` is the call's period, which is 0 if the call runs only once.
             if call.every == 0 {
                 waiting.remove(&number);
             }

@@ -7,6 +7,12 @@
 //!
 //! A plain payment calls the recipient's `#[receiver]` method. If a message fails, its money is
 //! refunded with the reply.
+//!
+//! `machine` stands in for the node. `Local::operate` runs a closure as the shard's next operation.
+//! Within that, `machine::enter` runs a closure as one call of an object by a caller, and rolls its
+//! changes back if it fails. Inside such a call, `machine::receive` adds money to the object's
+//! balance, `machine::end_pending` removes one of its pending messages, and `machine::handle` runs
+//! one of its methods.
 
 use super::local::Local;
 use crate::call::{Refusal, Result};
@@ -55,6 +61,7 @@ impl<T: Object> Local<T> {
     #[track_caller]
     pub fn retry(&mut self) -> Vec<Refusal> {
         let (now, objects) = (self.shard.ordinal, self.shard().objects.values_mut());
+        // A failed reply has no `turn`, its position in the order of delivery. Give it one again.
         objects
             .flat_map(|object| object.pending.values_mut())
             .for_each(|message| _ = message.turn.get_or_insert(now));
@@ -125,6 +132,8 @@ impl<T: Object> Local<T> {
                     .map_err(Refusal::from),
             );
         }
+        // The message is still pending only if its `#[reply]` method has failed. It then loses its
+        // turn, and waits for `retry`.
         self.shard().object(&sender).pending.entry(number).and_modify(|failed| failed.turn = None);
         Some(outcome.map_err(Refusal::from))
     }
@@ -195,11 +204,13 @@ impl<T: Object> Local<T> {
             machine::receive(amount);
             let answer = match content {
                 Content::Call(method, arguments) => {
+                    // `offers` accepts only getters and mutators.
                     ensure!(
                         program.offers(*method),
                         "unknown_method",
                         "the program has no method {method}"
                     );
+                    // Abort the call if it carries money although the method is not payable.
                     machine::check_payable(
                         program.method(*method).is_some_and(|method| method.is_payable),
                     );
@@ -222,6 +233,7 @@ impl<T: Object> Local<T> {
             );
             Ok(answer)
         };
+        // By default, a message with money has the gas that its payment's fee buys.
         let gas = declared.unwrap_or(if amount > 0 { FEE_GAS } else { MESSAGE_GAS });
         Ok(self.operate_with(gas.min(FUEL_MAX), || machine::enter(object, Some(sender), run))?)
     }

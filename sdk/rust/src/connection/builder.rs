@@ -103,6 +103,8 @@ impl<C: From<Connection>> Builder<C> {
         Ok(Connection {
             inner: Arc::new(inner),
             timeout: None,
+            // At first no signer logs in (`reader`), new objects need not be `near` any address,
+            // and the called object is the `payer` of gas.
             reader: None,
             journal,
             near: None,

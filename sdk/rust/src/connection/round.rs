@@ -1,6 +1,10 @@
 //! JSON-RPC calls that fail fast, for interactive tools such as `smt-node wallet`. They try each of
 //! the connection's endpoints once, and then report the failure instead of retrying until a
 //! deadline. In this file, a *round* is one such pass over the endpoints.
+//!
+//! The connection's *link* is its socket to the current endpoint, and `link()` opens one if
+//! necessary. Its *turn* counts its failovers. `fail_over(turn)` and `drop_link(turn)` move on to
+//! the next endpoint, unless another caller has done so since that turn.
 
 use super::{Connection, FAILOVER_KINDS};
 use crate::endpoint::{Endpoint, Query};

@@ -99,8 +99,8 @@ impl Pin {
 
     /// Returns the directory for this genesis in a wallet's folder. It is named after the network's
     /// number, or `<number>-<hash>` if that directory is pinned to another genesis. An existing
-    /// `<number>-<hash>` always takes precedence. Otherwise this pins `<number>` if it has no pin
-    /// yet.
+    /// `<number>-<hash>` always takes precedence. If there is none, this pins `<number>` if it has
+    /// no pin yet.
     pub(crate) fn directory(self, folder: &Path, network: NetworkId) -> Result<PathBuf> {
         let first = network_dir(folder, network);
         let other = first.with_file_name(format!("{network}-{}", self.hash.to_hex()));

@@ -107,6 +107,7 @@ impl Sender<'_> {
         let mut pending = Vec::new();
         for entry in entries {
             let seq = entry.seq();
+            // The journal has a `fate` only for a dead payment. It tells what became of the seq.
             let known = match (self.journal.fate(seq)?, self.journal.receipt(seq)?) {
                 (Some(fate), _) => Err(SendError::Dead { seq, id: entry.id(), fate }),
                 (_, Some(receipt)) if patience.wait <= Progress::Final => {
@@ -121,9 +122,11 @@ impl Sender<'_> {
         }
         // The receipts so far came from the journal, so they need not be stored again.
         delivery.unstored.clear();
+        // A payment may leave only once it and its idempotency key are synced to disk.
         let journal = self.journal.clone();
         let mut pending =
             off_thread(move || journal.make_durable(&pending).map(|()| pending)).await?;
+        // Only a memo that encodes a call can be longer than `MAX_MEMO_BYTES`.
         let has_calls =
             pending.iter().any(|entry| entry.signed.payment.memo.len() > MAX_MEMO_BYTES);
         let (mut backoff, mut size) =
@@ -152,6 +155,8 @@ impl Sender<'_> {
                 Err(SendError::Unshown { said, .. }) => said != "pruned",
                 _ => false,
             });
+            // `fail_over` switches endpoints, and returns whether to retry even after a permanent
+            // error. `pause` sleeps, and returns whether time is left.
             if !(self.endpoint.fail_over() || is_transient) || !backoff.pause().await {
                 return self.give_up(first, delivery).await;
             }
@@ -176,6 +181,7 @@ impl Sender<'_> {
         let outcomes =
             list(&reply, "outcomes", all.len()).ok().filter(|outcomes| outcomes.len() == all.len());
         let outcomes = outcomes.ok_or_else(|| unreadable("outcomes"))?.iter();
+        // Each outcome has a `result` or an `error`, and `check` turns the latter into `Err`.
         Ok(outcomes.map(|outcome| check(outcome).map(|()| outcome["result"].clone())).collect())
     }
 
@@ -200,6 +206,8 @@ impl Sender<'_> {
             if needs_proof && has_proof_failed {
                 continue;
             }
+            // `for_signed_payment` turns an error that names no payment, such as the journal's,
+            // into `Unfinished`, so that the caller knows that a payment was signed.
             let result = self
                 .evaluate(entry, reply, delivery, patience)
                 .await
@@ -249,6 +257,7 @@ impl Sender<'_> {
             return self.verify_seq_taken(entry, &cause, delivery).await;
         }
         let stage = cause.stage.as_deref().and_then(Progress::parse);
+        // Neither error settles the payment: `Rejected` is only the endpoint's unproven refusal.
         Err(match cause.retryable {
             true => SendError::Unfinished { seq, id, stage, waits: None, cause: Box::new(cause) },
             false => SendError::Rejected { seq, id, cause: Box::new(cause) },
@@ -287,6 +296,7 @@ impl Sender<'_> {
         };
         if stage < Progress::Final {
             if stage == Progress::Certified {
+                // Note the endpoint's report in the journal. No decision depends on it.
                 self.journal.certified(seq)?;
             }
             return Ok(Ok(Sent::new(entry, stage)));
@@ -325,6 +335,8 @@ impl Sender<'_> {
         // the endpoint claims has used the seq.
         for known in [Some(id), used_by].into_iter().flatten() {
             let Ok(reply) = self.endpoint.ask(Query::SeqProof(known)).await else { continue };
+            // `fate` verifies the proof, and returns which payment took the seq, or that it is
+            // void.
             match self.network.fate(self.endpoint, &entry.signed.payment.slot(), &reply).await {
                 // The proof shows that this payment took the seq. Its receipt should be available
                 // on a later attempt.
@@ -381,6 +393,8 @@ impl Sender<'_> {
         let Some(Err(error)) = delivery.results.remove(&entry.seq()) else { return Ok(()) };
         let stage = delivery.stages.get(&entry.seq()).copied();
         let error = match error {
+            // The endpoint has claimed that the seq is taken, with the error kind `said`, but has
+            // not proven it.
             SendError::Unshown { seq, id, said, .. } => {
                 let next = self.proven_next_seq(&entry.signed.payment.payer.address()).await;
                 SendError::Unshown {
@@ -393,6 +407,7 @@ impl Sender<'_> {
             SendError::Unfinished { seq, id, cause, .. } => {
                 let is_certified = stage >= Some(Progress::Certified);
                 if is_certified {
+                    // Note the endpoint's report in the journal. No decision depends on it.
                     self.journal.certified(seq)?;
                 }
                 // The payment is reported as final but has not reached the wanted stage. Store its

@@ -249,7 +249,10 @@ pub enum SendError {
     },
     /// The payment is signed and stored, but has not reached the wanted stage yet. Repeating the
     /// request resumes it.
-    #[error("payment {id} at seq {seq} is {}, but has not reached the wanted stage: {cause}", stage_name(*stage))]
+    #[error(
+        "payment {id} at seq {seq} is {}, but has not reached the wanted stage: {cause}",
+        stage_name(*stage)
+    )]
     Unfinished {
         /// The payment's seq.
         seq: Seq,

@@ -30,6 +30,8 @@ pub async fn await_reply(
         match response
             .and_then(|response| network.reply_to(id, object, &hex_field(&response, "receipt")?))
         {
+            // `fail_over` switches endpoints, and returns whether to retry even after a permanent
+            // error. `pause` sleeps, and returns whether time is left.
             Err(error) if (endpoint.fail_over() || error.retryable) && backoff.pause().await => {}
             end => return end,
         }
@@ -49,6 +51,8 @@ impl Sender<'_> {
         if !entry.signed.payment.payee.is_object() {
             return Ok(sent);
         }
+        // `for_signed_payment` turns an error of the journal into `Unfinished`, so that the caller
+        // knows that a payment was signed.
         let reply = Box::pin(self.reply(entry, patience))
             .await
             .map_err(|error| error.for_signed_payment(entry));

@@ -108,7 +108,8 @@ impl Sender<'_> {
         period: Duration,
         patience: Patience,
     ) -> Result<BTreeMap<u64, Found>> {
-        // Ignore a damaged cache, which only makes the search longer.
+        // Ignore a damaged cache, which only makes the search longer. The argument limits the
+        // cache's size in bytes.
         let searched = self
             .journal
             .searched(128 * SPANS_MAX)
@@ -132,6 +133,8 @@ impl Sender<'_> {
                 end => break end,
             };
             pruned += usize::from(cause.is(&["pruned"]));
+            // `fail_over` switches endpoints, and returns whether to retry even after a permanent
+            // error. `pause` sleeps, and returns whether time is left.
             let can_retry = self.endpoint.fail_over() || cause.retryable;
             if !can_retry || pruned >= PRUNED_TRIES || !backoff.pause().await {
                 break Err(search.failed(cause.to_string()));
@@ -179,7 +182,8 @@ impl Search<'_> {
                 .next_back()
                 .map(|(first, span)| (*first, *span));
             // The cache knows nothing about the seqs `floor..reached`. If that range is empty, the
-            // span `below` covers the next seq to check. Otherwise the `None` arms fill the gap.
+            // span `below` covers the next seq to check. If it is not empty, the `None` arms fill
+            // the gap.
             let floor = below.map_or(0, |(_, span)| span.end);
             match below.filter(|_| floor >= self.reached) {
                 Some((seq, Span { nonce: Some(nonce), .. })) if self.wanted.contains(&nonce) => {
@@ -282,7 +286,8 @@ impl Search<'_> {
                 self.fetched.insert(seq, (proven.payment().clone(), receipt));
             }
         }
-        // The endpoint has sent no receipt, so it must prove that the seq is void.
+        // The endpoint has sent no receipt, so it must prove that the seq is void. `fate` verifies
+        // that proof, and returns how the seq was settled.
         if seq == self.reached {
             let slot = Slot { payer: self.payer, seq: Seq(seq - 1) };
             if sender

@@ -132,6 +132,8 @@ impl Wallet {
                 .await
                 .map_err(|error| error_before_signing(error, endpoint))?;
         }
+        // `send_run` puts the outcomes into `run`, by idempotency key. Its error applies to the
+        // requests that got no outcome.
         let mut run = Run::default();
         let run_result = sender
             .send_run(signer, requests, patience, &mut run)
@@ -141,6 +143,7 @@ impl Wallet {
         if !*has_signed {
             run_result.clone()?;
         }
+        // Wait concurrently for the replies of those payees that are objects.
         let outcomes = requests.iter().map(|request| {
             let (sent, sender) = (run.outcomes.remove(&request.idempotency_key), &sender);
             async move { Some(sender.await_object_reply(sent?, patience).await) }
@@ -148,6 +151,7 @@ impl Wallet {
         for (request, sent) in requests.iter().zip(futures::future::join_all(outcomes).await) {
             results.push(match sent {
                 Some(sent) => {
+                    // This also adds the seq to `to_close` if the payment has a proven outcome.
                     into_caller_result(sent, request.idempotency_key.as_deref(), endpoint, to_close)
                 }
                 None => Err(run_result

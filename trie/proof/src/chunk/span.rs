@@ -63,6 +63,7 @@ impl Span {
         let (mut from, mut until, mut slot) = (None, None, slot);
         for level in levels.iter().rev() {
             let branch = slot.saturating_sub(1);
+            // `head` keeps the trits before `branch`, and sets the rest to zero.
             let first_path_of = |turn| path.head(branch).with_trit(branch, turn);
             let turn = path.trit(branch);
             // Find out whether all siblings before the path are empty, and which is the first
@@ -165,6 +166,7 @@ fn choose_child(
 ) -> Option<(u8, Direction)> {
     let has_child = |turn: &u8| inner.child(*turn) != EMPTY_HASH;
     let direction = match direction {
+        // The path matches the node's skip, so it leads to one of the node's children.
         Direction::Follow if inner.agrees(path) => {
             let turn = inner.turn(path);
             if has_child(&turn) {

@@ -131,6 +131,8 @@ impl Part<'_> {
             }
             [(first, _), .., (last, _)] => (first, last),
         };
+        // A node can skip at most `SKIP_TRITS_MAX` trits. If the keys share more, it gets a single
+        // child, which skips the rest.
         let shared = first.common_trits(last).saturating_sub(slot).min(SKIP_TRITS_MAX);
         let branch = slot.saturating_add(shared);
         let mut rest = items;

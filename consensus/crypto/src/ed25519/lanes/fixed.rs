@@ -38,6 +38,7 @@ pub(super) fn table(multiple: impl Fn(usize, usize) -> [u8; 32]) -> Option<Table
 pub(super) fn is_small(terms: [(&Table, [u64; 4]); 2], r: &[u8; 32]) -> bool {
     let mut encodings = [NEUTRAL_ENCODING; 8];
     encodings[0] = *r;
+    // `valid` has one bit for each lane, which is set if that lane's bytes encode a curve point.
     let (nonce, valid) = super::point::decompress(&encodings);
     // Start with −R in lane 0. The mask 0xff makes `add_affine` subtract in all lanes.
     let mut sum = Extended::neutral().add_affine(&nonce, 0xff);
@@ -48,6 +49,7 @@ pub(super) fn is_small(terms: [(&Table, [u64; 4]); 2], r: &[u8; 32]) -> bool {
             sum = sum.add_affine(&Affine::gather(points, &at), negative);
         }
     }
-    // Sum the lanes into lane 0, multiply by 8 with three doublings, and test lane 0.
+    // Sum the lanes into lane 0, multiply by 8 with three doublings, and test lane 0. The argument
+    // 0 gives all lanes the same weight, because the tables already include the powers of 16.
     valid == 0xff && add_lanes(sum, 0).double(3).is_neutral() & 1 == 1
 }

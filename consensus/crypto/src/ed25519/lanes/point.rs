@@ -3,6 +3,7 @@
 //!
 //! A coordinate is a number mod p = 2²⁵⁵ − 19, stored as five limbs of one 64-bit word each. A
 //! `Field` holds one coordinate of all eight points. A *mask* has one bit for each lane.
+//! `a.select(&b, mask)` takes `b` in the lanes whose bit is set, and `a` in the rest.
 //!
 //! The formulas are those of Hisil, Wong, Carter and Dawson for the curve −x² + y² = 1 + d·x²·y².
 //! Because −1 is a square mod p and d is not, they hold for **every** pair of points, whether
@@ -73,6 +74,9 @@ fn transpose(rows: [__m512i; 8]) -> [__m512i; 8] {
                 _ => _mm512_unpackhi_epi64(rows[2 * k], rows[2 * k + 1]),
             };
         }
+        // Each of `pairs` now has the even (or odd) columns of two rows, in four blocks of 128
+        // bits. Transpose these blocks. A shuffle takes two blocks from each operand: 0x44 takes
+        // blocks 0 and 1, 0xee takes 2 and 3, 0x88 takes 0 and 2, and 0xdd takes 1 and 3.
         let a = _mm512_shuffle_i64x2::<0x44>(pairs[0], pairs[1]);
         let b = _mm512_shuffle_i64x2::<0xee>(pairs[0], pairs[1]);
         let c = _mm512_shuffle_i64x2::<0x44>(pairs[2], pairs[3]);
@@ -104,8 +108,8 @@ pub(super) fn decompress(bytes: &[[u8; 32]; 8]) -> (Affine, __mmask8) {
     let v3 = v.square().mul(&v);
     let start = u.mul(&v3);
     let x = start.mul(&pow_p58(&start.mul(&v3.mul(&v))));
-    // If v·x² = u, then x is a root. If v·x² = −u, then x·√−1 is a root. Otherwise there is no
-    // root.
+    // If v·x² = u, then x is a root. If v·x² = −u, then x·√−1 is a root. If neither holds, there is
+    // no root.
     let check = x.square().mul(&v);
     let is_root = check.sub(&u).is_zero();
     let valid = is_root | check.add(&u).is_zero();

@@ -38,6 +38,7 @@ pub(super) fn decompress_all(encodings: &[[u8; 32]]) -> Option<Vec<Stored>> {
         let mut bytes = [NEUTRAL_ENCODING; 8];
         bytes[..group.len()].copy_from_slice(group);
         let (affine, valid) = decompress(&bytes);
+        // `valid` has one bit for each lane, which is set if that lane holds a curve point.
         if valid != 0xff {
             return None;
         }
@@ -84,6 +85,8 @@ fn add_terms<const WIDTH: u32, const WORDS: usize>(
     }
     for ((_, coefficient), point) in terms.iter().zip(points) {
         let (at, negative) = bucket_indices::<WIDTH>(coefficient[word] >> shift);
+        // Load each lane's bucket, add the point (or subtract it in the `negative` lanes), and
+        // store the buckets again.
         Extended::gather(buckets, &at)
             .add_affine(&Affine::splat(point), negative)
             .scatter(buckets, &at);
@@ -125,6 +128,7 @@ pub(in super::super) fn is_small<const WIDTH: u32>(long: &[Term<4>], short: &[Te
         sum = sum.double(shift).add(&add_buckets(&buckets));
         shift = 8 * WIDTH as usize;
     }
+    // Sum the lanes into lane 0, multiply by 8, and test the bit of lane 0 in the resulting mask.
     add_lanes(sum, WIDTH as usize).double(3).is_neutral() & 1 == 1
 }
 
@@ -139,6 +143,8 @@ pub(super) fn add_lanes(mut sum: Extended, width: usize) -> Extended {
         for (lane, at) in at.iter_mut().enumerate() {
             *at = (lane + step) % 8;
         }
+        // `scatter` has stored the lanes, and `gather` reloads them rotated by `step`. `double(n)`
+        // multiplies by 2ⁿ.
         sum = sum.add(&Extended::gather(&lanes, &at).double(step * width));
     }
     sum

@@ -27,6 +27,8 @@ pub(crate) fn merge(parts: Vec<Activity>, now_us: u64) -> Activity {
         all.operations.extend(part.operations.into_iter().filter(|row| row.time_us.0 <= latest_us));
         all.objects.extend(part.objects);
     }
+    // `step_starts` yields the start times of the recent steps. The series begins at the first step
+    // with data, and later gaps are filled with zeros.
     let known = step_starts(now_us).skip_while(|start| !steps.contains_key(start));
     let step = |start| ActivityStep {
         time_us: Decimal(start),
@@ -38,6 +40,7 @@ pub(crate) fn merge(parts: Vec<Activity>, now_us: u64) -> Activity {
     all.payments.retain(|row| seen.insert(row.id));
     keep_greatest(&mut all.payments, |row| row.time_us);
     keep_greatest(&mut all.operations, |row| (row.time_us, row.ordinal));
+    // Among equally busy objects, the built-in ones, which have no owner, come last.
     keep_greatest(&mut all.objects, |row| (row.operations, row.owner.is_some()));
     all
 }

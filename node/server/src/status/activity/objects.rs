@@ -42,8 +42,10 @@ pub(crate) fn list(node: &Node, live: &LiveObjects, now_us: u64) -> Activity {
 /// Returns the objects with the number of their recent operations, busiest first. Idle objects are
 /// added, so that the list is filled even in a quiet shard.
 fn busiest(node: &Node, live: &LiveObjects, now_us: u64) -> Vec<(Address, u64)> {
+    // Each step has the number of operations per object in five seconds.
     let (steps, shard) =
         (node.handle.events.recent.operations().steps(now_us), node.handle.node().shard);
+    // `instances` lists the created objects. Add the built-in key-value table and the registry.
     let idle = live
         .instances()
         .take(LISTED_MAX)

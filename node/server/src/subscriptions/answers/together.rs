@@ -1,5 +1,5 @@
 //! Sends a client the answers of several getters of one object so that they all come from the same
-//! state. Otherwise the client could display, say, a new list beside an old total.
+//! state. Without that, the client could display, say, a new list beside an old total.
 //!
 //! A [`Group`] is one connection's subscriptions to one object, and each subscription is a
 //! *member*. A member gets its answers from a *watch*, which reruns one getter for all its
@@ -81,6 +81,7 @@ impl Answers {
             while run.ordinal < wanted && !run.holds_at(wanted).await {
                 let next = lock(&member.state).run.clone()?;
                 if Arc::ptr_eq(&std::mem::replace(run, next), run) {
+                    // The member has no newer run yet. Wait until any member's getter has run.
                     group.ran.notified().await;
                 }
             }
@@ -98,8 +99,10 @@ impl Answers {
             if runs.len() > 1 {
                 version = prepare(member, version).await;
             }
+            // A member `lacks` an answer that differs from the last one sent to its client.
             changes.extend(member.lacks(&version).then_some((member, version)));
         }
+        // Answers that are sent while this lock is held reach the client together, as one change.
         let _together = runs.first().map(|(member, _)| member.sink.outlet().lock());
         for (member, version) in changes {
             member.sink.send_answer(ordinal, version.clone());
@@ -120,6 +123,8 @@ impl Answers {
         loop {
             let mut stale = BTreeSet::new();
             for (index, (_, run)) in runs.iter().enumerate() {
+                // A run holds at an ordinal if nothing that its getter has read has changed by
+                // then.
                 stale.extend((!run.holds_at(ordinal).await).then_some(index));
             }
             if stale.iter().all(|index| own.contains_key(index)) {

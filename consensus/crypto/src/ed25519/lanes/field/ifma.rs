@@ -61,6 +61,7 @@ pub(super) fn fold(low: [__m512i; 9], high: [__m512i; 9]) -> Field {
         let nineteen = _mm512_add_epi64(three, _mm512_slli_epi64::<4>(above));
         limbs[k] = _mm512_add_epi64(columns[k], nineteen);
     }
+    // Propagate the carries, so that each limb is at most `LIMB_MAX` again.
     reduce(limbs)
 }
 

@@ -90,6 +90,7 @@ fn fold(columns: &[__m512i; 10]) -> Field {
         let carry = _mm512_srli_epi64::<25>(columns[(2 * k + 9) % 10]);
         limbs[k] = if k == 0 { add_19_times(kept, carry) } else { _mm512_add_epi64(kept, carry) };
     }
+    // Propagate the remaining carries, so that each limb has about 51 bits again.
     reduce(limbs)
 }
 
