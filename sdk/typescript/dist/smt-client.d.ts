@@ -1031,7 +1031,8 @@ interface FinalPayment {
     signers: number[];
     /**
      * The first epoch of the committee that signed, and its last epoch if it is known to have closed.
-     * The keys of a closed committee might have leaked since.
+     * The keys of a closed committee might have leaked since. For an ordinary receipt, only its own
+     * hand-overs count, so a missing `until` does not prove that the committee still serves.
      */
     served: {
         since: bigint;
