@@ -224,6 +224,15 @@ fn repeating_a_payment_of_everything_continues_it() {
 }
 
 #[test]
+fn a_payment_of_everything_does_not_stop_at_a_smaller_open_payment() {
+    let home = Home::new();
+    let send = format!("wallet send --key-file @key --to {} --timeout 0 --amount", payee());
+    home.node.fault([Fault::LoseReply]);
+    assert_eq!(home.fails(&format!("{send} 7")).0, Exit::Unfinished);
+    assert_eq!(home.json(&format!("{send} all"))["amount"], "993");
+}
+
+#[test]
 fn open_payments_are_listed_and_finished_and_a_key_pays_once() {
     let home = Home::new();
     let send =

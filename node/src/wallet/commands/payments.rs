@@ -68,15 +68,14 @@ fn announce_fee(network: &Network) {
     }
 }
 
-/// Returns the largest amount that an account can pay after the fee. The result is at least 1, so
-/// that an empty account gets the usual error about insufficient funds.
+/// Returns the largest amount that an account can pay after the fee.
 fn max_payable(context: &Context, network: &Network, payer: &Address) -> Result<Amount, Failure> {
     let balance = Amount(context.remote.account(&network.show(payer))?.balance.0);
-    Ok(balance.checked_sub(network.fee()).unwrap_or_default().max(Amount(1)))
+    Ok(balance.checked_sub(network.fee()).unwrap_or_default())
 }
 
-/// Returns the amount of the open payment that `--amount all` without an idempotency key continues.
-/// Only the payee and the memo have to match, because the balance may have changed since.
+/// Returns the amount of the open payment that `--amount all` continues if the account is already
+/// empty. That is the newest payment with the same payee and memo, and without an idempotency key.
 fn open_amount(
     network: &Network,
     payer: Address,
@@ -154,9 +153,13 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
         // Reuse the amount of the first command with this idempotency key, because the balance has
         // changed since.
         (Sum::All, Some(first)) => first.signed.payment.amount,
-        (Sum::All, None) => match open_amount(&network, key.public().address(), &payee, flags)? {
-            Some(amount) => amount,
-            None => max_payable(context, &network, &key.public().address())?,
+        (Sum::All, None) => match max_payable(context, &network, &key.public().address())? {
+            // An interrupted run of this command may have emptied the account. If there was none,
+            // try to pay 1, so that the user gets the usual error about insufficient funds.
+            Amount::ZERO => {
+                open_amount(&network, key.public().address(), &payee, flags)?.unwrap_or(Amount(1))
+            }
+            amount => amount,
         },
     };
     let request = request(&flags.what, payee, amount, flags.once.again, flags.seq);
