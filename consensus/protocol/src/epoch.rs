@@ -578,7 +578,8 @@ const AHEAD_EPOCH_US: u64 = 1_000_000;
 pub(crate) fn schedule(cx: &mut Cx<'_>) {
     // The shard's time, the stamp of its newest cut, may be ahead of the wall clock. It then
     // advances only with cuts, so the objects' budget is refilled only once per epoch. The budget
-    // holds at most one second's worth, so an epoch must not last longer than a second.
+    // holds at most one second's worth, so with longer epochs objects would get less than their
+    // rate.
     let longest = if is_ahead(cx.clocks.cut_us(), cx.now) { AHEAD_EPOCH_US } else { u64::MAX };
     let length = cx.id.params.epoch_us.clamp(1, longest);
     let next = cx.now.checked_div(length).unwrap_or(0).saturating_add(1).saturating_mul(length);

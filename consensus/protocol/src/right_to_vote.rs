@@ -132,7 +132,7 @@ impl Parts {
         self.poll_epoch(cx);
     }
 
-    /// Returns the newest known records of each kind that the peer `asker` has signed. The peer
+    /// Returns recent records of each kind that the peer `asker` has signed. The peer
     /// checks them against its store in `on_records`.
     pub(crate) fn records_of(&self, cx: &Cx<'_>, asker: ReplicaIndex) -> Records {
         let reader = cx.reader;

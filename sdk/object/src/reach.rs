@@ -242,7 +242,8 @@ pub fn send(object: Address, method: u32, arguments: impl Arguments) -> Sent {
 }
 
 /// Sends a message with money to a payable mutator. It costs the [`fee`] like [`pay`], and the
-/// amount comes back if the method fails. The method has 2,000,000 fuel.
+/// amount comes back if the method fails. The method has 2,000,000 fuel. With an amount of 0, this
+/// is the same as [`send`].
 pub fn send_paying(object: Address, amount: u64, method: u32, arguments: impl Arguments) -> Sent {
     if amount == 0 {
         return send(object, method, arguments);

@@ -44,8 +44,8 @@ const SHRUNK: [(u32, u64); 256] = {
 struct Grain {
     /// The 80 bits of the shift register, with the oldest lowest.
     state: u128,
-    /// The number of output bits that have not been consumed yet, and a buffer that holds them with
-    /// the newest lowest. The buffer's higher bits have already been consumed.
+    /// The output bits that have not been consumed yet, as `(count, buffer)`. They are the lowest
+    /// `count` bits of the buffer, and bit 0 is the newest.
     ready: (u32, u64),
 }
 

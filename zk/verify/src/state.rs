@@ -83,8 +83,9 @@ pub struct Opening {
 /// network has fewer shards than places, its Merkle tree is extended upwards with empty subtrees.
 /// Bit h of the result is set if two empty subtrees of height h are added.
 ///
-/// The genesis hash does not commit to the padding, and does not need to. Any other padding would
-/// put the genesis headers at a depth where the circuits have no headers, so no proof would exist.
+/// The genesis hash does not need to commit to the padding. Each set bit adds a level above the
+/// headers, and the circuits expect the headers at a fixed depth. So no proof exists for a wrong
+/// padding.
 ///
 /// A network that fills at least one `Step` has the padding 0, and its proof is verified in the
 /// same way whatever its size. So the file does not have to state the number of levels.

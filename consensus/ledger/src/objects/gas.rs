@@ -20,7 +20,7 @@
 //! | key | value |
 //! | --- | --- |
 //! | the all-zero address, `g`, holder | [`Gas`] |
-//! | the all-zero address, `g` | the price of spent gas that is too small to pay to the fee account yet, in units of 1/`FEE_GAS` of a base unit |
+//! | the all-zero address, `g` | the fraction of a base unit that is still owed to the fee account, times `FEE_GAS` |
 //! | object, `0`, member | the member's [`Debt`] |
 
 use super::instance::Instance;

@@ -22,8 +22,7 @@ const PUBLISH_BYTE_FUEL: u64 = 100;
 /// freed when the last clone that has it is dropped.
 #[derive(Clone, Debug)]
 pub(crate) struct Programs {
-    /// The network's rules. All current rules accept the same modules, but a later release may
-    /// accept more under higher rules.
+    /// The network's rules. A release may accept more modules under higher rules.
     pub(super) rules: Rules,
     compiled: OrdMap<Digest, Arc<Module>>,
 }

@@ -97,10 +97,12 @@ impl Pin {
         Pin::read(dir)?.ok_or_else(|| damaged(dir, "it was deleted while being read"))
     }
 
-    /// Returns the directory for this genesis in a wallet's folder. It is named after the network's
-    /// number, or `<number>-<hash>` if that directory is pinned to another genesis. An existing
-    /// `<number>-<hash>` always takes precedence. If there is none, this pins `<number>` if it has
-    /// no pin yet.
+    /// Returns the directory for this genesis in a wallet's folder. Several networks can have the
+    /// same number, so the first of these cases applies:
+    ///
+    /// 1. If `<number>-<hash>` exists, it is used.
+    /// 2. If `<number>` has this pin or none yet, it is pinned and used.
+    /// 3. If `<number>` belongs to another genesis, `<number>-<hash>` is used.
     pub(crate) fn directory(self, folder: &Path, network: NetworkId) -> Result<PathBuf> {
         let first = network_dir(folder, network);
         let other = first.with_file_name(format!("{network}-{}", self.hash.to_hex()));
