@@ -9,8 +9,8 @@
 //! describes. The result is a `.zkey` file ([`Zkey`]).
 //!
 //! This module does not repeat that verification. It only refuses keys that are malformed or whose
-//! secrets are public. snarkjs accepts some such keys, for example a key to which nobody has
-//! contributed.
+//! secrets are evidently public. snarkjs accepts some such keys, for example a key to which nobody
+//! has contributed. No program can tell whether a listed secret was really kept.
 //!
 //! Source: Bowe, Gabizon, Miers, "Scalable Multi-party Computation for zk-SNARK Parameters in the
 //! Random Beacon Model" (2017). The format is that of snarkjs 0.7.

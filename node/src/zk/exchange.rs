@@ -40,8 +40,8 @@ pub(super) struct WriteCircuit {
 
 /// Import the key of a ceremony, for provers and for the genesis of a new network.
 ///
-/// This refuses a key that is malformed or whose secrets are public. It does not verify the
-/// ceremony, so run `snarkjs zkey verify` first.
+/// This refuses a malformed key, a development key, and one that lists no secret contribution. It
+/// does not verify the ceremony, so run `snarkjs zkey verify` first.
 #[derive(Debug, Args)]
 pub(super) struct Import {
     /// The ceremony's result, a .zkey file of snarkjs
