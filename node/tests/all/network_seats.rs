@@ -680,13 +680,15 @@ fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
         site.pay("1-0", &near, seq, &far);
     }
     let id = first.file_stem().unwrap().display();
-    // Only 0-0 has this receipt, and a newcomer is ready as soon as it is connected to one of the
-    // others.
-    let fetch = format!(
-        "smt-node wallet receipt {id} --wallet-dir wallet --rpc {}",
-        site.endpoint("c").client.url()
-    );
-    site.until("", &fetch, "…signed by the committee of epochs 0 to…");
+    // Only 0-0 has the original receipt. A newcomer passes that on until it has copied its peers'
+    // archive. From then on it proves the payment under a header that a later committee may sign.
+    for (machine, signers) in [("0-0", "committee of epochs 0 to"), ("c", "committee")] {
+        let fetch = format!(
+            "smt-node wallet receipt {id} --wallet-dir wallet --rpc {}",
+            site.endpoint(machine).client.url()
+        );
+        site.until("", &fetch, &format!("verified: …signed by the {signers}…"));
+    }
 
     // A prover that starts only now, at a newcomer. Statements are checked as the circuit checks
     // them.
