@@ -172,10 +172,11 @@ async function scriptWith(filter: RegExp, change: (source: string) => string): P
   const plant: Plugin = {
     name: "plant",
     setup: ({ onLoad }) =>
-      onLoad({ filter }, ({ path }) => ({
-        contents: change(readFileSync(path, "utf8")),
-        loader: "default",
-      })),
+      onLoad({ filter }, ({ path }) => {
+        const source = readFileSync(path, "utf8");
+        assert.ok(change(source) !== source, `${path} no longer has the text to be replaced`);
+        return { contents: change(source), loader: "default" };
+      }),
   };
   const built = await build({
     entryPoints: ["src/app.tsx"],
@@ -451,7 +452,7 @@ test("a proven payment has the proof's terms if the node withholds the receipt",
   browse(async (browser) => {
     // This network has no prover, so the page takes JSON for what a proof shows.
     const script = await scriptWith(/light\.ts$/, (source) =>
-      source.replace("remembered.get(name)", '(file[0] === "{" ? JSON.parse(file) : undefined)'),
+      source.replace("cache.get(name)", '(file[0] === "{" ? JSON.parse(file) : undefined)'),
     );
     const id = basename(net.one.payment.route);
     const { payment } = await call(net.url, "smt_getTransaction", { id });
@@ -485,7 +486,7 @@ test("a proof whose dates are far apart verifies nothing, and raises no alarm", 
     const refusal =
       '(file[0] === "{" ? (() => { throw new GapError(JSON.parse(file)); })() : undefined)';
     const script = await scriptWith(/light\.ts$/, (source) =>
-      source.replace("remembered.get(name)", refusal),
+      source.replace("cache.get(name)", refusal),
     );
     const light = JSON.stringify({
       time_us: String(Date.now() * 1000),
