@@ -25,16 +25,15 @@ use libp2p::{
 };
 use tokio::sync::Notify;
 
-use crate::codec::{Codec, ReadingBudget};
-use crate::config::{
-    OTHER_PEER_REQUESTS_MAX, OTHER_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX, SpawnError, SwarmConfig,
-    TOPICS_MAX,
-};
+use crate::codec::Codec;
+use crate::config::{OTHER_PEER_REQUESTS_MAX, SpawnError, SwarmConfig, TOPICS_MAX};
 use crate::handle::Shared;
+use crate::handshake::closing::PromptClose;
 use crate::handshake::members_only::MembersOnly;
+use crate::handshake::pending::LimitedHandshakes;
 use crate::handshake::upgrade::{Handshake, Hello};
 use crate::inbox::Delivery;
-use crate::messages::{self, Parts};
+use crate::messages::{self, Parts, ReadingBudget};
 use crate::traffic::Counted;
 
 type TopicFilter = gossipsub::MaxCountSubscriptionFilter<gossipsub::WhitelistSubscriptionFilter>;
@@ -139,13 +138,16 @@ pub(crate) fn transport(
     // Disable Nagle's algorithm, which would delay a vote by up to 40 ms until the previous one is
     // acknowledged. `Counted` adds each socket's bytes to the swarm's statistics, and `Hello` runs
     // our handshake and then starts Yamux with the settings for a member or a non-member.
-    let shared = Arc::clone(shared);
-    Ok(tcp::tokio::Transport::new(tcp::Config::new().nodelay(true))
-        .map(move |socket, _| Counted { socket, shared })
+    let counting = Arc::clone(shared);
+    let stack = tcp::tokio::Transport::new(tcp::Config::new().nodelay(true))
+        .map(move |socket, _| Counted { socket, shared: counting })
         .upgrade(Version::V1Lazy)
         .authenticate(noise)
         .multiplex_ext(move |peer, point| Hello::new(Arc::clone(&handshake), peer, point))
         .timeout(config.limits.handshake_timeout)
+        .boxed();
+    Ok(LimitedHandshakes::new(stack, Arc::clone(shared))
+        .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(PromptClose(muxer))))
         .boxed())
 }
 
@@ -165,14 +167,12 @@ fn behaviour(
     shared: &Arc<Shared>,
     delivery: &Delivery,
 ) -> Result<Behaviour, SpawnError> {
-    // Requests and one-way messages share this memory limit for the large bodies being read.
-    let reading = ReadingBudget::new(config.limits.reading_bytes_max);
     let name = |suffix: &str| {
         StreamProtocol::try_from_owned(format!("{}/{suffix}", config.network.prefix()))
             .map_err(|e| SpawnError::Config { reason: format!("protocol `{suffix}`: {e}") })
     };
     let exchange = request_response::Behaviour::with_codec(
-        Codec::new(reading.clone(), REQUEST_BYTES_MAX),
+        Codec,
         [(name("exchange")?, request_response::ProtocolSupport::Full)],
         request_response::Config::default()
             .with_request_timeout(config.limits.stream_timeout)
@@ -184,9 +184,7 @@ fn behaviour(
         request_response::ProtocolSupport::Full
     };
     let other_exchange = request_response::Behaviour::with_codec(
-        // Requests of non-members are so small that they never draw on `reading`, the shared memory
-        // limit for large bodies.
-        Codec::new(reading.clone(), OTHER_REQUEST_BYTES_MAX),
+        Codec,
         [(name("visit")?, support)],
         request_response::Config::default()
             .with_request_timeout(config.limits.stream_timeout)
@@ -204,7 +202,7 @@ fn behaviour(
         protocol: name("messages")?,
         shared: Arc::clone(shared),
         delivery: delivery.clone(),
-        reading,
+        reading: ReadingBudget::new(config.limits.reading_bytes_max),
         admission: Arc::clone(&config.admission),
         partner_budgets: Arc::default(),
     });

@@ -10,13 +10,11 @@ use libp2p::{Multiaddr, PeerId, identity::Keypair, multiaddr::Protocol};
 
 use crate::handshake::{Admission, NetworkTag};
 
-/// The largest request body, in bytes.
-pub const REQUEST_BYTES_MAX: usize = 4 << 20;
+/// The largest request body, in bytes. It leaves room to forward 64 KiB of arguments in
+/// hexadecimal.
+pub const REQUEST_BYTES_MAX: usize = 132 << 10;
 /// The largest response body, in bytes.
 pub const RESPONSE_BYTES_MAX: usize = 8 << 20;
-/// The largest request from a peer that is not a committee member, in bytes. It leaves room for a
-/// follower to forward 64 KiB of arguments in hexadecimal.
-pub const OTHER_REQUEST_BYTES_MAX: usize = 132 << 10;
 /// The maximum number of concurrent requests on the connection of a peer that is not a committee
 /// member.
 pub const OTHER_PEER_REQUESTS_MAX: usize = 6;
@@ -121,20 +119,19 @@ pub struct Limits {
     /// The maximum number of body bytes queued for the application. A single body is always
     /// allowed, however large.
     pub inbox_bytes_max: usize,
-    /// The maximum number of bytes of large bodies (above 132 KiB) being read at once, across all
+    /// The maximum number of bytes of messages (above 132 KiB) being read at once, across all
     /// peers. Beyond that, each [partner](Admission::partner_number) has room for one message.
     pub reading_bytes_max: usize,
     /// The maximum number of inbound connections from peers that are not committee members. Above
-    /// the limit, the swarm closes the oldest connection of the address that has the largest number
-    /// of connections.
+    /// the limit, the swarm closes a connection of the IP network that has the most.
     pub other_peers_max: u32,
-    /// The maximum number of concurrent requests from all non-members together. Further requests
-    /// are refused. The separate limit of six requests per connection is not enough, because a
-    /// request can still be in progress after its connection has closed.
+    /// The maximum number of requests in progress for each non-member's connection. Further ones
+    /// are refused. Requests that outlive their connection count against the connection that takes
+    /// its place, so the total is bounded too.
     pub other_requests_max: usize,
     /// The maximum number of inbound connections that have not finished the handshake. Further ones
-    /// are refused, except for a few from each address in the address book. Each such connection
-    /// holds about 100 KiB of buffers for at most [`Self::handshake_timeout`].
+    /// displace those of the most crowded IP network, and each address in the address book may have
+    /// a few more. Each holds about 100 KiB of buffers for at most [`Self::handshake_timeout`].
     pub pending_max: usize,
     /// The maximum number of unfinished inbound handshakes from one IPv4 address or one IPv6 /48
     /// network.
@@ -161,7 +158,7 @@ impl Default for Limits {
             inbox_bytes_max: 32 << 20,
             reading_bytes_max: 64 << 20,
             other_peers_max: 64,
-            other_requests_max: 512,
+            other_requests_max: 8,
             pending_max: 512,
             // A whole development network may connect at once.
             pending_per_address_max: 96,

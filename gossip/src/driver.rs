@@ -22,10 +22,9 @@ use libp2p::{
     request_response::OutboundRequestId,
     swarm::dial_opts::{DialOpts, PeerCondition},
 };
-use tokio::sync::{Notify, Semaphore, mpsc, oneshot};
+use tokio::sync::{Notify, mpsc, oneshot};
 
 use crate::behaviour::Behaviour;
-use crate::codec::Request;
 use crate::config::SwarmConfig;
 use crate::event::{Answer, RequestError};
 use crate::handle::{Command, Peer, Shared, count};
@@ -89,8 +88,6 @@ struct Driver {
     reply_to: mpsc::WeakUnboundedSender<Answer>,
     /// The events that wait for room in the application's queue.
     inbox: Inbox,
-    /// Limits how many requests of other peers are in progress at once.
-    other_requests: Arc<Semaphore>,
     links: HashMap<PeerId, Link>,
     pending: HashMap<PendingId, PendingRequest>,
     /// The next dial time of every link, earliest first.
@@ -270,7 +267,7 @@ impl Driver {
                 } else {
                     &mut behaviour.member_protocols.inner.exchange
                 };
-                let request_id = protocol.send_request(&peer, Request::Out(body));
+                let request_id = protocol.send_request(&peer, body);
                 self.pending
                     .insert(PendingId { as_other, request_id }, PendingRequest { peer, answer });
                 return;

@@ -33,13 +33,13 @@ pub enum SwarmEvent {
         reply: ReplySlot,
     },
     /// A request from a peer that is not a committee member. At most
-    /// [`crate::Limits::other_requests_max`] are outstanding at a time.
+    /// [`crate::Limits::other_requests_max`] of one connection are outstanding at a time.
     OtherRequest {
         /// The sender, as authenticated by the connection.
         from: PeerId,
         /// The remote address of the connection. An IPv6 address is truncated to its /48 prefix.
         origin: Option<std::net::IpAddr>,
-        /// The request, at most [`crate::OTHER_REQUEST_BYTES_MAX`] bytes.
+        /// The request, at most [`crate::REQUEST_BYTES_MAX`] bytes.
         body: Bytes,
         /// The slot for the response. Dropping it unused fails the sender's request at once.
         reply: ReplySlot,
@@ -178,8 +178,7 @@ pub enum SendError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
-    /// The request is larger than [`crate::REQUEST_BYTES_MAX`], or than
-    /// [`crate::OTHER_REQUEST_BYTES_MAX`] if we are not a committee member.
+    /// The request is larger than [`crate::REQUEST_BYTES_MAX`].
     #[error("request of {got} bytes, at most {max} can be sent")]
     TooLarge {
         /// The size of the body, in bytes.

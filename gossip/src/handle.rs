@@ -20,8 +20,7 @@ use libp2p::{Multiaddr, PeerId};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::config::{
-    GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, OTHER_REQUEST_BYTES_MAX, PeerAddr,
-    REQUEST_BYTES_MAX,
+    GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, PeerAddr, REQUEST_BYTES_MAX,
 };
 use crate::event::{Answer, GossipId, PublishError, RequestError, SendError, Verdict};
 use crate::handshake::HandshakeResults;
@@ -393,7 +392,7 @@ impl SwarmHandle {
 
     /// Checks a request's size, passes it to the swarm's task, and waits for the response.
     /// `timeout` includes the wait for room in the command queue. `as_other` selects the protocol
-    /// for non-members, which has a lower size limit.
+    /// for non-members.
     async fn send_request(
         &self,
         peer: PeerId,
@@ -401,7 +400,7 @@ impl SwarmHandle {
         timeout: Duration,
         as_other: bool,
     ) -> Result<Bytes, RequestError> {
-        let max = if as_other { OTHER_REQUEST_BYTES_MAX } else { REQUEST_BYTES_MAX };
+        let max = REQUEST_BYTES_MAX;
         if body.len() > max {
             return Err(RequestError::TooLarge { got: body.len(), max });
         }

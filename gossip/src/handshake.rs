@@ -34,10 +34,12 @@ use std::{
 
 use libp2p::{Multiaddr, PeerId, multiaddr::Protocol};
 
+pub(crate) mod closing;
+mod crowding;
 pub(crate) mod guard;
 pub(crate) mod hello;
 pub(crate) mod members_only;
-mod pending;
+pub(crate) mod pending;
 pub(crate) mod upgrade;
 
 #[cfg(test)]

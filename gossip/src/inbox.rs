@@ -22,7 +22,6 @@ use std::{
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-use crate::codec::Budget;
 use crate::config::Limits;
 use crate::event::SwarmEvent;
 
@@ -197,14 +196,11 @@ fn held_bytes(event: &SwarmEvent) -> usize {
     event.body_bytes().saturating_add(EVENT_BYTES)
 }
 
-/// An event that the swarm's task holds, with the guards that account for its memory.
+/// An event that the swarm's task holds, with the guard that accounts for its memory.
 #[derive(Debug)]
 struct Held {
     event: SwarmEvent,
     _holding: Holding,
-    /// The body's share of the memory limit for reading large bodies from the network. It is
-    /// released when the event enters the queue.
-    _budget: Budget,
 }
 
 /// The events that the swarm's task holds until the application's queue has room.
@@ -244,9 +240,9 @@ impl Inbox {
 
     /// Holds an event until [`Self::pump`] moves it to the application's queue. This enforces no
     /// limit, so callers check `has_room` or `is_clear` first for events that peers can cause.
-    pub(crate) fn push(&mut self, event: SwarmEvent, budget: Budget) {
+    pub(crate) fn push(&mut self, event: SwarmEvent) {
         let holding = self.delivery.hold(1, held_bytes(&event));
-        self.held.push_back(Held { event, _holding: holding, _budget: budget });
+        self.held.push_back(Held { event, _holding: holding });
     }
 
     /// Moves held events to the application's queue until it is full.
@@ -256,9 +252,9 @@ impl Inbox {
             return;
         }
         while let Some(next) = self.held.pop_front() {
-            let Held { event, _holding, _budget } = next;
+            let Held { event, _holding } = next;
             if let Some(event) = self.delivery.offer(event) {
-                self.held.push_front(Held { event, _holding, _budget });
+                self.held.push_front(Held { event, _holding });
                 break;
             }
         }
@@ -314,7 +310,7 @@ mod tests {
         // They wait before the task does.
         tokio::task::yield_now().await;
         let mut inbox = Inbox::new(delivery);
-        inbox.push(SwarmEvent::Listening("/memory/1".parse().unwrap()), None);
+        inbox.push(SwarmEvent::Listening("/memory/1".parse().unwrap()));
         let mut received = 0;
         let found = loop {
             inbox.pump();

@@ -49,9 +49,9 @@ mod tests;
 
 pub use bytes::Bytes;
 pub use config::{
-    GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, OTHER_PEER_REQUESTS_MAX,
-    OTHER_REQUEST_BYTES_MAX, PeerAddr, PeerAddrError, REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX,
-    SpawnError, SwarmConfig, TOPICS_MAX, keypair_from_seed,
+    GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, OTHER_PEER_REQUESTS_MAX, PeerAddr,
+    PeerAddrError, REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX, SpawnError, SwarmConfig, TOPICS_MAX,
+    keypair_from_seed,
 };
 pub use driver::spawn;
 pub use event::{

@@ -39,7 +39,7 @@ mod parts;
 pub(super) mod tests;
 
 use handler::Handler;
-pub(crate) use parts::Parts;
+pub(crate) use parts::{Parts, ReadingBudget};
 
 /// Creates the [`Handler`] of each connection. The handlers do all the work, so this behaviour
 /// neither receives nor emits events.

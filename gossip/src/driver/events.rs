@@ -7,20 +7,17 @@
 //! *inbox* holds events until the application's queue has room for them.
 
 use std::net::IpAddr;
-use std::{
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use libp2p::{
     PeerId, Swarm, gossipsub, ping,
     request_response::{self, Message, OutboundFailure, ResponseChannel},
     swarm::SwarmEvent as Libp2pEvent,
 };
+use tokio::sync::OwnedSemaphorePermit;
 
 use super::{Bytes, Driver, PendingId, PendingRequest};
 use crate::behaviour::{Behaviour, BehaviourEvent, MemberProtocolsEvent};
-use crate::codec::Request;
 use crate::event::{GossipId, ReplySlot, RequestError, SwarmEvent, Verdict};
 use crate::handle::{Peer, count};
 use crate::handshake::HandshakeError;
@@ -99,10 +96,9 @@ impl Driver {
                     self.retry_or_forget(peer);
                 }
             }
-            // `spawn` has already reported the first address, which is `config.listen`. The `None`
-            // means that the event holds no memory reservation for a body.
+            // `spawn` has already reported the first address, which is `config.listen`.
             Libp2pEvent::NewListenAddr { address, .. } if address != self.config.listen => {
-                self.inbox.push(SwarmEvent::Listening(address), None);
+                self.inbox.push(SwarmEvent::Listening(address));
             }
             Libp2pEvent::ListenerClosed { reason, .. } => {
                 // A listener closes only after a system error. Open connections are unaffected.
@@ -177,7 +173,7 @@ impl Driver {
     fn notify(&mut self, event: SwarmEvent) {
         // The argument is the size of the event's body, and connection events have none.
         if self.inbox.has_room(0) {
-            self.inbox.push(event, None);
+            self.inbox.push(event);
         } else {
             count(&self.shared.counters.inbound_refused, 1);
         }
@@ -189,7 +185,7 @@ impl Driver {
     fn on_exchange(
         &mut self,
         swarm: &Swarm<Behaviour>,
-        event: request_response::Event<Request, Bytes>,
+        event: request_response::Event<Bytes, Bytes>,
         is_other: bool,
     ) {
         let id = |request_id| PendingId { as_other: is_other, request_id };
@@ -203,6 +199,7 @@ impl Driver {
                     self.on_other_request(
                         peer,
                         swarm.behaviour().member_protocols.origin(connection_id),
+                        swarm.behaviour().member_protocols.permit_request(connection_id),
                         request,
                         channel,
                     );
@@ -226,10 +223,9 @@ impl Driver {
 
     /// Passes a member's request to the application, or refuses it if the inbox is full. Returning
     /// early drops `channel`, which tells the peer that the request was refused.
-    fn on_request(&mut self, from: PeerId, request: Request, channel: ResponseChannel<Bytes>) {
-        // The codec never decodes a `Request::Out`. If the application has dropped all its handles
-        // to the swarm, nobody is left to reply.
-        let (Request::In(body, budget), Some(answers)) = (request, self.reply_to.upgrade()) else {
+    fn on_request(&mut self, from: PeerId, body: Bytes, channel: ResponseChannel<Bytes>) {
+        // If the application has dropped all its handles to the swarm, nobody is left to reply.
+        let Some(answers) = self.reply_to.upgrade() else {
             return;
         };
         if !self.inbox.has_room(body.len()) {
@@ -237,38 +233,34 @@ impl Driver {
             return;
         }
         // The application responds through `reply`. Only non-members' requests need a `permit`.
-        // `budget` keeps the body's memory reserved until the event enters the application's queue.
         let reply = ReplySlot { channel, answers, permit: None };
-        self.inbox.push(SwarmEvent::Request { from, body, reply }, budget);
+        self.inbox.push(SwarmEvent::Request { from, body, reply });
     }
 
     /// Passes a non-member's request to the application. `origin` is the sender's IP address.
     ///
     /// Members have priority, so the request is refused if any event is already waiting for room in
-    /// the application's queue. It is also refused if too many requests of non-members are in
-    /// progress.
+    /// the application's queue. It is also refused without a `permit`, which means that its sender
+    /// has too many requests in progress.
     fn on_other_request(
         &mut self,
         from: PeerId,
         origin: Option<IpAddr>,
-        request: Request,
+        permit: Option<OwnedSemaphorePermit>,
+        body: Bytes,
         channel: ResponseChannel<Bytes>,
     ) {
         // As in `on_request`, this fails only if the application has dropped all its handles.
-        let (Request::In(body, budget), Some(answers)) = (request, self.reply_to.upgrade()) else {
+        let Some(answers) = self.reply_to.upgrade() else {
             return;
         };
-        let permit = Arc::clone(&self.other_requests)
-            .try_acquire_owned()
-            .ok()
-            .filter(|_| self.inbox.is_clear());
-        if permit.is_none() {
+        if permit.is_none() || !self.inbox.is_clear() {
             count(&self.shared.counters.inbound_refused, 1);
             return;
         }
         // The permit counts the request as in progress until `reply` is used or dropped.
         let reply = ReplySlot { channel, answers, permit };
-        self.inbox.push(SwarmEvent::OtherRequest { from, origin, body, reply }, budget);
+        self.inbox.push(SwarmEvent::OtherRequest { from, origin, body, reply });
     }
 
     /// Completes our request `id` by passing `response` to the caller that waits for it.
@@ -327,7 +319,7 @@ impl Driver {
                 let id = GossipId { message: message_id, source: from };
                 let event = SwarmEvent::Gossip { from, topic, id, body };
                 count(&self.shared.counters.gossip_received, 1);
-                self.inbox.push(event, None);
+                self.inbox.push(event);
             }
             gossipsub::Event::Subscribed { peer_id, topic } => {
                 self.with_peer(peer_id, |entry| {

@@ -14,7 +14,7 @@ use std::{
 
 use futures::{FutureExt, StreamExt};
 use libp2p::{Multiaddr, Swarm, core::transport::TransportError, swarm::SwarmEvent as Libp2pEvent};
-use tokio::sync::{Notify, Semaphore, mpsc, watch};
+use tokio::sync::{Notify, mpsc, watch};
 
 use super::{Driver, Exit};
 use crate::behaviour::{self, Behaviour};
@@ -52,11 +52,9 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
     let (answers, answer_queue) = mpsc::unbounded_channel();
     // Nothing is sent on this channel. Dropping `alive` tells the handles that the task has exited.
     let (alive, done) = watch::channel(());
-    let limits = config.limits.clone();
-    // The inbox holds the driver's events until the caller's queue has room. The first event has no
-    // body, and so no memory reservation (`None`).
+    // The inbox holds the driver's events until the caller's queue has room.
     let mut inbox = Inbox::new(delivery);
-    inbox.push(SwarmEvent::Listening(listen), None);
+    inbox.push(SwarmEvent::Listening(listen));
     let driver = Driver {
         config,
         shared: Arc::clone(&shared),
@@ -64,7 +62,6 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
         answers: answer_queue,
         reply_to: answers.downgrade(),
         inbox,
-        other_requests: Arc::new(Semaphore::new(limits.other_requests_max)),
         links: HashMap::new(),
         pending: HashMap::new(),
         timers: BTreeSet::new(),

@@ -8,9 +8,9 @@
 //! dummy handler, so the wrapped behaviour never sees them.
 
 use std::{
-    collections::VecDeque,
+    collections::{HashMap, VecDeque},
     net::IpAddr,
-    sync::Arc,
+    sync::{Arc, Mutex, PoisonError},
     task::{Context, Poll},
 };
 
@@ -23,10 +23,11 @@ use libp2p::{
         THandlerInEvent, THandlerOutEvent, ToSwarm, behaviour::ConnectionEstablished, dummy,
     },
 };
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::{
     Admission, Greeted, HandshakeResults, PeerRole,
-    pending::{self, Pending},
+    crowding::{self, most_crowded},
 };
 use crate::handle::Shared;
 
@@ -34,8 +35,7 @@ use crate::handle::Shared;
 /// and a third connection may be dead without our having noticed.
 const KEPT_PER_MEMBER_MAX: usize = 3;
 /// The number of connections at which a member's new connections are refused. It is higher than
-/// `KEPT_PER_MEMBER_MAX`, because it also counts connections that we are closing but the peer keeps
-/// open.
+/// `KEPT_PER_MEMBER_MAX`, because it also counts connections that we are still closing.
 const OPEN_PER_MEMBER_MAX: usize = 12;
 
 /// Why a connection is refused after its hello.
@@ -67,32 +67,43 @@ struct Member {
 struct OtherPeer {
     connection: ConnectionId,
     peer: PeerId,
-    /// The remote IP address. An IPv6 address is truncated to its /48 prefix.
+    /// The remote IP address.
     from: Option<IpAddr>,
+    /// The lowest number that no other such connection had when this one arrived.
+    place: usize,
 }
 
-/// Enforces the limit of `max` connections. If it is exceeded, this finds the IP address with the
-/// most connections, and removes and returns that address's oldest connection, which the caller
-/// must close. Refusing the newest connection instead would let the earliest peers lock everybody
-/// else out.
+/// The party under which requests on the protocol for non-members are counted.
+#[derive(PartialEq, Eq, Hash)]
+enum Requester {
+    /// All connections that have had this [`OtherPeer::place`]. A request can outlive its
+    /// connection, so a peer must not get a fresh allowance by reconnecting.
+    Place(usize),
+    /// The member with this key.
+    Member(Vec<u8>),
+}
+
+/// Enforces the limit of `max` connections. If it is exceeded, this removes and returns a
+/// connection of the most crowded network, which the caller must close.
+///
+/// Among equals, it takes the oldest connection of the newer half. So the earliest peers cannot
+/// lock everybody else out, and a stream of newcomers cannot displace all who were there before.
 fn make_room(others: &mut Vec<OtherPeer>, max: usize) -> Option<OtherPeer> {
     if others.len() <= max {
         return None;
     }
-    let count_from =
-        |from: Option<IpAddr>| others.iter().filter(|other| other.from == from).count();
-    let highest_count = others.iter().map(|other| count_from(other.from)).max()?;
-    let oldest = others.iter().position(|other| count_from(other.from) == highest_count)?;
-    Some(others.remove(oldest))
+    let ranked = others.iter().enumerate().map(|(at, other)| ((at < max / 2, at), other.from));
+    let (_, loser) = most_crowded(ranked)?;
+    Some(others.remove(loser))
 }
 
 /// Runs `B` on the connections of committee members only, and bounds the number of other
-/// connections and of handshakes under way.
+/// connections and of their requests.
 pub(crate) struct MembersOnly<B> {
     pub(crate) inner: B,
     shared: Arc<Shared>,
-    /// The inbound connections that have not finished the handshake.
-    pending: Pending,
+    /// The permits of each party that has requests in progress on the protocol for non-members.
+    requests: Mutex<HashMap<Requester, Arc<Semaphore>>>,
     /// The application's hooks, which are notified of each new connection of a member.
     admission: Arc<dyn Admission>,
     /// The members' connections, oldest first. The list is short (see [`OPEN_PER_MEMBER_MAX`]).
@@ -116,10 +127,8 @@ impl<B> MembersOnly<B> {
         others_max: usize,
         ask_only: bool,
     ) -> Self {
-        let (members, others, closing) = Default::default();
-        let pending =
-            Pending::new(shared.limits.pending_max, shared.limits.pending_per_address_max);
-        Self { inner, shared, admission, pending, members, others, others_max, closing, ask_only }
+        let (requests, members, others, closing) = Default::default();
+        Self { inner, shared, admission, requests, members, others, others_max, closing, ask_only }
     }
 
     /// Returns whether this is a member's connection.
@@ -130,7 +139,25 @@ impl<B> MembersOnly<B> {
     /// Returns the remote IP address of a non-member's connection. An IPv6 address is truncated to
     /// its /48 prefix.
     pub(crate) fn origin(&self, connection: ConnectionId) -> Option<IpAddr> {
-        self.others.iter().find(|other| other.connection == connection)?.from
+        self.others.iter().find(|other| other.connection == connection)?.from.map(crowding::origin)
+    }
+
+    /// Returns a permit for a request that has arrived on the protocol for non-members. Returns
+    /// `None` if its sender has too many in progress, or has been displaced.
+    pub(crate) fn permit_request(&self, connection: ConnectionId) -> Option<OwnedSemaphorePermit> {
+        let requester = match self.others.iter().find(|other| other.connection == connection) {
+            Some(other) => Requester::Place(other.place),
+            None => {
+                let member = self.members.iter().find(|member| member.connection == connection)?;
+                Requester::Member(member.key.clone())
+            }
+        };
+        let mut requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
+        // Each permit holds a reference to its semaphore.
+        requests.retain(|_, permits| Arc::strong_count(permits) > 1);
+        let max = self.shared.limits.other_requests_max;
+        let permits = requests.entry(requester).or_insert_with(|| Arc::new(Semaphore::new(max)));
+        Arc::clone(permits).try_acquire_owned().ok()
     }
 
     /// Returns whether `B` runs on this connection.
@@ -197,7 +224,6 @@ impl<B> MembersOnly<B> {
 
     /// Removes a connection from all tables, and returns whether it was a member's.
     fn forget(&mut self, connection: ConnectionId) -> bool {
-        self.pending.leave(connection);
         self.others.retain(|other| other.connection != connection);
         self.closing.retain(|(id, _)| *id != connection);
         let before = self.members.len();
@@ -210,25 +236,13 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
     type ConnectionHandler = Either<THandler<B>, dummy::ConnectionHandler>;
     type ToSwarm = B::ToSwarm;
 
-    /// Refuses a new inbound connection if too many handshakes are in progress. The IP addresses of
-    /// the peers that we dial ourselves get a small extra allowance.
+    /// Delegates to `B`, because the transport limits the handshakes in progress.
     fn handle_pending_inbound_connection(
         &mut self,
         connection: ConnectionId,
         local: &Multiaddr,
         remote: &Multiaddr,
     ) -> Result<(), ConnectionDenied> {
-        let shared = &self.shared;
-        let is_known = |ip| {
-            shared
-                .book()
-                .peers
-                .values()
-                .flat_map(|peer| &peer.addrs)
-                .any(|addr| pending::ip(addr) == Some(ip))
-        };
-        // Register the handshake as in progress, which fails if a limit is reached.
-        self.pending.enter(connection, remote, is_known).map_err(ConnectionDenied::new)?;
         self.inner.handle_pending_inbound_connection(connection, local, remote)
     }
 
@@ -244,9 +258,7 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
         local: &Multiaddr,
         remote: &Multiaddr,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        // The handshake is over, so stop counting it, and collect the result that the connection's
-        // task has recorded.
-        self.pending.leave(connection);
+        // Collect the result of the handshake, which the connection's task has recorded.
         match self.handshakes().take(peer, remote) {
             Some(Greeted { role: PeerRole::Member(key), version }) => {
                 self.check_room_for(&key)?;
@@ -264,11 +276,10 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
                 Err(ConnectionDenied::new(Denied::InTheWay))
             }
             Some(Greeted { role: PeerRole::Other, .. }) => {
-                self.others.push(OtherPeer {
-                    connection,
-                    peer,
-                    from: pending::ip(remote).map(pending::origin),
-                });
+                let place = (0..self.others.len())
+                    .find(|place| self.others.iter().all(|other| other.place != *place))
+                    .unwrap_or(self.others.len());
+                self.others.push(OtherPeer { connection, peer, from: crowding::ip(remote), place });
                 let evicted = make_room(&mut self.others, self.others_max);
                 self.closing.extend(evicted.map(|other| (other.connection, other.peer)));
                 Ok(Either::Right(dummy::ConnectionHandler))
@@ -384,19 +395,31 @@ impl<B: NetworkBehaviour> NetworkBehaviour for MembersOnly<B> {
 mod tests {
     use super::*;
 
-    #[test]
-    fn many_peers_from_one_address_push_out_none_from_others() {
+    /// Returns the connections that lose one of four places when peers arrive from these hosts.
+    fn evicted_by(hosts: [u8; 7]) -> Vec<ConnectionId> {
         let mut others = Vec::new();
         let mut evicted = Vec::new();
-        for (number, from) in [1, 2, 9, 9, 9, 9, 9].into_iter().enumerate() {
+        for (number, from) in hosts.into_iter().enumerate() {
             let from = Some(IpAddr::from([10, 0, 0, from]));
             others.push(OtherPeer {
                 connection: ConnectionId::new_unchecked(number),
                 peer: PeerId::random(),
                 from,
+                place: number,
             });
             evicted.extend(make_room(&mut others, 4).map(|other| other.connection));
         }
-        assert_eq!(evicted, [2, 3, 4].map(ConnectionId::new_unchecked));
+        evicted
+    }
+
+    #[test]
+    fn many_peers_from_one_address_push_out_none_from_others() {
+        assert_eq!(evicted_by([1, 2, 9, 9, 9, 9, 9]), [2, 3, 4].map(ConnectionId::new_unchecked));
+        assert_eq!(evicted_by([1, 2, 3, 9, 9, 9, 9]), [3, 4, 5].map(ConnectionId::new_unchecked));
+    }
+
+    #[test]
+    fn peers_from_ever_new_addresses_leave_the_older_half_connected() {
+        assert_eq!(evicted_by([1, 2, 3, 4, 5, 6, 7]), [2, 3, 4].map(ConnectionId::new_unchecked));
     }
 }

@@ -5,98 +5,167 @@
 //! that this node stays connected to.
 
 use std::{
-    collections::HashMap,
-    net::{IpAddr, Ipv6Addr},
+    convert::Infallible,
+    io,
+    net::IpAddr,
+    pin::Pin,
+    sync::Arc,
+    task::{Context, Poll, ready},
 };
 
-use libp2p::{Multiaddr, multiaddr::Protocol, swarm::ConnectionId};
+use futures::{FutureExt as _, future::BoxFuture};
+use libp2p::{
+    Multiaddr,
+    core::{
+        Transport,
+        transport::{Boxed, DialOpts, ListenerId, TransportError, TransportEvent},
+    },
+};
+use tokio::sync::oneshot;
 
-/// Too many handshakes are under way.
-#[derive(Debug, thiserror::Error)]
-#[error("too many handshakes with {from} are under way")]
-pub(crate) struct Crowded {
-    /// Describes which limit was reached: the total, or that of one address.
-    from: &'static str,
-}
+use super::crowding::{self, most_crowded, origin};
+use crate::handle::Shared;
 
-/// The number of handshakes that an address in the address book may have even when the limits are
-/// reached.
+/// The number of handshakes that an address in the address book may have outside the limits.
 const RESERVED_EACH: usize = 4;
 
-/// The inbound handshakes in progress. They are limited in total and per origin, so that one
-/// address cannot lock others out. Addresses in the address book may exceed the limits slightly, so
-/// that an attacker with many addresses cannot lock out known peers.
-#[derive(Debug)]
-pub(crate) struct Pending {
-    /// The connections that are in their handshake, each with its remote IP address.
-    waiting: HashMap<ConnectionId, Option<IpAddr>>,
+/// An inbound handshake in progress.
+struct Entry {
+    ip: Option<IpAddr>,
+    /// Dropping this sender ends the handshake. It is closed once the handshake is over.
+    keep: oneshot::Sender<Infallible>,
+}
+
+/// The inbound handshakes in progress, which are limited in total and per origin. At a limit, a new
+/// handshake displaces the oldest one of the most crowded network. Refusing the new one instead
+/// would let silent sockets lock everybody out.
+struct Pending {
+    /// The handshakes that count towards the limits, oldest first.
+    waiting: Vec<Entry>,
+    /// Handshakes from addresses in the address book, which are never displaced.
+    reserved: Vec<Entry>,
     max: usize,
-    per_address_max: usize,
+    per_origin_max: usize,
 }
 
 impl Pending {
-    pub(crate) fn new(max: usize, per_address_max: usize) -> Self {
-        Self { waiting: HashMap::new(), max, per_address_max }
+    fn new(max: usize, per_origin_max: usize) -> Self {
+        Self { waiting: Vec::new(), reserved: Vec::new(), max, per_origin_max }
     }
 
-    /// Registers a new handshake from `remote`. `is_known` tells whether an address is in the
-    /// address book, and is called only when a limit is reached.
+    /// Registers a handshake from `ip`, which is in the address book if `is_known` is set. The
+    /// handshake counts until the returned receiver is dropped, and must end when that completes.
     ///
-    /// # Errors
-    /// [`Crowded`] if a limit is reached. The connection is not registered in that case.
-    pub(crate) fn enter(
+    /// Returns `None` if it would only displace another handshake from the same address.
+    fn enter(
         &mut self,
-        connection: ConnectionId,
-        remote: &Multiaddr,
-        is_known: impl FnOnce(IpAddr) -> bool,
-    ) -> Result<(), Crowded> {
-        let ip = ip(remote);
-        if let Err(crowded) = self.check(ip) {
-            let same = self.waiting.values().filter(|other| **other == ip).count();
-            if same >= RESERVED_EACH || !ip.is_some_and(is_known) {
-                return Err(crowded);
-            }
+        ip: Option<IpAddr>,
+        is_known: bool,
+    ) -> Option<oneshot::Receiver<Infallible>> {
+        self.waiting.retain(|entry| !entry.keep.is_closed());
+        self.reserved.retain(|entry| !entry.keep.is_closed());
+        let (keep, displaced) = oneshot::channel();
+        if is_known && self.reserved.iter().filter(|entry| entry.ip == ip).count() < RESERVED_EACH {
+            self.reserved.push(Entry { ip, keep });
+            return Some(displaced);
         }
-        self.waiting.insert(connection, ip);
-        Ok(())
-    }
-
-    /// Checks that another handshake from `ip` fits both the total limit and the limit for its
-    /// origin.
-    fn check(&self, ip: Option<IpAddr>) -> Result<(), Crowded> {
-        if self.waiting.len() >= self.max {
-            return Err(Crowded { from: "everywhere" });
-        }
-        let same_origin =
-            self.waiting.values().filter(|other| other.map(origin) == ip.map(origin)).count();
-        if same_origin >= self.per_address_max {
-            Err(Crowded { from: "one address" })
+        let all = self.waiting.iter().map(|entry| entry.ip).chain([ip]).enumerate();
+        let same_origin = all.clone().filter(|(_, other)| other.map(origin) == ip.map(origin));
+        let loser = if same_origin.clone().count() > self.per_origin_max {
+            most_crowded(same_origin)
+        } else if self.waiting.len() >= self.max {
+            most_crowded(all)
         } else {
-            Ok(())
+            None
+        };
+        if let Some(loser) = loser {
+            if self.waiting.get(loser)?.ip == ip {
+                return None;
+            }
+            self.waiting.remove(loser);
         }
-    }
-
-    /// Unregisters a connection whose handshake has finished or failed.
-    pub(crate) fn leave(&mut self, connection: ConnectionId) {
-        self.waiting.remove(&connection);
+        self.waiting.push(Entry { ip, keep });
+        Some(displaced)
     }
 }
 
-/// Returns the IP address in `addr`, if it has one.
-pub(crate) fn ip(addr: &Multiaddr) -> Option<IpAddr> {
-    addr.iter().find_map(|part| match part {
-        Protocol::Ip4(ip) => Some(ip.into()),
-        Protocol::Ip6(ip) => Some(ip.into()),
-        _ => None,
+/// A transport whose inbound handshakes are limited. The limits cannot be a libp2p behaviour,
+/// because a behaviour has no way to end a handshake that it has once allowed.
+pub(crate) struct LimitedHandshakes<O> {
+    inner: Boxed<O>,
+    shared: Arc<Shared>,
+    pending: Pending,
+}
+
+impl<O> LimitedHandshakes<O> {
+    pub(crate) fn new(inner: Boxed<O>, shared: Arc<Shared>) -> Self {
+        let pending =
+            Pending::new(shared.limits.pending_max, shared.limits.pending_per_address_max);
+        Self { inner, shared, pending }
+    }
+
+    /// Returns whether `ip` is in the address book.
+    fn is_known(&self, ip: IpAddr) -> bool {
+        let book = self.shared.book();
+        book.peers.values().flat_map(|peer| &peer.addrs).any(|addr| crowding::ip(addr) == Some(ip))
+    }
+}
+
+/// Runs `handshake` until it is displaced. Without a receiver, its socket is closed at once.
+fn until_displaced<O: Send + 'static>(
+    handshake: BoxFuture<'static, io::Result<O>>,
+    displaced: Option<oneshot::Receiver<Infallible>>,
+) -> BoxFuture<'static, io::Result<O>> {
+    let crowded = || io::Error::other("too many handshakes are under way");
+    let Some(displaced) = displaced else { return std::future::ready(Err(crowded())).boxed() };
+    Box::pin(async move {
+        tokio::select! {
+            biased;
+            _ = displaced => Err(crowded()),
+            result = handshake => result,
+        }
     })
 }
 
-/// Maps an address to the range that one host usually controls, which is a single IPv4 address or
-/// an IPv6 /48 network.
-pub(crate) fn origin(ip: IpAddr) -> IpAddr {
-    match ip {
-        IpAddr::V4(_) => ip,
-        IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() >> 80 << 80).into(),
+impl<O: Send + 'static> Transport for LimitedHandshakes<O> {
+    type Output = O;
+    type Error = io::Error;
+    type ListenerUpgrade = BoxFuture<'static, io::Result<O>>;
+    type Dial = BoxFuture<'static, io::Result<O>>;
+
+    fn listen_on(
+        &mut self,
+        id: ListenerId,
+        addr: Multiaddr,
+    ) -> Result<(), TransportError<io::Error>> {
+        self.inner.listen_on(id, addr)
+    }
+
+    fn remove_listener(&mut self, id: ListenerId) -> bool {
+        self.inner.remove_listener(id)
+    }
+
+    fn dial(
+        &mut self,
+        addr: Multiaddr,
+        options: DialOpts,
+    ) -> Result<Self::Dial, TransportError<io::Error>> {
+        self.inner.dial(addr, options)
+    }
+
+    fn poll(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<TransportEvent<Self::ListenerUpgrade, io::Error>> {
+        let this = self.get_mut();
+        let event = ready!(Transport::poll(Pin::new(&mut this.inner), cx));
+        let TransportEvent::Incoming { send_back_addr, .. } = &event else {
+            return Poll::Ready(event);
+        };
+        let ip = crowding::ip(send_back_addr);
+        let is_known = ip.is_some_and(|ip| this.is_known(ip));
+        let displaced = this.pending.enter(ip, is_known);
+        Poll::Ready(event.map_upgrade(|handshake| until_displaced(handshake, displaced)))
     }
 }
 
@@ -104,48 +173,41 @@ pub(crate) fn origin(ip: IpAddr) -> IpAddr {
 mod tests {
     use super::*;
 
-    fn enter(pending: &mut Pending, number: usize, remote: &str) -> bool {
-        let known: [IpAddr; 2] = ["10.0.0.9".parse().unwrap(), "2001:db8::9".parse().unwrap()];
-        let is_known = |ip| known.contains(&ip);
-        pending
-            .enter(ConnectionId::new_unchecked(number), &remote.parse().unwrap(), is_known)
-            .is_ok()
+    fn enter(pending: &mut Pending, ip: &str) -> Option<oneshot::Receiver<Infallible>> {
+        pending.enter(Some(ip.parse().unwrap()), ["10.0.0.9", "2001:db8::9"].contains(&ip))
+    }
+
+    fn is_displaced(handshake: &mut oneshot::Receiver<Infallible>) -> bool {
+        handshake.try_recv() == Err(oneshot::error::TryRecvError::Closed)
     }
 
     #[test]
     fn an_address_and_a_network_of_addresses_have_their_share_and_no_more() {
         let mut pending = Pending::new(5, 2);
-        assert!(
-            enter(&mut pending, 1, "/ip4/10.0.0.1/tcp/1")
-                && enter(&mut pending, 2, "/ip4/10.0.0.1/tcp/2")
-        );
-        assert!(!enter(&mut pending, 3, "/ip4/10.0.0.1/tcp/3"));
-        assert!(
-            enter(&mut pending, 4, "/ip6/2001:db8::1/tcp/1")
-                && enter(&mut pending, 5, "/ip6/2001:db8::2/tcp/1")
-        );
-        assert!(!enter(&mut pending, 6, "/ip6/2001:db8:0:ffff::3/tcp/1"), "the same 48 bits");
-        assert!(enter(&mut pending, 7, "/ip6/2001:db8:1::1/tcp/1"));
-        assert!(!enter(&mut pending, 8, "/ip4/10.0.0.2/tcp/1"), "full");
-        pending.leave(ConnectionId::new_unchecked(1));
-        pending.leave(ConnectionId::new_unchecked(3));
-        assert!(
-            enter(&mut pending, 9, "/ip4/10.0.0.1/tcp/4")
-                && !enter(&mut pending, 10, "/ip4/10.0.0.2/tcp/1")
-        );
+        let mut first = ["10.0.0.1", "10.0.0.1", "2001:db8::1", "2001:db8::2"]
+            .map(|ip| enter(&mut pending, ip).unwrap());
+        assert!(enter(&mut pending, "10.0.0.1").is_none());
+        let _same_48_bits = enter(&mut pending, "2001:db8:0:ffff::3").unwrap();
+        assert_eq!(first.each_mut().map(is_displaced), [false, false, true, false]);
+        let _fifth_and_sixth = ["192.0.2.1", "10.0.0.2"].map(|ip| enter(&mut pending, ip).unwrap());
+        assert_eq!(first.each_mut().map(is_displaced), [true, false, true, false]);
+        assert_eq!(pending.waiting.len(), 5);
+        drop(first);
+        let _again = enter(&mut pending, "10.0.0.1").unwrap();
+        assert_eq!(pending.waiting.len(), 4);
     }
 
     #[test]
     fn known_addresses_may_exceed_the_bounds_a_little() {
-        let mut pending = Pending::new(3, 2);
-        let unknown = ["/ip6/2001:db8::1/tcp/1", "/ip6/2001:db8::2/tcp/1", "/ip4/10.0.0.2/tcp/1"];
-        assert!(unknown.iter().enumerate().all(|(number, from)| enter(&mut pending, number, from)));
-        for (number, from) in [(10, "/ip4/10.0.0.9/tcp/1"), (20, "/ip6/2001:db8::9/tcp/1")] {
-            assert!((0..RESERVED_EACH).all(|n| enter(&mut pending, number + n, from)));
-            assert!(!enter(&mut pending, 30, from), "and no more");
+        for known in ["10.0.0.9", "2001:db8::9"] {
+            let mut pending = Pending::new(1, 1);
+            let mut reserved = [known; RESERVED_EACH].map(|ip| enter(&mut pending, ip).unwrap());
+            let mut ordinary = enter(&mut pending, known).unwrap();
+            assert!(enter(&mut pending, known).is_none(), "and no more");
+            let mut stranger = enter(&mut pending, "192.0.2.1").unwrap();
+            assert!(is_displaced(&mut ordinary) && !reserved.iter_mut().any(is_displaced));
+            drop(reserved);
+            assert!(enter(&mut pending, known).is_some() && !is_displaced(&mut stranger));
         }
-        assert!(!enter(&mut pending, 31, "/ip4/10.0.0.3/tcp/1"), "unknown addresses may not");
-        pending.leave(ConnectionId::new_unchecked(10));
-        assert!(enter(&mut pending, 32, "/ip4/10.0.0.9/tcp/1"));
     }
 }

@@ -8,7 +8,7 @@ use libp2p::{
     core::{
         Endpoint, Transport as _,
         muxing::StreamMuxerExt as _,
-        transport::{DialOpts, PortUse},
+        transport::{DialOpts, ListenerId, PortUse},
     },
     tcp::tokio::TcpStream,
 };
@@ -229,7 +229,7 @@ async fn nothing_that_other_peers_send_reaches_the_application() {
 }
 
 #[tokio::test]
-async fn the_oldest_other_peer_is_disconnected_and_no_member() {
+async fn excess_other_peers_are_disconnected_and_no_member() {
     let mut small = config(2, &[]);
     small.limits.other_peers_max = 2;
     let b = start(small).await;
@@ -315,6 +315,49 @@ async fn a_known_address_may_always_begin_a_handshake() {
         .add_peer(PeerAddr { peer: member.id(), addr: "/ip4/127.0.0.1/tcp/1".parse().unwrap() });
     member.handle.add_peer(b.entry());
     until("the member is in", || b.handle.connected() == [member.id()]).await;
+}
+
+#[tokio::test]
+async fn silent_sockets_of_many_addresses_keep_no_unknown_peer_out() {
+    let mut small = config(2, &[]);
+    small.limits.pending_max = 8;
+    // The follower must not get in merely because the silent sockets have timed out.
+    small.limits.handshake_timeout = NEVER;
+    let b = start(small).await;
+    let mut crowd = Vec::new();
+    for network in 1..=8 {
+        crowd.extend(silent([127, network, 0, 1], b.handle.listen_addr(), 1).await);
+    }
+    start(other(3)).await.connect(&b).await;
+    let mut said = Vec::new();
+    let closed = tokio::io::AsyncReadExt::read_to_end(&mut crowd[0], &mut said);
+    assert!(tokio::time::timeout(LIMIT, closed).await.is_ok(), "the oldest socket has made room");
+}
+
+#[tokio::test]
+async fn a_peer_that_reads_nothing_cannot_keep_a_connection_from_closing() {
+    use futures::{FutureExt as _, StreamExt as _};
+    let [mut ours, mut theirs] = [1, 2].map(|seed| {
+        let config = config(seed, &[]);
+        let id = config.keypair.public().to_peer_id();
+        let shared = Arc::new(Shared::new(id, Vec::new(), false, config.limits.clone()));
+        transport(&config, 1_000, &shared).unwrap()
+    });
+    ours.listen_on(ListenerId::next(), "/ip4/127.0.0.1/tcp/0".parse().unwrap()).unwrap();
+    let addr = ours.next().await.unwrap().into_new_address().unwrap();
+    let options = DialOpts { role: Endpoint::Dialer, port_use: PortUse::New };
+    let accept = async { ours.next().await.unwrap().into_incoming().unwrap().0.await };
+    let (accepted, dialled) = tokio::join!(accept, theirs.dial(addr, options).unwrap());
+    let ((_, mut muxer), _never_read) = (accepted.unwrap(), dialled.unwrap());
+    // Queue 16 MiB, which is more than the buffers of both sockets hold.
+    let (mut streams, bytes) = (Vec::new(), vec![0; 128 << 10]);
+    for _ in 0..128 {
+        let mut stream = poll_fn(|cx| muxer.poll_outbound_unpin(cx)).await.unwrap();
+        stream.write_all(&bytes).now_or_never().unwrap().unwrap();
+        streams.push(stream);
+    }
+    let closed = poll_fn(|cx| muxer.poll_close_unpin(cx));
+    tokio::time::timeout(LIMIT, closed).await.expect("the connection closes").unwrap();
 }
 
 /// Opens 16 streams without naming a protocol; true if the peer disconnects within `limit`.

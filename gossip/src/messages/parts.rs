@@ -4,12 +4,47 @@ use libp2p::{PeerId, StreamProtocol};
 use std::collections::HashMap;
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use crate::codec::{Budget, ReadingBudget};
+use crate::codec::invalid;
 use crate::config::MESSAGE_BYTES_MAX;
 use crate::handle::Shared;
 use crate::handshake::Admission;
 use crate::inbox::Delivery;
+
+/// Bodies up to this size need no budget.
+const FREE_BYTES: usize = 132 << 10;
+
+/// A reserved share of the reading budget, which is released when dropped. It is `None` for a small
+/// body.
+pub(crate) type Budget = Option<OwnedSemaphorePermit>;
+
+/// The reading budget, which limits the total bytes of large bodies being read at once. Clones
+/// share the budget.
+#[derive(Debug, Clone)]
+pub(crate) struct ReadingBudget(Arc<Semaphore>);
+
+impl ReadingBudget {
+    pub(crate) fn new(bytes_max: usize) -> Self {
+        Self(Arc::new(Semaphore::new(bytes_max.min(Semaphore::MAX_PERMITS))))
+    }
+
+    /// Reserves `length` bytes of the budget, unless the body is small enough to need none.
+    ///
+    /// # Errors
+    /// `OutOfMemory` if other bodies have used up the budget. This does not wait for the budget,
+    /// because the sender will retry.
+    pub(crate) fn budget(&self, length: usize) -> io::Result<Budget> {
+        if length <= FREE_BYTES {
+            return Ok(None);
+        }
+        let permits = u32::try_from(length).map_err(|_| invalid("length"))?;
+        let permit = Arc::clone(&self.0)
+            .try_acquire_many_owned(permits)
+            .map_err(|_| io::Error::new(io::ErrorKind::OutOfMemory, "reading budget in use"))?;
+        Ok(Some(permit))
+    }
+}
 
 /// The parts of the swarm that every connection's message handler needs.
 #[derive(Debug, Clone)]

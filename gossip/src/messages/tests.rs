@@ -12,11 +12,11 @@ use libp2p::{
 use tokio::{sync::oneshot, time::sleep};
 
 use super::{Parts, header::Header, inbound};
-use crate::codec::ReadingBudget;
 use crate::config::{Limits, MESSAGE_BYTES_MAX};
 use crate::handle::Shared;
 use crate::handshake::{Admission, Challenge, PeerRole};
 use crate::inbox::Delivery;
+use crate::messages::ReadingBudget;
 use crate::tests::{Claim, Node, config, pair, start, until};
 
 pub(crate) mod raw;

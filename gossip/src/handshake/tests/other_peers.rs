@@ -1,7 +1,7 @@
 //! Peers that are no members may send requests, few at a time, and receive nothing else.
 
 use super::*;
-use crate::{OTHER_PEER_REQUESTS_MAX, OTHER_REQUEST_BYTES_MAX, ReplySlot, RequestError};
+use crate::{OTHER_PEER_REQUESTS_MAX, REQUEST_BYTES_MAX, ReplySlot, RequestError};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 fn ask_only(seed: u8) -> SwarmConfig {
@@ -89,6 +89,34 @@ async fn a_member_that_asks_in_both_ways_gets_each_answer() {
 }
 
 #[tokio::test]
+async fn requests_of_closed_connections_take_nothing_from_a_connected_peer() {
+    let mut small = config(1, &[]);
+    small.limits.other_requests_max = 1;
+    let mut member = start(small).await;
+    let (follower, stranger) = (start(ask_only(2)).await, start(ask_only(3)).await);
+    follower.connect(&member).await;
+    stranger.connect(&member).await;
+    let _asked = ask(&stranger, member.id(), b"waits");
+    let _unanswered = next_request(&mut member).await;
+    let asked = ask(&follower, member.id(), b"question");
+    let (_, body, reply) = tokio::time::timeout(LIMIT, next_request(&mut member)).await.unwrap();
+    reply.send(body).unwrap();
+    assert_eq!(asked.await.unwrap().unwrap(), "question");
+    // A new connection with a new identity gets the stranger no further request.
+    stranger.handle.shutdown().await;
+    let gone = async {
+        while connections(&member).await > 1 {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    tokio::time::timeout(LIMIT, gone).await.unwrap();
+    let stranger = start(ask_only(4)).await;
+    stranger.connect(&member).await;
+    let refused = ask(&stranger, member.id(), b"another").await.unwrap();
+    assert!(matches!(refused, Err(RequestError::NoAnswer)), "{refused:?}");
+}
+
+#[tokio::test]
 async fn requests_that_wait_keep_no_other_peer_out() {
     let (a, mut b) = (start(config(1, &["t"])).await, start(config(2, &["t"])).await);
     a.handle.add_peer(b.entry());
@@ -132,14 +160,9 @@ async fn requests_that_wait_keep_no_other_peer_out() {
         reply.send(body).unwrap();
         assert_eq!(again.await.unwrap().unwrap(), "again");
     }
-    let long = others[0]
-        .handle
-        .request(b.id(), Bytes::from(vec![0; OTHER_REQUEST_BYTES_MAX + 1]), LIMIT)
-        .await;
-    assert!(
-        matches!(long, Err(RequestError::TooLarge { max: OTHER_REQUEST_BYTES_MAX, .. })),
-        "{long:?}"
-    );
+    let long =
+        others[0].handle.request(b.id(), Bytes::from(vec![0; REQUEST_BYTES_MAX + 1]), LIMIT).await;
+    assert!(matches!(long, Err(RequestError::TooLarge { max: REQUEST_BYTES_MAX, .. })), "{long:?}");
     // It has no other way to be heard, and hears nothing.
     others[0].handle.send(b.id(), Bytes::from_static(b"not heard")).unwrap();
     others[0].handle.publish("t", Bytes::from_static(b"not heard")).unwrap();
