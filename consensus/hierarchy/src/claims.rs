@@ -45,12 +45,18 @@ impl Claims {
         before.clone().count() < CLAIMS_MAX && before.all(|(known, _)| *known != digest)
     }
 
-    /// Adds a claim. Returns whether it was accepted.
+    /// Adds a claim. Returns whether it was accepted as a new one. If the signer has claimed the
+    /// same summary before, the lower `open` counts, so that all replicas end up with the same one.
     pub fn take(&mut self, signed: SignedSummary) -> bool {
         let is_new = self.accepts(&signed.by, &signed.summary);
         if is_new {
             self.all.push((signed.summary.digest(), signed));
             self.agreed = self.count();
+        } else if let Some((_, known)) = self.all.iter_mut().find(|(_, known)| {
+            known.by == signed.by && known.summary.is_same_state(&signed.summary)
+        }) && signed.summary.open < known.summary.open
+        {
+            *known = signed;
         }
         is_new
     }
@@ -67,13 +73,22 @@ impl Claims {
         with_second_lowest_open(self.agreeing())
     }
 
-    /// Returns whether the most recent claim contradicts the settled summary.
+    /// Returns whether a single signer has raised the settled summary's `open`. That is so if there
+    /// are just two claims, with different values. A third claim then decides.
+    pub(crate) fn is_open_in_doubt(&self) -> bool {
+        let mut opens = self.agreeing().map(|signed| signed.summary.open);
+        matches!([opens.next(), opens.next(), opens.next()], [Some(a), Some(b), None] if a != b)
+    }
+
+    /// Returns whether the most recent claim contradicts the settled summary, or its `open` is in
+    /// doubt.
     ///
     /// An honest replica publishes a claim only if it does not see its own summary as settled. So
     /// if the last claim to arrive differs from our settled summary, we may have missed further
     /// claims that support the differing summary.
     pub(crate) fn is_disputed(&self) -> bool {
         self.all.last().is_some_and(|(digest, _)| Some(*digest) != self.agreed)
+            || self.is_open_in_doubt()
     }
 
     /// Iterates over the first `SETTLED_MAX` claims for the settled summary.

@@ -137,7 +137,7 @@ enum Part {
     /// The part's summary for this round.
     Known(Summary),
     /// A summary that is used because a better summary may never arrive. It is either outdated, or
-    /// *disputed*: settled, but contradicted by the most recent claim.
+    /// *disputed*: settled, but contradicted by the most recent claim or with its `open` in doubt.
     StandIn(Summary),
     /// No usable summary is known yet, so the triangle cannot be folded.
     Missing,
@@ -548,7 +548,9 @@ impl Hierarchy {
         let Some(round) = self.rounds.get_mut(&number) else { return };
         let Some(folded) = round.folded.get_mut(&triangle.level()) else { return };
         let claims = round.claims.entry(*triangle).or_default();
-        if claims.summary().is_some_and(|summary| summary.is_same_state(&folded.whole)) {
+        if claims.summary().is_some_and(|summary| summary.is_same_state(&folded.whole))
+            && !claims.is_open_in_doubt()
+        {
             folded.turn = None;
         } else if claims.accepts(&self.me, &folded.whole) {
             // `accepts` has checked that we have not signed this summary yet, and have not reached

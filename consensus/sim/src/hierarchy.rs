@@ -35,6 +35,8 @@ pub struct Options {
     pub dead: BTreeSet<NodeId>,
     /// Replicas that say false things of their triangles, all the same ones. From the beginning.
     pub liars: BTreeSet<NodeId>,
+    /// The liars sign true summaries, but with a false number of open parts.
+    pub inflates_open: bool,
     /// Replicas that start with round [`HEALED`].
     pub late: BTreeSet<NodeId>,
     /// The first half of the shards does not hear the second, until round [`HEALED`].
@@ -318,7 +320,11 @@ impl World {
                     let (whole, _) = *folded;
                     match whole.triangle.parent() {
                         Some(above) if is_liar => {
-                            let lie = Summary { root: Field::from_u64(7), supply: 7, ..whole };
+                            let lie = if self.options.inflates_open {
+                                Summary { open: 7, ..whole }
+                            } else {
+                                Summary { root: Field::from_u64(7), supply: 7, ..whole }
+                            };
                             let committee = self
                                 .ledger
                                 .network

@@ -39,6 +39,9 @@ const GROUP_BYTES: usize = 256 << 10;
 pub struct Forwarded {
     /// The sender.
     pub from: PeerId,
+    /// The sender's seat, if it is a replica. A replica can change its peer id at will, so it is
+    /// limited by its seat.
+    pub seat: Option<NodeId>,
     /// The request's bytes.
     pub body: Bytes,
     /// The channel through which to send the answer.
@@ -107,10 +110,11 @@ pub(crate) async fn run(
             }
             // Accept requests on the committee members' protocol only from replicas that are not
             // banned.
-            Some(SwarmEvent::Request { from, body, reply })
-                if peer_book.unbanned_node(&from).is_some() =>
-            {
-                answer(Forwarded { from, body, reply, is_guest: false, origin: None })
+            Some(SwarmEvent::Request { from, body, reply }) => {
+                let seat = peer_book.unbanned_node(&from);
+                if seat.is_some() {
+                    answer(Forwarded { from, seat, body, reply, is_guest: false, origin: None });
+                }
             }
             // On the protocol for non-members, serve only admitted guests and known replicas. The
             // handshake also lets in other peers, but only so that we can request hand-overs from
@@ -118,7 +122,8 @@ pub(crate) async fn run(
             Some(SwarmEvent::OtherRequest { from, origin, body, reply })
                 if guests.has(&from) || peer_book.node(&from).is_some() =>
             {
-                answer(Forwarded { from, body, reply, is_guest: true, origin })
+                let seat = peer_book.node(&from);
+                answer(Forwarded { from, seat, body, reply, is_guest: true, origin })
             }
             // A peer has failed the handshake.
             Some(SwarmEvent::Refused { peer, refusal }) => {

@@ -41,6 +41,10 @@ const CUTS_MAX: usize = 64;
 /// The time limit for an answer, and for executing a cut whose messages have all arrived.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The time limit for a source's further answers while this node is up to date. They are usually
+/// small, so a source that takes much longer than `HOLD` has probably hung.
+const FRESH_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// The interval between checks whether the stream is needed, and the pause after a useless answer.
 const IDLE_PAUSE: Duration = Duration::from_millis(100);
 
@@ -142,7 +146,9 @@ impl Stream {
             // A cut may be larger than one answer, so the next source continues where the last one
             // stopped.
             let from = position.filter(|(epoch, _): &Position| *epoch == next.0).unwrap_or(next);
-            (source, position) = (replica.0, self.follow(self.request(replica, from)).await);
+            // Allow the full time, because the last source may have failed on a large answer.
+            let request = self.request(replica, from, TIMEOUT);
+            (source, position) = (replica.0, self.follow(request).await);
             if position.is_none_or(|reached| reached == from) {
                 tokio::time::sleep(IDLE_PAUSE).await;
             }
@@ -179,12 +185,12 @@ impl Stream {
 
     /// Sends `source` a request for the cuts from position `from` on. The request runs in its own
     /// task, so that the caller can execute the previous answer meanwhile.
-    fn request(&self, source: (NodeId, PeerId), from: Position) -> Request {
+    fn request(&self, source: (NodeId, PeerId), from: Position, limit: Duration) -> Request {
         let swarm = self.handle.swarm().clone();
         let answer = tokio::spawn(async move {
             // If too many requests to the source are in flight, wait up to `IDLE_PAUSE` for room.
             let answer = swarm
-                .request_when_free(source.1, Ask::Cuts(from).encode(), IDLE_PAUSE, TIMEOUT)
+                .request_when_free(source.1, Ask::Cuts(from).encode(), IDLE_PAUSE, limit)
                 .await;
             Answer::decode(
                 &answer.inspect_err(|error| debug!(node = %source.0, %error, "no cuts")).ok()?,
@@ -201,6 +207,7 @@ impl Stream {
             let (began, before) = (Instant::now(), self.decided());
             let Request { source, from, answer } = request;
             let Ok(Some(Answer::Cuts(parts, newest))) = answer.await else { return Some(from) };
+            let limit = if self.is_fresh() { FRESH_TIMEOUT } else { TIMEOUT };
             if parts.is_empty() {
                 self.pass_to_core(source, Vec::from_iter(newest.map(Message::Header))).await?;
                 // An honest replica with nothing new holds the request open. Switch sources if this
@@ -209,10 +216,10 @@ impl Stream {
                 {
                     return Some(from);
                 }
-                request = self.request(source, from);
+                request = self.request(source, from, limit);
                 continue;
             }
-            request = self.request(source, position_after(from, &parts));
+            request = self.request(source, position_after(from, &parts), limit);
             self.execute(source, from, parts, newest.map(Message::Header)).await?;
             // A source is useful if it keeps us up to date, or delivers cuts at least twice as fast
             // as the shard makes them. Also stop if the core has overtaken the stream on its own.

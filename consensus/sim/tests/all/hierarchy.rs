@@ -87,6 +87,17 @@ fn one_liar_in_every_triad_deceives_nobody() {
 }
 
 #[test]
+fn one_liar_cannot_keep_a_triangle_open() {
+    let (_, options) =
+        troubles(2).into_iter().find(|(name, _)| *name == "one liar in every triad").unwrap();
+    let rounds = run(Options { inflates_open: true, ..options }, 1);
+    assert!(
+        rounds.range(2..ROUNDS).all(|(_, round)| round.cuts >= 95 && round.open == 0),
+        "{rounds:#?}"
+    );
+}
+
+#[test]
 fn halves_go_on_alone_and_become_one() {
     for seed in 0..3 {
         let rounds = all_right(

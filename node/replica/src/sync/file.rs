@@ -5,7 +5,7 @@
 //! accounts and the objects' key-value pairs follow in *chunks*, each with a Merkle proof.
 //!
 //! ```text
-//! file   = "smt-snapshot 4\n\0" · record …
+//! file   = "smt-snapshot 1\n\0" · record …
 //! record = tag u8 · length u32 LE · body
 //! ```
 //!
@@ -32,7 +32,7 @@ use std::io::{self, BufReader, BufWriter, Read, Seek as _, SeekFrom, Write as _}
 use std::path::{Path, PathBuf};
 
 /// The first bytes of a snapshot, which include the format's version.
-const MAGIC: &[u8; 16] = b"smt-snapshot 4\n\0";
+const MAGIC: &[u8; 16] = b"smt-snapshot 1\n\0";
 
 /// Maximum size of a record's body, in bytes.
 const BODY_BYTES_MAX: usize = 320 << 20;

@@ -113,6 +113,8 @@ struct Peer {
     requests: usize,
     /// The number of failures since the peer last delivered a head or a chunk.
     failures: u32,
+    /// How often the peer's cut was chosen although all its holders could be Byzantine.
+    turns: u32,
     /// The end of the current backoff.
     paused_until: Time,
     /// The speed of the peer's last chunk in bytes per second, if it has sent one in this window.
@@ -665,7 +667,7 @@ impl<'a> Plan<'a> {
     /// Two kinds of cut are accepted only as a last resort, when `is_late` is set:
     ///
     /// - A cut with so few holders that all of them could be Byzantine. They could stop serving it
-    ///   halfway.
+    ///   halfway, so the replicas take turns.
     /// - An old cut, which replicas still hold because other nodes keep fetching it. It leaves many
     ///   epochs to catch up with.
     fn select_held_cut(
@@ -687,6 +689,20 @@ impl<'a> Plan<'a> {
         let liars = self.succession.newest().liars();
         if !is_late || offered.values().any(|count| *count > liars) {
             offered.retain(|_, count| *count > liars);
+        } else {
+            // A Byzantine replica can book a different cut at each honest one, and then claim to
+            // hold the newest. So no claim may win every time.
+            let (own, begun) = (self.own, self.coverage.as_ref().map(epoch_of));
+            let next = self
+                .peers
+                .values_mut()
+                .filter(|peer| peer.is_available(now))
+                .filter_map(|peer| Some((peer.standing?.held?, peer)))
+                .filter(|(epoch, _)| *epoch > own && offered.contains_key(epoch))
+                .max_by_key(|(epoch, peer)| (Reverse(peer.turns), Some(*epoch) == begun, *epoch));
+            let Some((chosen, peer)) = next else { return false };
+            peer.turns = peer.turns.saturating_add(1);
+            offered.retain(|epoch, _| *epoch == chosen);
         }
         if let Some(begun) = self.coverage.as_ref().map(epoch_of)
             && offered.contains_key(&begun)

@@ -302,7 +302,8 @@ impl Search {
             return Ok(Vec::new());
         }
         let peers = self.peers();
-        let needed = witnesses_needed(succession.newest().liars(), peers.len(), self.is_for_seat);
+        let needed =
+            confirmations_needed(succession.newest().liars(), peers.len(), self.is_for_seat);
         let answers = join_all(peers.into_iter().map(|peer| self.ask(peer, Ask::Outboxes))).await;
         let list = |(_, _, answer)| {
             if let Ok(Answer::Outboxes(list)) = answer { Some(list) } else { None }
@@ -358,7 +359,7 @@ impl Search {
                     Err(_) => {}
                 }
             }
-            is_denied = denials >= witnesses_needed(liars, peers.len(), self.is_for_seat);
+            is_denied = denials >= confirmations_needed(liars, peers.len(), self.is_for_seat);
             if is_denied && denials == peers.len() {
                 return Ok(None);
             }
@@ -398,7 +399,7 @@ impl Search {
 /// Returns how many replicas must agree before the search leaves credits out. That is one more than
 /// the `liars` that can be Byzantine. But a follower or an export may know only a single replica,
 /// so all `connected` replicas are enough unless the state is for a seat.
-fn witnesses_needed(liars: usize, connected: usize, is_for_seat: bool) -> usize {
+fn confirmations_needed(liars: usize, connected: usize, is_for_seat: bool) -> usize {
     let needed = liars.saturating_add(1);
     if is_for_seat { needed } else { needed.min(connected.max(1)) }
 }
@@ -450,12 +451,12 @@ mod tests {
 
     #[test]
     fn only_a_node_without_a_seat_relies_on_a_single_replica() {
-        assert_eq!([0, 1, 2, 3].map(|connected| witnesses_needed(1, connected, true)), [2; 4]);
+        assert_eq!([0, 1, 2, 3].map(|connected| confirmations_needed(1, connected, true)), [2; 4]);
         assert_eq!(
-            [0, 1, 2, 3].map(|connected| witnesses_needed(1, connected, false)),
+            [0, 1, 2, 3].map(|connected| confirmations_needed(1, connected, false)),
             [1, 1, 2, 2]
         );
-        assert_eq!(witnesses_needed(0, 1, true), 1, "a triad has no liars");
+        assert_eq!(confirmations_needed(0, 1, true), 1, "a triad has no liars");
     }
 
     #[test]

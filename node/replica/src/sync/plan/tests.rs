@@ -277,6 +277,26 @@ fn a_quick_liar_does_not_decide_the_survey() {
 }
 
 #[test]
+fn a_liar_that_pins_a_different_cut_at_each_replica_is_not_chosen_for_ever() {
+    let (network, _) = network_of(&Shape::new(1, 4, 1, 500).genesis()).unwrap();
+    let succession = Succession::new(network.committees[0].clone());
+    let mut plan = Plan::new(Epoch(0), false, succession, &RealChecker, None);
+    plan.connected(&[1, 2, 3].map(node));
+    for now in (0..60_000).step_by(5) {
+        for (to, ask) in plan.next(now) {
+            let held = Some(Epoch(900 + u64::from(to.replica.0)));
+            let answer = match ask {
+                Ask::Head(_) if to == node(3) => Answer::Gone,
+                Ask::Head(_) => return,
+                _ => Answer::Standing(Standing { decided: Epoch(1_000), oldest: Epoch(1), held }),
+            };
+            plan.answered(now + 1, to, &ask, Ok(answer));
+        }
+    }
+    panic!("no honest replica was asked for its cut");
+}
+
+#[test]
 fn a_late_head_does_not_restart_the_fetch() {
     let mut shard = Shard::new(100);
     shard.run_to(20);
