@@ -15,7 +15,7 @@ use crate::execution::Execution;
 use crate::link::{Link, link_changes, put_links};
 use crate::live::{Live, Transfer};
 use crate::objects::{self, LiveObjects, Objects, States};
-use crate::past::{CutAccounts, Past};
+use crate::past::{CutAccounts, Past, PastBytes};
 use crate::plan::{Base, Planned};
 use crate::saved::{Extent, Saved};
 use crate::snapshot::Held;
@@ -295,6 +295,26 @@ impl ShardLedger {
         self.live_objects().audit(account)
     }
 
+    /// Limits the memory for earlier cuts, from the next cut on. The newest cut, and one that is
+    /// held for state sync, stay readable with any limit.
+    pub fn limit_past(&mut self, max: PastBytes) {
+        self.past.bytes_max = max.accounts;
+        self.objects.past_bytes_max = max.objects;
+    }
+
+    /// Returns the memory that earlier cuts take.
+    #[must_use]
+    pub fn past_bytes(&self) -> PastBytes {
+        PastBytes { accounts: self.past.bytes(), objects: self.objects.past_bytes() }
+    }
+
+    /// Returns for how many earlier epochs the accounts are in memory, and the same for objects.
+    #[must_use]
+    pub fn past_epochs(&self) -> [u64; 2] {
+        [self.past.oldest(), self.objects.oldest()]
+            .map(|oldest| oldest.map_or(0, |oldest| self.epoch.0.saturating_sub(oldest.0)))
+    }
+
     /// Returns the state of all objects at some point before the log entry at `position`, so that
     /// the entry can be replayed. Returns `None` if all states that old have been dropped. States
     /// are kept in memory for a few minutes, and do not survive a restart.
@@ -313,7 +333,7 @@ impl ShardLedger {
     }
 
     /// Returns the components of the state root at the cut of `epoch`, or `None` if that cut is not
-    /// in memory. The same cuts are available as for [`ShardLedger::accounts_at`].
+    /// in memory. That does not depend on [`ShardLedger::limit_past`].
     #[must_use]
     pub fn parts_at(&self, epoch: Epoch) -> Option<StateParts> {
         if epoch == self.epoch { Some(self.parts()) } else { self.past.parts(epoch) }

@@ -68,7 +68,7 @@ pub use error::LedgerError;
 pub use genesis::GenesisState;
 pub use ledger::ShardLedger;
 pub use link::Link;
-pub use past::{CutAccounts, CutTrie};
+pub use past::{CutAccounts, CutTrie, PastBytes, proof_levels};
 pub use smt_consensus::Ledger;
 pub use smt_types::proof::{
     Account, AccountProof, AccountProofError, MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES,

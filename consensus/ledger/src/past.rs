@@ -7,7 +7,8 @@
 //! over them.
 //!
 //! The *parts* of a state (`StateParts`) are the values that are hashed into its state root, such
-//! as the root of the account trie. A proof of an account includes them.
+//! as the root of the account trie. A proof of an account includes them. Provers and proofs of
+//! payments need only the parts, so those are kept even if the cut's changes no longer fit.
 
 use crate::account::{Account, StateParts, leaf_of};
 use crate::{AccountProof, LedgerError};
@@ -15,22 +16,36 @@ use smt_trie::{Settings, Trie};
 use smt_types::{Address, Epoch, ShardAddress};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The maximum number of account changes that a shard of a small network keeps. At full load they
-/// cover a minute and a half, and take about 30 MB. A larger network multiplies this by `levels`.
-const CHANGES_PER_LEVEL: usize = 1 << 19;
+/// The memory that one change of an account takes, in bytes.
+const CHANGE_BYTES: u64 = size_of::<(Address, Option<Account>)>() as u64;
 /// The largest number of cuts that are kept.
 const CUTS_MAX: usize = 4096;
 /// How long a shard of a small network keeps a cut after the next cut has replaced it, in
 /// microseconds. The cut's recursive proof arrives much sooner. A larger network multiplies this by
-/// `levels`.
+/// `proof_levels`.
 const AGE_US_PER_LEVEL: u64 = 15 * 60 * 1_000_000;
 /// The age limit applies only while more than this many changes are kept. Fewer changes take less
 /// than a megabyte.
 const CHANGES_FEW: usize = 1 << 14;
 
-/// Returns the factor by which the limits scale. Each level of the proof tree delays the global
-/// proof, so a shard of a larger network keeps more cuts.
-fn levels(shard: ShardAddress) -> u8 {
+/// The memory that earlier cuts take or may take, in bytes.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct PastBytes {
+    /// The old values of accounts.
+    pub accounts: u64,
+    /// The old states of objects, with the old versions of their trie. This is an estimate.
+    pub objects: u64,
+}
+
+impl PastBytes {
+    /// The limits of a ledger whose user has set none.
+    pub(crate) const DEFAULT_MAX: PastBytes = PastBytes { accounts: 32 << 20, objects: 256 << 20 };
+}
+
+/// Returns the factor by which the limits on earlier cuts scale. Each level of the proof tree
+/// delays the global proof, so a shard of a larger network keeps more cuts.
+#[must_use]
+pub fn proof_levels(shard: ShardAddress) -> u8 {
     shard.level().saturating_sub(1).max(1)
 }
 
@@ -38,7 +53,7 @@ fn levels(shard: ShardAddress) -> u8 {
 /// Without this limit, a shard with light traffic would take more than an hour to reach the size
 /// limits, and its memory would grow for all that time.
 pub(crate) fn age_us_max(shard: ShardAddress) -> u64 {
-    AGE_US_PER_LEVEL.saturating_mul(levels(shard).into())
+    AGE_US_PER_LEVEL.saturating_mul(proof_levels(shard).into())
 }
 
 /// A cut before the newest one.
@@ -47,26 +62,44 @@ struct Earlier {
     epoch: Epoch,
     /// The time of the next cut.
     replaced_us: u64,
-    parts: StateParts,
     /// This cut's values of the accounts that the next cut changed. The value is `None` for an
     /// account that did not exist yet.
-    changed: Vec<(Address, Option<Account>)>,
+    changed: Box<[(Address, Option<Account>)]>,
 }
 
 /// The cuts before the newest one, the oldest first.
 #[derive(Clone, Debug)]
 pub(crate) struct Past {
+    /// The parts of the last `CUTS_MAX` cuts, which take about a megabyte.
+    parts: VecDeque<(Epoch, StateParts)>,
+    /// The cuts whose accounts can still be reconstructed.
     cuts: VecDeque<Earlier>,
     /// The total number of account changes in `cuts`.
     changes: usize,
-    changes_max: usize,
+    /// The memory limit for these changes, in bytes.
+    pub(crate) bytes_max: u64,
     age_us_max: u64,
 }
 
 impl Past {
     pub(crate) fn new(shard: ShardAddress) -> Past {
-        let changes_max = CHANGES_PER_LEVEL.saturating_mul(levels(shard).into());
-        Past { cuts: VecDeque::new(), changes: 0, changes_max, age_us_max: age_us_max(shard) }
+        Past {
+            parts: VecDeque::new(),
+            cuts: VecDeque::new(),
+            changes: 0,
+            bytes_max: PastBytes::DEFAULT_MAX.accounts,
+            age_us_max: age_us_max(shard),
+        }
+    }
+
+    /// Returns the memory that the changes take, in bytes.
+    pub(crate) fn bytes(&self) -> u64 {
+        CHANGE_BYTES.saturating_mul(self.changes as u64)
+    }
+
+    /// Returns the epoch of the oldest cut whose accounts can be reconstructed.
+    pub(crate) fn oldest(&self) -> Option<Epoch> {
+        self.cuts.front().map(|cut| cut.epoch)
     }
 
     /// Records the cut of `epoch`, which the next cut has just replaced. Drops the oldest cuts
@@ -78,9 +111,13 @@ impl Past {
         parts: StateParts,
         changed: Vec<(Address, Option<Account>)>,
     ) {
+        if self.parts.len() == CUTS_MAX {
+            self.parts.pop_front();
+        }
+        self.parts.push_back((epoch, parts));
         self.changes = self.changes.saturating_add(changed.len());
-        self.cuts.push_back(Earlier { epoch, replaced_us, parts, changed });
-        while self.changes > self.changes_max
+        self.cuts.push_back(Earlier { epoch, replaced_us, changed: changed.into() });
+        while self.bytes() > self.bytes_max
             || self.cuts.len() > CUTS_MAX
             || self.has_expired_cut(replaced_us)
         {
@@ -99,8 +136,8 @@ impl Past {
 
     /// Returns the parts of the state at `epoch`, or `None` if that cut is not kept.
     pub(crate) fn parts(&self, epoch: Epoch) -> Option<StateParts> {
-        let first = self.cuts.partition_point(|cut| cut.epoch < epoch);
-        self.cuts.get(first).filter(|cut| cut.epoch == epoch).map(|cut| cut.parts)
+        let index = self.parts.binary_search_by_key(&epoch, |(epoch, _)| *epoch).ok()?;
+        self.parts.get(index).map(|(_, parts)| *parts)
     }
 
     /// Returns the parts of the state at `epoch`, and the values at `epoch` of all accounts that
@@ -110,7 +147,7 @@ impl Past {
         epoch: Epoch,
     ) -> Option<(StateParts, BTreeMap<Address, Option<Account>>)> {
         let parts = self.parts(epoch)?;
-        let first = self.cuts.partition_point(|cut| cut.epoch < epoch);
+        let first = self.cuts.binary_search_by_key(&epoch, |cut| cut.epoch).ok()?;
         // Iterate from newest to oldest, so that each account ends up with the value from before
         // its first change.
         let changes = self.cuts.range(first..).rev().flat_map(|cut| cut.changed.iter().copied());
@@ -178,9 +215,8 @@ mod tests {
     use super::*;
     use smt_types::{Amount, Digest, LogPoint};
 
-    #[test]
-    fn old_cuts_are_forgotten_unless_they_have_few_changes() {
-        let parts = StateParts {
+    fn parts() -> StateParts {
+        StateParts {
             accounts: Digest::ZERO,
             supply: Amount::ZERO,
             outbox: Digest::ZERO,
@@ -188,18 +224,35 @@ mod tests {
             history: Digest::ZERO,
             objects: Digest::ZERO,
             log: LogPoint::default(),
-        };
+        }
+    }
+
+    #[test]
+    fn a_small_limit_drops_accounts_but_keeps_the_parts_that_provers_need() {
+        let mut past = Past::new(ShardAddress::ROOT);
+        past.bytes_max = CHANGE_BYTES.saturating_mul(25);
+        for epoch in 0..5_000 {
+            past.push(Epoch(epoch), 0, parts(), vec![(Address([0; 32]), None); 10]);
+            assert!(past.bytes() <= past.bytes_max);
+        }
+        let epochs = || (0..5_000).map(Epoch);
+        assert_eq!(epochs().find(|epoch| past.at(*epoch).is_some()), Some(Epoch(4_998)));
+        assert_eq!(epochs().filter_map(|epoch| past.parts(epoch)).count(), CUTS_MAX);
+    }
+
+    #[test]
+    fn old_cuts_are_forgotten_unless_they_have_few_changes() {
         let mut past = Past::new(ShardAddress::ROOT);
         let cuts = [(0, 100u64, CHANGES_FEW, 0), (1, 115, 1, 0), (2, 116, 1, 1), (3, 500, 1, 1)];
         for (epoch, minute, changes, oldest) in cuts {
             past.push(
                 Epoch(epoch),
                 minute.saturating_mul(60_000_000),
-                parts,
+                parts(),
                 vec![(Address([0; 32]), None); changes],
             );
             assert_eq!(
-                (0..4).find(|epoch| past.parts(Epoch(*epoch)).is_some()),
+                (0..4).find(|epoch| past.at(Epoch(*epoch)).is_some()),
                 Some(oldest),
                 "in minute {minute}"
             );

@@ -42,6 +42,16 @@ pub fn distance(from: ShardAddress, to: ShardAddress) -> usize {
         .saturating_add((above..from.level()).any(differs).into())
 }
 
+/// Returns the number of partners that each replica has in a network of 3^`level` shards, whose
+/// committees have `members` replicas.
+#[must_use]
+pub fn partner_count(level: u8, members: usize) -> usize {
+    let replicas = 3usize.saturating_pow(level.into()).saturating_mul(members);
+    let others = ShardAddress::all(level).take(1).flat_map(adjacent).count();
+    let group = if replicas <= FULL_MESH_MAX { replicas } else { members.saturating_add(others) };
+    group.saturating_sub(1)
+}
+
 impl Network {
     /// Returns the replicas that the replica `node` stays connected to.
     #[must_use]

@@ -8,6 +8,7 @@
 //! Objects buy storage in *units* of 64 KiB, whose price rises as a shard fills up. The *supply* is
 //! the sum of all balances.
 
+use smt_consensus::topology::partner_count;
 use smt_types::gas::{BYTE_GAS, FEE_GAS};
 use smt_types::limits::UNIT_BYTES;
 use smt_types::report::MAX_REPORT_BATCHES;
@@ -38,8 +39,12 @@ const MEMBER_DISK_BYTES: u64 = 300;
 /// The number of payments per second that the printed figures assume.
 const USUAL_PAYMENTS: u64 = 1_000;
 
-/// The memory for clients, mempools, caches and recent cuts, in bytes.
-const OTHER_MEMORY: u64 = 3 << 30;
+/// The memory for each replica to which this one stays connected, in bytes: a full send queue of
+/// 16 MiB, and an arriving message of 4 MiB.
+const PARTNER_BYTES: u64 = 20 << 20;
+
+/// The memory for clients, forwarded calls, mempools and caches of the default size, in bytes.
+const OTHER_MEMORY: u64 = 4 << 30;
 /// The disk space for logs and for files that RocksDB has not deleted yet, in bytes.
 const OTHER_DISK: u64 = 1 << 30;
 
@@ -114,6 +119,8 @@ pub struct Bounds {
     epoch_ms: u32,
     /// The disk space that a batch takes in addition to its payments, in bytes.
     batch_bytes: u64,
+    /// The number of replicas to which a replica stays connected.
+    partners: u64,
 }
 
 impl Bounds {
@@ -133,18 +140,18 @@ impl Bounds {
             (bytes_per_second, LANE_SECONDS),
             (arrivals_max.into(), ARRIVAL_BYTES),
         ]);
-        let members =
-            genesis.committees.iter().map(|members| members.len() as u64).max().unwrap_or(0);
-        let batch_bytes = sum([(1, BATCH_DISK_BYTES), (members, MEMBER_DISK_BYTES)]);
-        Some(Bounds { state, bytes_per_second, epoch_ms: genesis.epoch_ms, batch_bytes })
+        let members = genesis.committees.iter().map(|members| members.len()).max().unwrap_or(0);
+        let batch_bytes = sum([(1, BATCH_DISK_BYTES), (members as u64, MEMBER_DISK_BYTES)]);
+        let partners = partner_count(genesis.level, members) as u64;
+        Some(Bounds { state, bytes_per_second, epoch_ms: genesis.epoch_ms, batch_bytes, partners })
     }
 
-    /// Returns the maximum memory that a replica needs, in bytes: three times the state plus a
-    /// fixed overhead. The factor is three because serving the state to a syncing replica can take
+    /// Returns the maximum memory that a replica needs, in bytes: three times the state plus an
+    /// overhead. The factor is three because serving the state to a syncing replica can take
     /// twice the state's size in addition to the state itself.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
-        sum([(self.state, 3), (OTHER_MEMORY, 1)])
+        sum([(self.state, 3), (self.partners, PARTNER_BYTES), (OTHER_MEMORY, 1)])
     }
 
     /// Returns the bytes of recent epochs that a store can be forced to keep at this rate of
@@ -278,12 +285,24 @@ mod tests {
     fn a_public_network_has_the_bounds_of_the_guide_and_a_free_one_has_none() {
         let free = crate::Shape::new(1, 3, 1, 1_000);
         let text = explain_bounds(&crate::Shape { public_limits: true, ..free }.genesis());
-        assert!(text.contains("12 GiB of memory") && text.contains("64 GiB of disk"), "{text}");
+        assert!(text.contains("13 GiB of memory") && text.contains("64 GiB of disk"), "{text}");
         assert!(
             text.contains("644 MiB for each million") && text.contains("--retain-bytes 35GiB"),
             "{text}"
         );
         assert!(Bounds::of(&free.genesis()).is_none());
+    }
+
+    #[test]
+    fn the_bound_on_memory_counts_every_partner() {
+        for (shards, replicas) in [(1, 3), (3, 4), (9, 3), (9, 4)] {
+            let shape = crate::Shape::new(shards, replicas, 1, 1_000);
+            let genesis = crate::Shape { public_limits: true, ..shape }.genesis();
+            let (network, _) = crate::network_of(&genesis).unwrap();
+            let shard = smt_types::ShardAddress::new(genesis.level, 0).unwrap();
+            let partners = network.partners(network.seats(shard).next().unwrap());
+            assert_eq!(Bounds::of(&genesis).unwrap().partners, partners.len() as u64);
+        }
     }
 
     #[test]

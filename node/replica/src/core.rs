@@ -34,8 +34,8 @@ use smt_consensus::{Config, Effect, Effects, Event, Input, Ledger as _, Replica,
 use smt_genesis::keys::ReplicaSecrets;
 use smt_gossip::{Bytes, SwarmHandle};
 use smt_hierarchy as hierarchy;
-use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
+use smt_ledger::{PastBytes, ShardLedger};
 use smt_store::disk::Disk;
 use smt_store::{Durability, StoreError};
 use smt_types::message::{self, Message, NodeId};
@@ -115,6 +115,8 @@ pub(crate) struct Core {
     pub(crate) secrets: ReplicaSecrets,
     /// A state fetched from peers, to which the replica switches after the next commit.
     pub(crate) adoption: Option<Box<Adoption>>,
+    /// The memory limits for earlier cuts, which a fetched ledger has to get too.
+    pub(crate) past_bytes_max: PastBytes,
     /// Whether the ledger is an empty placeholder, on which nothing must be executed. This happens
     /// if the network continues a stopped network, and this node was started without the file with
     /// its shard's initial state. The node then fetches the state from its peers.
@@ -359,7 +361,8 @@ impl Core {
     /// makes it the current state, and the replica then recovers from the store as it does at
     /// startup. The replica's own votes and unfinished batches remain in the store.
     fn adopt(&mut self, adoption: Adoption) -> Result<(), StoreError> {
-        let Adoption { ledger, writes, done } = adoption;
+        let Adoption { mut ledger, writes, done } = adoption;
+        ledger.limit_past(self.past_bytes_max);
         let is_newer = ledger.epoch() > self.replica.decided();
         if is_newer {
             self.indexer.flush()?;

@@ -5,6 +5,7 @@
 //! and its peers.
 
 use crate::batcher::Batcher;
+use crate::caches::CacheSizes;
 use crate::events::Events;
 use crate::folded::{Folded, Received};
 use crate::gauges::{Gauges, Pulse};
@@ -114,6 +115,8 @@ pub struct ReplicaHandle {
     pub visits: Arc<Visits>,
     /// Whether the replica indexes the payments of each account.
     pub has_histories: bool,
+    /// The sizes of the node's caches.
+    pub caches: CacheSizes,
     /// The epochs that the replica has in its store and in its archive.
     pub past: Past,
     /// Whether the operator has explicitly configured an archive. If so, the newest epochs are

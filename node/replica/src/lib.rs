@@ -23,6 +23,7 @@
 //! | [`stream`] | fetches decided cuts for a follower, and for a replica that is behind |
 //! | `follower` | sends the other requests of a follower's core |
 //! | [`past`], [`archiver`] | read old epochs from the store and the archive, and keep the archive complete |
+//! | [`caches`] | divides the operator's memory setting among the caches |
 //! | [`disk_space`] | pauses the replica before its disk is full |
 //! | [`recent`] | the newest payments and operations, their rates, and times to `final` |
 //! | [`gauges`] | the thread's measurements, for health checks and `/metrics` |
@@ -37,6 +38,7 @@
 
 pub mod archiver;
 mod batcher;
+pub mod caches;
 pub mod core;
 pub mod disk_space;
 pub mod events;

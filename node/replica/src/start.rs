@@ -8,6 +8,7 @@
 
 use crate::archiver::{self, ArchiveSettings};
 use crate::batcher::Batcher;
+use crate::caches::CacheSizes;
 use crate::core::Core;
 use crate::disk_space::DiskSpace;
 use crate::events::Events;
@@ -176,6 +177,8 @@ pub struct StartReplica {
     pub clock: Clock,
     /// MiB of disk space to keep free.
     pub disk_reserve_mib: u32,
+    /// The sizes of the caches. The caller applies the store's size, through the [`StoreContext`].
+    pub caches: CacheSizes,
     /// The newest wire version to speak.
     pub wire_version_max: u16,
     /// The settings of the node's archive of old epochs, if it has one.
@@ -270,7 +273,7 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     let readable = |disk: &Disk| disk.failure().map_or(Ok(()), |source| Err(store_error(source)));
     let opened = ShardLedger::open(node.shard, &disk);
     readable(&disk)?;
-    let ledger = match opened {
+    let mut ledger = match opened {
         Ok(ledger) => ledger,
         // The store is new.
         Err(smt_ledger::LedgerError::Empty) => {
@@ -287,6 +290,7 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         }
         Err(source) => return Err(ledger_error(source)),
     };
+    ledger.limit_past(from.caches.past);
     let checked = if lacks_state(&from.genesis, &ledger) {
         Ok(())
     } else {
@@ -542,6 +546,7 @@ pub async fn start(
         visits: Visits::new(node, swarm.clone(), view),
         folded: Folded::new(round_us(from.params.epoch_us)),
         has_histories: from.params.account_histories,
+        caches: from.caches,
         past,
         seals_promptly: from.archive.as_ref().is_some_and(|archive| archive.is_prompt),
     });
@@ -594,6 +599,7 @@ pub async fn start(
         },
         secrets: from.secrets.clone(),
         adoption: None,
+        past_bytes_max: from.caches.past,
         lacks_state,
         queries: is_follower.then_some(queries),
     };

@@ -27,7 +27,7 @@ macro_rules! routed {
     (
         backend {
             $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?,
-              $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+              $forwarding:ident, $needs:ident, $params:ty => $reply:ty $(as $verified:ident)?,
               $permission:ident, $audience:ident, $cost:literal, $per_item:expr,
               $errors:expr, $summary:literal;)*
         }
@@ -67,6 +67,7 @@ impl Backend for Services {
             received,
             refused: refused.into_iter().map(|(kind, count)| (kind.word(), count)).collect(),
             getter_runs: self.router.objects.cache.runs(),
+            getter_cache_bytes: self.router.objects.cache.bytes(),
             subscription_lookups: self.subscriptions.lookups(),
             forwarded_bytes: self.peers.held_bytes(),
             ..measure(&self.router.node, self.router.status.health_inputs()).await

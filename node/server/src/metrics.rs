@@ -23,7 +23,9 @@ use smt_base::latency::{BOUNDS_S, Latencies};
 use smt_base::resources::Process;
 use smt_gossip::Stats;
 use smt_hierarchy::Summary;
+use smt_ledger::PastBytes;
 use smt_replica::Status;
+use smt_replica::caches::CacheSizes;
 use smt_replica::gauges::Pulse;
 use smt_store::StoreCounters;
 use std::fmt;
@@ -42,6 +44,10 @@ pub struct CoreSample {
     pub contested: usize,
     /// The number of kinds of evidence of misbehaviour against replicas of the shard.
     pub convictions: usize,
+    /// The memory that earlier cuts take.
+    pub past_bytes: PastBytes,
+    /// For how many earlier epochs the accounts are in memory, and the same for objects.
+    pub past_epochs: [u64; 2],
     /// The state of the log of operations: the number of entries that have run, the sequencer's
     /// index, and how often the timeout for the sequencer has been doubled.
     pub log: (u64, u8, u8),
@@ -128,6 +134,10 @@ pub struct Sample {
     pub store_bytes: Option<u64>,
     /// Used and maximum size of the stores' cache.
     pub cache_bytes: Option<(u64, u64)>,
+    /// The memory that the cached answers of getters take.
+    pub getter_cache_bytes: usize,
+    /// The configured sizes of the caches.
+    pub cache_sizes: CacheSizes,
     /// The first epoch for which this node still has all payments.
     pub first_epoch: u64,
     /// The last epoch in the archive, and the number of epochs that the node lacks. `None` without
@@ -221,6 +231,17 @@ fn by<'a>(values: impl IntoIterator<Item = (&'a str, f64)>) -> Values {
 /// Collects pairs of a label value and an integer.
 fn counts(counts: &[(&'static str, u64)]) -> Values {
     by(counts.iter().map(|(label, count)| (*label, float(*count))))
+}
+
+/// Labels a number of bytes for each cache, and leaves out those that are unknown.
+fn by_cache(past: Option<PastBytes>, store: Option<u64>, getters: usize) -> Values {
+    let caches = [
+        ("accounts", past.map(|past| past.accounts)),
+        ("objects", past.map(|past| past.objects)),
+        ("store", store),
+        ("getters", Some(getters as u64)),
+    ];
+    by(caches.into_iter().filter_map(|(name, bytes)| Some((name, float(bytes?)))))
 }
 
 /// Returns the seconds since each seat last signed. For a seat that has not signed since this node
@@ -469,10 +490,18 @@ metrics! {
     Gauge "smt_store_bytes":
         "Size of the store's tables",
         |s| known(s.store_bytes.map(float));
-    Gauge "smt_store_cache_bytes" by "of":
-        "Memory of the store's cache and write buffers, `used` and `most` (the limit)",
-        |s| by(s.cache_bytes.into_iter()
-            .flat_map(|(used, most)| [("used", float(used)), ("most", float(most))]));
+    Gauge "smt_cache_bytes" by "cache":
+        "Memory in each cache: `accounts` and `objects` of earlier cuts, `store` and `getters`",
+        |s| by_cache(s.core.as_ref().map(|core| core.past_bytes),
+            s.cache_bytes.map(|(used, _)| used), s.getter_cache_bytes);
+    Gauge "smt_cache_bytes_max" by "cache":
+        "Size of each cache, which is its share of the setting `cache_mib`",
+        |s| by_cache(Some(s.cache_sizes.past),
+            s.cache_bytes.map(|(_, max)| max), s.cache_sizes.getters);
+    Gauge "smt_cache_epochs" by "cache":
+        "Earlier epochs whose `accounts` and `objects` are in memory, for proofs and replays",
+        |s| by(s.core.iter()
+            .flat_map(|core| ["accounts", "objects"].into_iter().zip(core.past_epochs.map(float))));
     Gauge "smt_first_epoch":
         "First epoch with all its payments; 0 if this node has all payments ever made",
         |s| count(s.first_epoch);

@@ -90,7 +90,8 @@ impl Objects {
         let admission = Admission::new(node.clone());
         let (replay_lock, burst_refilled_at) =
             (tokio::sync::Mutex::default(), Mutex::new(Instant::now()));
-        Objects { node, paths, admission, cache: Arc::default(), replay_lock, burst_refilled_at }
+        let cache = Arc::new(Cache::new(node.handle.caches.getters));
+        Objects { node, paths, admission, cache, replay_lock, burst_refilled_at }
     }
 
     /// Submits an operation on an object of this shard, and waits until it has run or the deadline

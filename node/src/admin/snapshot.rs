@@ -14,6 +14,7 @@ use smt_base::process;
 use smt_consensus::{Column, Ledger as _, Roster, links, stored};
 use smt_gossip::{Multiaddr, PeerAddr, SwarmConfig, SwarmHandle, keypair_from_seed};
 use smt_ledger::snapshot::{Coverage, Outbox};
+use smt_replica::caches::{CACHE_MIB, CacheSizes};
 use smt_replica::disk_space::DISK_RESERVE_MIB;
 use smt_replica::peers::{self, Authenticator, Names, PeerBook};
 use smt_replica::start::{self, StartReplica};
@@ -298,6 +299,7 @@ fn export_from_store(
         peer_book: Arc::new(PeerBook::default()),
         clock: Clock::start(),
         disk_reserve_mib: DISK_RESERVE_MIB,
+        caches: CacheSizes::new(CACHE_MIB, node.shard),
         wire_version_max: peers::PROTOCOL_VERSION,
         archive: None,
     };

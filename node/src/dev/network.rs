@@ -18,6 +18,7 @@ use smt_genesis::{NetworkError, network_of};
 use smt_gossip::{Multiaddr, PeerAddr};
 use smt_replica::ReplicaHandle;
 use smt_replica::archiver::ArchiveSettings;
+use smt_replica::caches::{CACHE_MIB, CacheSizes};
 use smt_replica::disk_space::free_bytes;
 use smt_replica::first_start;
 use smt_replica::peers::{About, NetworkView, PeerBook, Records};
@@ -295,6 +296,7 @@ impl DevNetwork {
             peer_book: self.view.peer_book.clone(),
             clock: self.view.clock,
             disk_reserve_mib: self.disk_reserve_mib,
+            caches: CacheSizes::new(CACHE_MIB, node.shard),
             wire_version_max: smt_replica::peers::PROTOCOL_VERSION,
         }
     }

@@ -111,8 +111,12 @@ pub struct RunCommand {
     /// refuses reads. It resumes when there is space [default: 1024]
     #[arg(long, value_name = "N")]
     disk_reserve_mib: Option<u32>,
+    /// Use N MiB of memory for all caches together: earlier cuts, the store, and the answers of
+    /// getters [default: 432]
+    #[arg(long, value_name = "N")]
+    cache_mib: Option<u32>,
     /// Use no wire version newer than N. During an upgrade, set it to the previous release's
-    /// version, so that you can still roll back [default: 14]
+    /// version, so that you can still roll back [default: 1]
     #[arg(long, value_name = "N")]
     wire_version_max: Option<u16>,
     /// Directory with the network's proving keys. With it, a second process proves the network's
@@ -166,6 +170,7 @@ impl RunCommand {
             ("--archive", "archive", path(&self.archive)),
             ("--archive-url", "archive_urls", texts(&self.archive_urls)),
             ("--disk-reserve-mib", "disk_reserve_mib", self.disk_reserve_mib.map(Value::from)),
+            ("--cache-mib", "cache_mib", self.cache_mib.map(Value::from)),
             ("--wire-version-max", "wire_version_max", self.wire_version_max.map(Value::from)),
             ("--circuits", "circuits", path(&self.circuits)),
             ("--faucet-key", "faucet_key", path(&self.faucet_key)),

@@ -12,6 +12,7 @@ use smt_base::host::{is_place, socket_addr};
 use smt_consensus::prune::RETAINED_MIN;
 use smt_gossip::{PeerAddr, PeerId};
 use smt_replica::archiver::ArchiveSettings;
+use smt_replica::caches::{CACHE_MIB, CACHE_MIB_MIN};
 use smt_replica::disk_space::DISK_RESERVE_MIB;
 use smt_replica::peers::record::{ADDRESSES_MAX, is_plain};
 use smt_replica::peers::{PROTOCOL_VERSION, PROTOCOL_VERSION_MIN};
@@ -62,6 +63,8 @@ pub struct RunSettings {
     pub account_histories: bool,
     /// Pause when less than this many MiB of disk space is free.
     pub disk_reserve_mib: u32,
+    /// MiB of memory for all caches together: earlier cuts, the store, and the answers of getters.
+    pub cache_mib: u32,
     /// The newest wire version to use.
     pub wire_version_max: u16,
     /// Directory with the network's proving keys. With it, a second process proves the network's
@@ -108,6 +111,7 @@ impl Default for RunSettings {
             archive_urls: Vec::new(),
             account_histories: true,
             disk_reserve_mib: DISK_RESERVE_MIB,
+            cache_mib: CACHE_MIB,
             wire_version_max: PROTOCOL_VERSION,
             circuits: None,
             faucet_key: None,
@@ -127,6 +131,10 @@ impl Settings for RunSettings {
     fn check(&self) -> Result<(), Broken> {
         check_retained(self.retain_epochs)?;
         self.check_faucet()?;
+        if self.cache_mib < CACHE_MIB_MIN {
+            let rule = format!("must be at least {CACHE_MIB_MIN}");
+            return Err(Broken::new("cache_mib", self.cache_mib, rule));
+        }
         // Only the validation matters here, so any state directory will do.
         self.archive(Path::new(""))?;
         if !(PROTOCOL_VERSION_MIN..=PROTOCOL_VERSION).contains(&self.wire_version_max) {
@@ -324,10 +332,10 @@ mod tests {
         };
         assert_eq!([0, 9400].map(with_book), [false, true]);
         assert!(load("SMT_LISTEN", "/ip4/0.0.0.0/tcp/0").is_ok());
-        assert_eq!(load("SMT_WIRE_VERSION_MAX", "14").unwrap().settings().wire_version_max, 14);
+        assert_eq!(load("SMT_WIRE_VERSION_MAX", "1").unwrap().settings().wire_version_max, 1);
         for (name, text, word) in [
-            ("SMT_WIRE_VERSION_MAX", "13", "oldest wire version is 14"),
-            ("SMT_WIRE_VERSION_MAX", "15", "newest is 14"),
+            ("SMT_WIRE_VERSION_MAX", "0", "oldest wire version is 1"),
+            ("SMT_WIRE_VERSION_MAX", "2", "newest is 1"),
             ("SMT_RPC_ADDR", "localhost", "rpc_addr"),
             ("SMT_ANNOUNCE", "/ip4/10.0.0.1/tcp/0", "1 to 65535"),
             ("SMT_ANNOUNCE", "/ip4/0.0.0.0/tcp/9400", "others can dial"),

@@ -27,6 +27,7 @@ use smt_consensus::{Network, Params, Roster};
 use smt_genesis::address_book::{AddressBook, Place};
 use smt_genesis::keys::ReplicaSecrets;
 use smt_gossip::{Multiaddr, PeerAddr, PeerId};
+use smt_replica::caches::CacheSizes;
 use smt_replica::first_start;
 use smt_replica::peers::{About, Discovery, Names, NetworkView, PeerBook, Records};
 use smt_replica::seat::Approvals;
@@ -44,12 +45,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 use tokio::task::JoinHandle;
-
-/// The size of the store's block cache and write buffers, in bytes. Unflushed writes fill at most
-/// half of it.
-const CACHE_BYTES: usize = 128 << 20;
-/// The limit for unflushed writes, in bytes.
-const WRITE_BUFFER_BYTES: usize = 128 << 20;
 
 /// The discovery task. It returns a reason if it fails permanently.
 type DiscoveryTask = JoinHandle<Option<String>>;
@@ -111,6 +106,7 @@ pub(super) async fn start(
         peer_book: view.peer_book.clone(),
         clock,
         disk_reserve_mib: settings.disk_reserve_mib,
+        caches: CacheSizes::new(settings.cache_mib, node.shard),
         wire_version_max: settings.wire_version_max,
         archive: settings.archive(&state).map_err(|broken| anyhow::anyhow!(broken.rule))?,
     };
@@ -319,7 +315,8 @@ fn network_view(
 /// `smt-node init --first-start` has permitted a new store, so that the permission cannot be used
 /// again after a store is lost.
 async fn open_store(replica: StartReplica, state: &Path) -> anyhow::Result<Opened> {
-    let context = StoreContext::new(CACHE_BYTES, WRITE_BUFFER_BYTES);
+    // A store has two write buffers of a quarter each, so they fill at most half of the cache.
+    let context = StoreContext::new(replica.caches.store, replica.caches.store);
     let opened = tokio::task::spawn_blocking(move || start::open(replica, &context))
         .await?
         .map_err(with_advice)?;

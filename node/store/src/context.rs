@@ -11,8 +11,8 @@ use std::sync::Once;
 use std::thread::JoinHandle;
 
 use rocksdb::{
-    BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env, LogLevel, Options,
-    WriteBufferManager,
+    BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env, LogLevel, LruCacheOptions,
+    Options, WriteBufferManager,
 };
 
 const MIB: usize = 1024 * 1024;
@@ -20,6 +20,10 @@ const MIB: usize = 1024 * 1024;
 /// The maximum size of one store's write buffer, in bytes. A buffer's size is a quarter of the
 /// process's budget for write buffers, capped at this value.
 const WRITE_BUFFER_BYTES_MAX: usize = 32 * MIB;
+
+/// The smallest part into which the cache is divided, in bytes. RocksDB limits each part by itself,
+/// and write buffers pin pieces of 256 KiB at random, which would overfill smaller parts.
+const CACHE_PART_BYTES: usize = 2 * MIB;
 
 /// Bytes per data block. Tables with small blocks have large indexes, which displace data in the
 /// cache.
@@ -84,7 +88,11 @@ impl StoreContext {
     #[must_use]
     pub fn new(cache_bytes: usize, write_buffer_bytes: usize) -> Self {
         BACKGROUND.call_once(start_background_threads);
-        let cache = Cache::new_lru_cache(cache_bytes);
+        let parts = (cache_bytes / CACHE_PART_BYTES).clamp(1, 64);
+        let mut cache_options = LruCacheOptions::default();
+        cache_options.set_capacity(cache_bytes);
+        cache_options.set_num_shard_bits(parts.ilog2().cast_signed());
+        let cache = Cache::new_lru_cache_opts(&cache_options);
         // `false` tells RocksDB not to stall all writers when the budget is exceeded.
         let write_buffers = WriteBufferManager::new_write_buffer_manager_with_cache(
             write_buffer_bytes,

@@ -41,9 +41,6 @@ use std::collections::VecDeque;
 use std::mem::take;
 use std::sync::Arc;
 
-/// The memory limit for earlier cuts, which serve proofs and replays, in bytes.
-const PAST_BYTES_MAX: u64 = 256 << 20;
-
 /// An estimate of the bytes that copy-on-write duplicates when a row changes while the previous cut
 /// is kept. It covers the row's page, and the nodes above the row in the map and in the trie. The
 /// row's old value is counted separately.
@@ -147,6 +144,8 @@ pub(crate) struct Objects {
     cuts: VecDeque<Cut>,
     /// How long a cut is kept after the next cut has replaced it, in microseconds.
     past_us_max: u64,
+    /// The memory limit for the cuts before the newest one, in bytes.
+    pub(crate) past_bytes_max: u64,
     /// The trie version of the cut that is being served for state sync. It is retained however old
     /// it gets.
     pinned: Option<u64>,
@@ -198,6 +197,7 @@ impl Objects {
             end,
             cuts,
             past_us_max: past::age_us_max(shard),
+            past_bytes_max: past::PastBytes::DEFAULT_MAX.objects,
             pinned: None,
             rules,
         })
@@ -399,20 +399,30 @@ impl Objects {
         changed
     }
 
+    /// Estimates the memory that the cuts before the newest one take, in bytes.
+    pub(crate) fn past_bytes(&self) -> u64 {
+        self.cuts.iter().skip(1).map(|cut| cut.replaced).sum()
+    }
+
+    /// Returns the epoch of the oldest cut in memory.
+    pub(crate) fn oldest(&self) -> Option<Epoch> {
+        self.cuts.front().map(|cut| cut.epoch)
+    }
+
     /// Drops the oldest cuts until the limits on memory, number and age hold.
     fn drop_old_cuts(&mut self) {
-        let mut replaced: u64 = self.cuts.iter().skip(1).map(|cut| cut.replaced).sum();
+        let mut replaced = self.past_bytes();
         let since_us =
             self.cuts.back().map_or(0, |newest| newest.time_us.saturating_sub(self.past_us_max));
         while let Some(next) = self.cuts.get(1)
-            && (replaced > PAST_BYTES_MAX
+            && (replaced > self.past_bytes_max
                 || self.cuts.len() > PAST_CUTS_MAX
                 || next.time_us < since_us)
         {
             replaced = replaced.saturating_sub(next.replaced);
             self.cuts.pop_front();
         }
-        let oldest = self.cuts.front().map(|cut| cut.epoch.0);
+        let oldest = self.oldest().map(|epoch| epoch.0);
         self.trie.prune(oldest.into_iter().chain(self.pinned).min().unwrap_or_default());
     }
 
@@ -496,6 +506,26 @@ mod tests {
                 Some(oldest),
                 "in minute {minute}"
             );
+        }
+    }
+
+    #[test]
+    fn no_limit_on_memory_drops_the_newest_or_the_pinned_cut() {
+        for (bytes_max, oldest) in [(0, 9), (PATH_BYTES.saturating_mul(3), 7)] {
+            let empty = (Rules::OBJECTS, States::new(), LogPoint::default());
+            let mut objects =
+                Objects::new(ShardAddress::ROOT, Limits::DEVELOPMENT, Epoch(0), empty).unwrap();
+            objects.past_bytes_max = bytes_max;
+            let pinned = objects.pin();
+            for epoch in 1..=9u8 {
+                let row = (vec![1u8; 33].into(), Some(vec![epoch].into()));
+                let mut settlement = objects.settle(LogPoint::default(), Changes::from([row]));
+                objects.enter(&mut settlement, usize::MAX);
+                objects.finish(Epoch(epoch.into()), settlement);
+                assert!(objects.past_bytes() <= bytes_max);
+            }
+            assert_eq!((0..=9).find(|epoch| objects.at(Epoch(*epoch)).is_some()), Some(oldest));
+            assert!(objects.view(&pinned).is_some());
         }
     }
 

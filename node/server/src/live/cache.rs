@@ -16,15 +16,15 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-/// The size in bytes at which the young generation replaces the old one.
-const GENERATION_BYTES: usize = 8 << 20;
-
 /// The approximate memory of an entry besides its arguments, answer and keys, in bytes.
 const ENTRY_BYTES: usize = 384;
 
 /// The cached answers, by object, method, arguments and caller.
-#[derive(Default)]
-pub(crate) struct Cache(Mutex<Generations>);
+pub(crate) struct Cache {
+    generations: Mutex<Generations>,
+    /// The most memory that one generation may take, in bytes.
+    generation_bytes: usize,
+}
 
 /// The cache's contents, behind its lock.
 #[derive(Default)]
@@ -34,6 +34,7 @@ struct Generations {
     /// The number of getter runs so far, for the metrics.
     runs: usize,
     old: HashMap<Arc<Query>, Arc<Entry>>,
+    old_bytes: usize,
 }
 
 /// A cached answer.
@@ -46,6 +47,17 @@ struct Entry {
 }
 
 impl Cache {
+    /// Creates a cache whose answers take at most `bytes_max` bytes.
+    pub(crate) fn new(bytes_max: usize) -> Cache {
+        Cache { generations: Mutex::default(), generation_bytes: bytes_max / 2 }
+    }
+
+    /// Returns the memory that the answers take, in bytes.
+    pub(crate) fn bytes(&self) -> usize {
+        let generations = lock(&self.generations);
+        generations.young_bytes.saturating_add(generations.old_bytes)
+    }
+
     /// Returns the cached answer if it is still valid at the end of `journal`. Returns `None` if
     /// validating it would mean checking more than `keys_max` changed keys.
     ///
@@ -68,7 +80,7 @@ impl Cache {
     /// answer is valid, so that the next lookup checks only newer changes.
     fn find(&self, query: &Query, journal: &Journal, keys_max: usize) -> Option<Arc<Queried>> {
         let entry = {
-            let generations = lock(&self.0);
+            let generations = lock(&self.generations);
             generations.young.get(query).or_else(|| generations.old.get(query))?.clone()
         };
         let position = entry.position.load(Ordering::Relaxed);
@@ -85,7 +97,7 @@ impl Cache {
 
     /// Returns the number of getter runs so far.
     pub(crate) fn runs(&self) -> usize {
-        lock(&self.0).runs
+        lock(&self.generations).runs
     }
 
     /// Caches the answer of a getter that ran at `position` of the log, and counts the run. If the
@@ -93,7 +105,8 @@ impl Cache {
     pub(crate) fn insert(&self, query: Arc<Query>, position: u64, queried: Arc<Queried>) {
         let is_shared = query.caller.is_some() && !queried.has_read_caller;
         let query = if is_shared { Arc::new(query.anonymous()) } else { query };
-        let Generations { young, young_bytes, old, runs } = &mut *lock(&self.0);
+        let Generations { young, young_bytes, old, old_bytes, runs } =
+            &mut *lock(&self.generations);
         *runs = runs.wrapping_add(1);
         // Do not cache an answer that can change while no key does, such as one that uses the time.
         if queried.reads.is_volatile() {
@@ -101,14 +114,16 @@ impl Cache {
         }
         let bytes =
             queried.bytes().saturating_add(query.arguments.len()).saturating_add(ENTRY_BYTES);
-        let replaced =
-            young.insert(query, Arc::new(Entry { queried, position: position.into(), bytes }));
-        *young_bytes = young_bytes
-            .saturating_add(bytes)
-            .saturating_sub(replaced.map_or(0, |entry| entry.bytes));
-        if *young_bytes > GENERATION_BYTES {
-            (*old, *young_bytes) = (std::mem::take(young), 0);
+        if bytes > self.generation_bytes {
+            return;
         }
+        let replaced = young.remove(&query).map_or(0, |entry| entry.bytes);
+        *young_bytes = young_bytes.saturating_sub(replaced);
+        if young_bytes.saturating_add(bytes) > self.generation_bytes {
+            (*old, *old_bytes) = (std::mem::take(young), std::mem::take(young_bytes));
+        }
+        young.insert(query, Arc::new(Entry { queried, position: position.into(), bytes }));
+        *young_bytes = young_bytes.saturating_add(bytes);
     }
 }
 
@@ -136,7 +151,7 @@ mod tests {
 
     #[test]
     fn answer_is_served_only_for_states_in_which_it_is_known_to_hold() {
-        let (cache, mut journal) = (Cache::default(), Journal::after(5));
+        let (cache, mut journal) = (Cache::new(16 << 20), Journal::after(5));
         let query = insert(&cache, 1);
         let hits = |journal: &Journal, keys_max| cache.get(&query, journal, keys_max).is_some();
         assert_eq!(
@@ -151,10 +166,15 @@ mod tests {
 
     #[test]
     fn memory_is_bounded() {
-        let cache = Cache::default();
+        let cache = Cache::new(16 << 20);
         let queries: Vec<_> = (0..40).map(|method| insert(&cache, method)).collect();
         let kept =
             queries.iter().filter_map(|query| cache.get(query, &Journal::after(5), 0)).count();
         assert!((8..=16).contains(&kept), "{kept}");
+        assert_eq!(cache.bytes() >> 20, kept);
+
+        let small = Cache::new(1 << 20);
+        insert(&small, 0);
+        assert_eq!(small.bytes(), 0, "an answer that does not fit is not cached");
     }
 }

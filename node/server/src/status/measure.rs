@@ -40,6 +40,7 @@ pub(crate) async fn measure(node: &Node, inputs: HealthInputs) -> Sample {
         store: store.counters(),
         store_bytes: store.table_bytes(),
         cache_bytes: store.cache_bytes(),
+        cache_sizes: node.handle.caches,
         first_epoch: node.first_kept().0,
         archive: node.handle.past.progress(),
         disk_free_bytes: inputs.disk_free_bytes,
@@ -101,6 +102,8 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
             budget: [used, [fuel_max - fuel, bytes_max - bytes], rates],
             uncut_bytes: replica.ledger().uncut_bytes(),
             pooled: replica.pooled(),
+            past_bytes: replica.ledger().past_bytes(),
+            past_epochs: replica.ledger().past_epochs(),
             committee_since: replica.committee().since().0,
             // Count the changes of seats, rules or budgets that each seat's newest report approves.
             approvals: reports

@@ -1,0 +1,125 @@
+"""Under payments, writes and reads, small caches fill up and keep their sizes, and the memory of
+each node levels off. One replica keeps an archive, and a follower starts from a fetched state.
+
+  scripts/test memory
+
+It takes under four minutes, and prints each node's memory and caches.
+"""
+
+import contextlib
+import itertools
+import os
+import sys
+import tempfile
+import time
+from pathlib import Path
+from statistics import mean
+
+import cbor2
+from smt_client import Connection, Key, SharedObject, form
+
+from . import launcher
+from .archive import RETAINED, Load, Net, check
+from .launcher import until
+
+MIB = 1 << 20
+CACHE_MIB, SECONDS = 16, 200
+#: The range for each cache's peak, as a part of its size. The store empties its write buffer at a
+#: quarter, and RocksDB cannot evict blocks while they are in use.
+PEAKS = {"accounts": (0.9, 1), "objects": (0.9, 1), "getters": (0.9, 1), "store": (0.25, 1.25)}
+#: The most by which memory may grow from the third quarter of the run to the last.
+GROWTH_MAX = 1.05
+#: The methods of the built-in table.
+PUT, GET = 1, 4
+
+
+def use_table(net, load, name):
+    """Overwrites 25 values in turn, so that the state does not grow, and reads each of them at
+    every replica."""
+    table = launcher.call(net.url(net.seats[0]), "smt_nodeInfo")["object"]
+    with Connection(net.urls("root")) as connection:
+        writer = SharedObject(connection, table, Key.make())
+        for key in itertools.cycle(f"{name} {number}" for number in range(25)):
+            values = [key, os.urandom(5_000).hex()]
+            writer.change(PUT, form.tuple(form.string, form.string), values, form.unit)
+            read = {"object": table, "method": GET, "arguments": cbor2.dumps([key]).hex()}
+            for seat in net.seats:
+                launcher.call(net.url(seat), "smt_readObject", read)
+            if load.stops.wait(0.15):
+                return
+
+
+def measure(net):
+    """Runs the load, and returns each node's metrics of every second."""
+    flags = ["--cache-mib", CACHE_MIB, "--retain-epochs", RETAINED]
+    for seat in net.seats:
+        net.start(seat, *flags, *(["--archive", "archive"] if seat == net.seats[0] else []))
+    net.wait_until_ready()
+    load = Load(net, seed=1, size=20, seconds=0.2)
+    for name in "abcd":
+        load.spawn(use_table, net, load, name)
+    until(
+        "the replicas without an archive prune",
+        lambda: all(net.metric(seat, "smt_first_epoch") > 1 for seat in net.seats[1:]),
+        pause=0.5,
+    )
+    net.start("follower", "--follow", "root", *flags)
+    net.processes["follower"].wait_for("continues from a fetched state")
+
+    samples, end = {seat: [] for seat in net.processes}, time.monotonic() + SECONDS
+    while time.monotonic() < end:
+        for seat, series in samples.items():
+            net.processes[seat].check_running()
+            series.append(launcher.metrics(net.url(seat)))
+        time.sleep(1)
+    load.stop()
+    return samples
+
+
+def judge(seat, series):
+    """Yields the checks of one node, each as a verdict and a text."""
+
+    def quarters(name):
+        # A node leaves some metrics out while its core thread is busy.
+        values = [sample[name] for sample in series if name in sample]
+        return [values[len(values) * at // 4 : len(values) * (at + 1) // 4] for at in range(4)]
+
+    *_, third, last = [part[-1] - part[0] for part in quarters("smt_store_written_bytes_total")]
+    yield last > max(third / 2, MIB), f"it writes {last / MIB:.0f} MiB in the last quarter"
+    sizes = {cache: series[-1][f'smt_cache_bytes_max{{cache="{cache}"}}'] for cache in PEAKS}
+    yield round(sum(sizes.values()) / MIB, 2) == CACHE_MIB, "the sizes add up to the setting"
+    for cache, (least, most) in PEAKS.items():
+        if (seat, cache) == ("follower", "getters"):
+            continue  # A follower forwards reads of objects to a replica.
+        peaks = [
+            max(part) / sizes[cache] for part in quarters(f'smt_cache_bytes{{cache="{cache}"}}')
+        ]
+        shown = ", ".join(f"{peak:.0%}" for peak in peaks)
+        yield (
+            least <= min(peaks[2:]) and max(peaks) <= most,
+            f"the cache '{cache}' reaches and keeps its {sizes[cache] / MIB:.1f} MiB: {shown}",
+        )
+    memory = [mean(part) / MIB for part in quarters("process_resident_memory_bytes")]
+    shown = ", ".join(f"{mib:.1f}" for mib in memory)
+    yield memory[3] <= memory[2] * GROWTH_MAX, f"memory levels off: {shown} MiB"
+
+
+def main():
+    launcher.exit_on_signals()
+    # The kernel fills up huge pages for an hour, which would look like growth with traffic.
+    os.environ["MIMALLOC_ALLOW_THP"] = "0"
+    with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
+        net = Net(Path(folder), shards=1, epoch_ms=200, payers=4)
+        stack.callback(lambda: launcher.kill(*net.processes.values()))
+        samples = measure(net)
+    checks = [
+        (ok, f"{seat}: {text}") for seat in samples for ok, text in judge(seat, samples[seat])
+    ]
+    for ok, text in checks:
+        print(f"  {'ok' if ok else 'FAILED'}: {text}")
+    check(all(ok for ok, _ in checks), "all nodes keep within their bounds")
+    print("test memory ... ok")
+
+
+if __name__ == "__main__":
+    sys.exit(main())
