@@ -84,8 +84,12 @@ impl Call {
         // Get the bytes that the program takes from the object's quota. `None` means that no
         // publisher's deposit covers them.
         let program_bytes = self.program_bytes(&program, None)?;
-        let instance =
-            Instance { is_sealed: true, program_bytes, ..Instance::new(program, no_owner()) };
+        let instance = Instance {
+            is_sealed: true,
+            program_bytes,
+            heir: object,
+            ..Instance::new(program, no_owner())
+        };
         self.write(&object_key(&object), Some(&instance.to_bytes()))
     }
 
@@ -121,7 +125,7 @@ impl Call {
             // If the creator is sealed, the new object is sealed too. Without this rule, the owner
             // could upgrade the new object and take the money and storage that the sealed creator
             // passes on to it.
-            let Instance { owner, is_sealed, .. } = creator;
+            let Instance { owner, is_sealed, heir, .. } = creator;
             // A program's bytes count against an object's quota, unless the object's owner has
             // published the program. In that case the publisher's storage deposit covers them, and
             // stays tied up while the object uses the program.
@@ -138,6 +142,7 @@ impl Call {
                 ancestor,
                 is_sealed,
                 program_bytes,
+                heir,
                 ..Instance::new(program, owner)
             };
             // Take the next number from the creator's counter of calls, which never repeats.

@@ -176,8 +176,7 @@ impl Call {
     }
 }
 
-/// Returns the changes that move the whole quota of a removed object to `heir`, which is the
-/// object's creator or owner.
+/// Returns the changes that move the whole quota of a removed object to `heir`.
 pub(super) fn hand_back(states: &States, object: &Address, heir: &Address) -> Changes {
     let both = size::quota(states, heir).plus(size::quota(states, object));
     let both = both.expect("units have a cap, and the registry's balance holds both deposits");

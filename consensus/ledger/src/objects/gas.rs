@@ -273,21 +273,12 @@ impl Purse {
     }
 }
 
-/// Returns the changes that move the gas of a removed object to `heir`, its creator or owner.
-/// Without an heir, the gas is deleted, and the registry keeps the money that was paid for it.
-pub(super) fn hand_back(states: &States, object: &Address, heir: Option<&Address>) -> Changes {
+/// Returns the changes that move the gas of a removed object to `heir`.
+pub(super) fn hand_back(states: &States, object: &Address, heir: &Address) -> Changes {
     if !states.contains_key(&gas_key(object)) {
         return Changes::new();
     }
-    let inherited = |heir| {
-        let row = get(states, heir);
-        (
-            gas_key(heir),
-            size::row(&Gas {
-                balance: row.balance.saturating_add(get(states, object).balance),
-                ..row
-            }),
-        )
-    };
-    heir.map(inherited).into_iter().chain([(gas_key(object), None)]).collect()
+    let row = get(states, heir);
+    let balance = row.balance.saturating_add(get(states, object).balance);
+    Changes::from([(gas_key(heir), size::row(&Gas { balance, ..row })), (gas_key(object), None)])
 }

@@ -41,6 +41,9 @@ pub struct Instance {
     /// The bytes of the object's quota that its program takes. This is 0 if the object's owner
     /// published the program, because the owner's quota then covers it.
     pub program_bytes: u64,
+    /// The address that gets what this object leaves behind, if its owner has ended first or if it
+    /// has none. It is always a key or a founded object, because those cannot end.
+    pub heir: Address,
 }
 
 impl Instance {
@@ -54,6 +57,7 @@ impl Instance {
             creator: None,
             ancestor: None,
             program_bytes: 0,
+            heir: owner,
         }
     }
 

@@ -27,6 +27,7 @@ use super::gas::Purse;
 use super::live::{Done, LiveObjects};
 use super::pending::{self, Pending};
 use super::queue::Source;
+use super::removal::forward_to_heir;
 use super::tab::Tab;
 use ciborium::Value;
 use smt_consensus::planted::{Bug, planted};
@@ -106,8 +107,9 @@ impl LiveObjects {
     /// their objects' queues.
     ///
     /// Messages that have expired, or whose object does not exist, are refused here, so that they
-    /// do not delay the calls in any queue. Returns a result with these refusals in `notes.sent`,
-    /// or `None` if no message was refused.
+    /// do not delay the calls in any queue. A destroyed object's balance is forwarded to its heir
+    /// if its owner has ended. Returns a result with these credits in `notes.sent`, or `None` if
+    /// there are none.
     pub(super) fn deliver(&mut self, epoch: Epoch, done: &mut Done) -> Option<Called> {
         let mut sent = Vec::new();
         for message in self.queues(done).take_expired() {
@@ -125,9 +127,9 @@ impl LiveObjects {
                 (false, false) => {
                     sent.push(credit.refused("unknown_object", "there is no such object"))
                 }
-                // Drop a reply to an object that does not exist. No message is waiting for this
-                // reply, because an object with pending messages cannot be removed.
-                (false, true) => {}
+                // No message is waiting for this reply, because an object with pending messages
+                // cannot be removed. But it may carry the balance of an object that this one owned.
+                (false, true) => sent.extend(forward_to_heir(&credit)),
             }
         }
         let notes = Notes { sent, ..Notes::default() };

@@ -217,8 +217,6 @@ impl Registry {
         // quota, the new owner could keep the publisher from ever getting that storage deposit
         // back.
         let program_bytes = call.program_bytes(&found.program, None)?;
-        // Without an `ancestor`, the object pays its own gas too.
-        let instance = Instance { owner, creator, ancestor: None, program_bytes, ..found };
         if owner == object {
             return Err(invalid_arguments("an object cannot own itself. To give it up, seal it"));
         }
@@ -234,9 +232,10 @@ impl Registry {
                 "an object can own only objects of its family: create it with `--near`",
             ));
         }
-        if owner.is_object() {
-            Registry::find(call, &owner)?;
-        }
+        // An owner that is an object may end first. Its own heir then takes its place.
+        let heir = if owner.is_object() { Registry::find(call, &owner)?.heir } else { owner };
+        // Without an `ancestor`, the object pays its own gas too.
+        let instance = Instance { owner, creator, ancestor: None, program_bytes, heir, ..found };
         call.write(&object_key(&object), Some(&instance.to_bytes()))?;
         answer(&())
     }

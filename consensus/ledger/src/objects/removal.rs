@@ -3,7 +3,8 @@
 //! The object ceases to exist at once. Later items of the log refuse the messages that wait in its
 //! queue (`scheduled.rs`), and delete its state (`upgrade.rs`).
 //!
-//! The storage units of a removed object move to the quota of its creator or owner. The deposit
+//! The storage units of a removed object move to the quota of its creator or owner. If neither
+//! exists, they go to its *heir*, which is a key or a founded object and so cannot end. The deposit
 //! that was paid for them is not refunded automatically. Such a refund would belong to no call, and
 //! every payment by the registry should come from a call whose outcome clients can look up.
 
@@ -15,9 +16,9 @@ use super::outbound::SEND_FUEL;
 use super::queue::Counters;
 use super::records::{instance_key, upgrade_key};
 use super::state::decode;
-use smt_types::credit::Content;
+use smt_types::credit::{Content, Credit};
 use smt_types::operation::Failure;
-use smt_types::{Address, Amount, Canonical};
+use smt_types::{Address, Amount, Bounded, Canonical};
 
 /// Fails if an object still awaits replies to messages that it has sent. Such an object must not be
 /// removed, because the replies may bring money back.
@@ -32,6 +33,19 @@ pub(super) fn check_no_pending(counters: &Counters) -> Result<(), Failure> {
             ),
         )),
     }
+}
+
+/// Returns the content of the reply that brings a destroyed object's balance to its last recipient.
+fn destroyed() -> Content {
+    Content::refusal("destroyed", "the object has been destroyed, and this is its balance")
+}
+
+/// Takes a reply whose payee no longer exists. If it carries the balance of a destroyed object,
+/// returns the credit that forwards this money to the heir that the reply names.
+pub(super) fn forward_to_heir(reply: &Credit) -> Option<Credit> {
+    let Content::Answer(heir) = &reply.content else { return None };
+    let payee = Address(*heir.first_chunk()?);
+    reply.has_money().then(|| Credit { payee, ..reply.reply(reply.amount, destroyed()) })
 }
 
 impl Call {
@@ -64,7 +78,8 @@ impl Call {
     /// balance to its owner or, if it has none, to the founded object from which it descends.
     pub(super) fn remove_own_object(&mut self) -> Result<(), Failure> {
         let (object, counters) = (self.context.object, self.counters());
-        let instance = self.instance(&self.context.registry, &object).ok_or_else(unknown_object)?;
+        let mut instance =
+            self.instance(&self.context.registry, &object).ok_or_else(unknown_object)?;
         if instance.owner == no_owner() && instance.creator.is_none() {
             // This is a *founded* object: it has no owner, and its address depends only on the
             // arguments with which it was created. If it were destroyed, anyone could create it
@@ -72,17 +87,23 @@ impl Call {
             return Err(refuse("not_allowed", "a founded object cannot be destroyed"));
         }
         check_no_pending(&counters)?;
+        // An owner that is an object may have changed hands since the heir was recorded.
+        if let Some(owner) = self.instance(&self.context.registry, &instance.owner) {
+            instance.heir = owner.heir;
+        }
         if counters.balance != Amount::ZERO {
-            // Send the balance as a reply. A reply costs no fee, so even the smallest balance can
-            // leave, and an owner that is an object cannot send it back.
-            let content = Content::refusal(
-                "destroyed",
-                "the object has been destroyed, and this is its balance",
-            );
             // The descendants of a founded object have no owner either. Their `ancestor` is that
             // founded object, which exists for ever.
-            let heir = instance.ancestor.filter(|_| instance.owner == no_owner());
-            self.send(heir.unwrap_or(instance.owner), counters.balance, content)?;
+            let founded = instance.ancestor.filter(|_| instance.owner == no_owner());
+            // Send the balance as a reply. A reply costs no fee, so even the smallest balance can
+            // leave, and an owner that is an object cannot send it back. But such an owner may have
+            // ended by the time the reply arrives, so name the heir for `forward_to_heir`.
+            let content = if instance.owner.is_object() {
+                Content::Answer(Bounded::truncated(instance.heir.0.to_vec()))
+            } else {
+                destroyed()
+            };
+            self.send(founded.unwrap_or(instance.owner), counters.balance, content)?;
         }
         self.remove_object(&object, instance);
         Ok(())

@@ -33,6 +33,7 @@
 use super::built_in::answer;
 use super::call::{BYTE_FUEL, CALL_FUEL, Call, Context, MAX_FUEL};
 use super::charges::admit;
+use super::creation::no_owner;
 use super::deposits::hand_back;
 use super::description::UPGRADE;
 use super::gas::{self, Purse};
@@ -201,19 +202,15 @@ impl LiveObjects {
                 // record.
                 changes if changes.is_empty() && heads(&self.states, object).next().is_none() => {
                     // The storage and gas go to the object's creator, or failing that to its owner.
-                    // Either may be an object that has been removed already. If neither exists, the
-                    // money that was paid for the storage and gas stays with the registry.
-                    let mut heirs = instance.creator.into_iter().chain([instance.owner]);
+                    // If neither exists, they go to the heir in its record, which cannot end.
+                    let owner = Some(instance.owner).filter(|owner| *owner != no_owner());
+                    let mut heirs = instance.creator.into_iter().chain(owner);
                     let heir = heirs
                         .find(|heir| !heir.is_object() || self.has(heir))
-                        .unwrap_or(self.registry);
+                        .unwrap_or(instance.heir);
                     // The first `hand_back` moves the storage quota, and the second moves the gas.
                     let mut changes = hand_back(&self.states, object, &heir);
-                    changes.extend(gas::hand_back(
-                        &self.states,
-                        object,
-                        Some(&heir).filter(|heir| **heir != self.registry),
-                    ));
+                    changes.extend(gas::hand_back(&self.states, object, &heir));
                     // Delete the object's record, its counters and its last failed scheduled call.
                     let rows = [
                         instance_key(&self.registry, object).into(),

@@ -187,6 +187,65 @@ fn a_founded_object_gets_the_balances_of_its_destroyed_descendants() {
 }
 
 #[test]
+fn a_founded_object_gets_the_deposit_of_a_grandchild_that_outlives_its_creator() {
+    let mut market = published(Some(PRICES), &lobby(""));
+    let terms = (bytes(&program_hash(&lobby("")).0), bytes(NO_ARGUMENTS), 1_000_000_000u64);
+    let answer = market.registry(ANN, RegistryMethod::Found, &terms).unwrap();
+    let founded = Address(*answer.last_chunk().unwrap());
+    market.fund(founded, 20);
+    let [child, _] = market.open_two(founded);
+    market.fund(child, 20);
+    let [grandchild, _] = market.open_two(child);
+    let deposit = |market: &Market, holder: Address| market.world.live.quota(&holder).deposit.0;
+    let all: u64 = [founded, child, grandchild].map(|holder| deposit(&market, holder)).iter().sum();
+    for object in [child, grandchild] {
+        market.call(BOB, object, CLOSE, &NONE).unwrap();
+        market.work();
+    }
+    assert_eq!(deposit(&market, founded), all);
+}
+
+#[test]
+fn balance_and_deposit_reach_a_key_if_the_owning_object_ends_before_they_arrive() {
+    for owner_ends_first in [true, false] {
+        let (mut market, owner) = opened(Some(PRICES), "");
+        let object = market.create(ANN, &lobby("")).unwrap();
+        market.fund(object, 8);
+        let hand_over = (bytes(&object.0), bytes(&owner.0));
+        market.registry(ANN, RegistryMethod::HandOver, &hand_over).unwrap();
+        market.bring(object, 3, "", 1);
+        market.work();
+        market.paid.clear();
+        for ending in if owner_ends_first { [owner, object] } else { [object, owner] } {
+            market.call(BOB, ending, CLOSE, &NONE).unwrap();
+            market.work();
+        }
+        market.settle();
+        assert_eq!(market.paid, [(owner, 3), (key(ANN), 3)]);
+        assert_eq!(market.world.live.units(&key(ANN)), market.world.live.units_in_use());
+    }
+}
+
+#[test]
+fn a_balance_in_transit_reaches_the_buyer_of_the_owning_object() {
+    let (mut market, owner) = opened(Some(PRICES), "");
+    let object = market.create(ANN, &lobby("")).unwrap();
+    for (given, to) in [(object, owner), (owner, key(BOB))] {
+        market.fund(given, 8);
+        market.registry(ANN, RegistryMethod::HandOver, &(bytes(&given.0), bytes(&to.0))).unwrap();
+    }
+    market.bring(object, 3, "", 1);
+    market.work();
+    market.paid.clear();
+    for ending in [object, owner] {
+        market.call(BOB, ending, CLOSE, &NONE).unwrap();
+        market.work();
+    }
+    market.settle();
+    assert_eq!(market.paid, [(owner, 3), (key(BOB), 3)]);
+}
+
+#[test]
 fn a_destroyed_object_leaves_no_money_and_no_row() {
     for prices in [Some(PRICES), None] {
         let (mut market, object) = opened(prices, &[REMEMBER, &EACH_SECOND.repeat(70)].concat());
