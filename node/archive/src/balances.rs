@@ -5,7 +5,7 @@
 //! accounts at one epoch. It applies each later cut from the shard's archive files (`Folder`), and
 //! verifies the result against the last cut's snapshot header.
 //!
-//! A checkpoint file consists of the line `smt accounts 1`, one compressed block ([`Frame`]) with
+//! A checkpoint file consists of the line `smt accounts 1`, one uncompressed [`Frame`] with
 //! all accounts in ascending order of address, and a checksum.
 
 use crate::body::Decided;
@@ -25,10 +25,6 @@ use std::io::{self, Read};
 
 /// The first bytes of a checkpoint file, which name its format and version.
 const MARK: &[u8] = b"smt accounts 1\n";
-
-/// The maximum size of a checkpoint before compression, in bytes. It is enough for 89 million
-/// accounts.
-const CHECKPOINT_BYTES_MAX: usize = u32::MAX as usize;
 
 /// Why a balance has changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
@@ -180,8 +176,7 @@ impl Balances {
     /// # Errors
     /// As for [`Frame::read`], or a wrapped `Flaw::Accounts` if the accounts do not match `cut`.
     pub fn read(source: &mut dyn Read, cut: Cut) -> io::Result<Balances> {
-        let accounts =
-            Frame::read_file::<Vec<(Address, Account)>>(source, MARK, CHECKPOINT_BYTES_MAX)?;
+        let accounts = Frame::read_file::<Vec<(Address, Account)>>(source, MARK)?;
         Ok(Balances::new(cut, accounts)?)
     }
 
@@ -190,7 +185,7 @@ impl Balances {
     /// # Errors
     /// [`ArchiveError::File`].
     pub fn save(&self, folder: &Folder) -> Result<(), ArchiveError> {
-        folder.add_checkpoint(self.cut.epoch(), &Frame::pack(&self.accounts).to_file(MARK))
+        folder.add_checkpoint(self.cut.epoch(), &Frame::file_of(MARK, &self.accounts))
     }
 
     /// Adds the accounts with which a restarted network begins, as the checkpoint of epoch 0.
@@ -202,7 +197,7 @@ impl Balances {
         accounts: &[(Address, Account)],
     ) -> Result<(), ArchiveError> {
         let ascending: BTreeMap<_, _> = accounts.iter().copied().collect();
-        folder.add_checkpoint(0, &Frame::pack(&ascending).to_file(MARK))
+        folder.add_checkpoint(0, &Frame::file_of(MARK, &ascending))
     }
 
     /// Returns the cut after which the accounts have these balances.

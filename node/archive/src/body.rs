@@ -14,13 +14,15 @@ use crate::error::Flaw;
 use crate::frame::Frame;
 use crate::head::{Cut, Head, Summary};
 use crate::trust::Trust;
+use borsh::BorshDeserialize;
 use smt_ledger::history::{Body, RanEntry, Transactions};
 use smt_types::LogPoint;
 use smt_types::codec::ascends;
 use smt_types::limits::MAX_MESSAGE_BYTES;
-use smt_types::log::Entry;
+use smt_types::log::{Entry, EntryHeader, MAX_ENTRY_ITEMS};
 use smt_types::operation::MAX_ANSWER_BYTES;
 use smt_types::payment::MAX_PAYMENT_BYTES;
+use std::io::{self, Read};
 
 /// The maximum number of bytes that one cut's log entries and their outcomes may take. An honest
 /// shard stays below this limit, because it pauses its log once the entries that are not yet in a
@@ -95,7 +97,31 @@ impl<'a> Expected<'a> {
     /// # Errors
     /// [`Flaw`] naming the first fault.
     pub fn open(&self, frame: &Frame) -> Result<Decided, Flaw> {
-        self.verify(frame.unpack(self.bytes_max()).map_err(|_| Flaw::Body(self.epoch()))?)
+        self.verify(self.decode(frame)?)
+    }
+
+    /// Decodes a frame without verifying it, and stops at the first list that is longer than the
+    /// header allows. A limit on bytes is not enough, because a short item of a list can take over
+    /// twenty times as much memory as its encoding.
+    ///
+    /// # Errors
+    /// [`Flaw::Body`].
+    pub fn decode(&self, frame: &Frame) -> Result<Body, Flaw> {
+        let mut records = u64::from(self.summary.transactions.count);
+        let mut positions = self.summary.cut.parts.log.position.saturating_sub(self.log.position);
+        let body = frame.unpack_with(self.bytes_max(), |mut plain| {
+            let payments = read_list(plain, &mut records)?;
+            let voids = read_list(plain, &mut records)?;
+            let credits = read_list(plain, &mut records)?;
+            let mut entries = Vec::new();
+            for _ in 0..read_count(plain, &mut positions)? {
+                let header = EntryHeader::deserialize_reader(&mut plain)?;
+                let items = read_list(plain, &mut u64::from(MAX_ENTRY_ITEMS))?;
+                entries.push(RanEntry { header, items, outcomes: read_list(plain, &mut records)? });
+            }
+            Ok(Body { payments, voids, credits, entries })
+        });
+        body.map_err(|_| Flaw::Body(self.epoch()))
     }
 
     /// Verifies that `body` is exactly what the cut has decided, in canonical order. Only the
@@ -135,6 +161,22 @@ impl Decided {
         });
         if are_signed { Ok(()) } else { Err(Flaw::Payer(self.cut.epoch())) }
     }
+}
+
+/// Reads the length of a list, and subtracts it from `allowed`. Fails if it is greater than that.
+fn read_count(mut source: &mut dyn Read, allowed: &mut u64) -> io::Result<u32> {
+    let count = u32::deserialize_reader(&mut source)?;
+    *allowed = allowed.checked_sub(count.into()).ok_or(io::ErrorKind::InvalidData)?;
+    Ok(count)
+}
+
+/// Reads a list of at most `allowed` items, and subtracts their number from `allowed`.
+fn read_list<T: BorshDeserialize>(
+    mut source: &mut dyn Read,
+    allowed: &mut u64,
+) -> io::Result<Vec<T>> {
+    let count = read_count(source, allowed)?;
+    (0..count).map(|_| T::deserialize_reader(&mut source)).collect()
 }
 
 /// Returns whether the body's lists are in canonical order. This needs its own check, because the

@@ -2,7 +2,10 @@
 //!
 //! A frame is a length (u32, little endian) and that many bytes of DEFLATE (RFC 1951), which
 //! inflate to one Borsh-encoded value. Files may come from anybody, so every reader passes a size
-//! limit.
+//! limit, which is fixed or follows from a certified header.
+//!
+//! Statements and checkpoints are *single-frame files*. No header limits their size, so their frame
+//! is not compressed. Otherwise a small forged file could make its reader allocate gigabytes.
 //!
 //! A file begins with a *mark*, a line such as `smt segment 1` that names its format and version. A
 //! `Flaw` is an error in a file's content, as opposed to an I/O error.
@@ -11,15 +14,13 @@ use crate::error::Flaw;
 use borsh::{BorshDeserialize, BorshSerialize};
 use flate2::Compression;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
-use std::io::{self, Read};
+use std::io::{self, BufReader, Read};
 
 /// The size of a frame's length prefix, in bytes.
 pub(crate) const LENGTH_BYTES: usize = 4;
 
-/// The largest factor by which a single-frame file may inflate. No certified header limits the size
-/// of such a file, and DEFLATE alone would allow a factor of 1,000. Honest files stay below this
-/// limit, because each of their records has an address, a hash or a signature of its own.
-const INFLATION_MAX: usize = 64;
+/// The flaw of a frame that does not hold exactly one value.
+const UNDECODABLE: Flaw = Flaw::Malformed("a frame cannot be decoded");
 
 /// The flaw of a file that ends too early.
 pub(crate) const CUT_OFF: Flaw = Flaw::Malformed("it is cut off");
@@ -62,43 +63,51 @@ impl Frame {
     /// # Errors
     /// [`Flaw::Malformed`] unless the frame holds exactly one value.
     pub fn unpack<T: BorshDeserialize>(&self, bytes_max: usize) -> Result<T, Flaw> {
-        let (mut decoder, mut plain) =
-            (DeflateDecoder::new(self.0.get(LENGTH_BYTES..).unwrap_or_default()), Vec::new());
-        let read =
-            decoder.by_ref().take((bytes_max as u64).saturating_add(1)).read_to_end(&mut plain);
-        let is_exact = read.is_ok_and(|bytes| bytes <= bytes_max) && decoder.get_ref().is_empty();
-        is_exact
-            .then(|| borsh::from_slice(&plain).ok())
-            .flatten()
-            .ok_or(Flaw::Malformed("a frame cannot be decoded"))
+        self.unpack_with(bytes_max, |mut plain| T::deserialize_reader(&mut plain))
     }
 
-    /// Returns the contents of a single-frame file: the format's `mark`, the frame, and a BLAKE3
-    /// checksum of both.
+    /// Does the same as [`Frame::unpack`] with the caller's own `decode`. The frame is inflated
+    /// only as far as `decode` reads.
+    pub(crate) fn unpack_with<T>(
+        &self,
+        bytes_max: usize,
+        decode: impl FnOnce(&mut dyn Read) -> io::Result<T>,
+    ) -> Result<T, Flaw> {
+        let mut plain = BufReader::new(DeflateDecoder::new(self.content())).take(bytes_max as u64);
+        let value = decode(&mut plain).map_err(|_| UNDECODABLE)?;
+        let mut rest = plain.into_inner();
+        let is_exact = matches!(rest.read(&mut [0]), Ok(0)) && rest.get_ref().get_ref().is_empty();
+        if is_exact { Ok(value) } else { Err(UNDECODABLE) }
+    }
+
+    /// Returns the bytes after the length prefix.
+    fn content(&self) -> &[u8] {
+        self.0.get(LENGTH_BYTES..).unwrap_or_default()
+    }
+
+    /// Returns the contents of a single-frame file: the format's `mark`, an uncompressed frame with
+    /// `value`, and a BLAKE3 checksum of both.
     #[must_use]
-    pub fn to_file(&self, mark: &[u8]) -> Vec<u8> {
-        let mut file = [mark, &self.0].concat();
+    pub fn file_of(mark: &[u8], value: &impl BorshSerialize) -> Vec<u8> {
+        let plain = smt_types::codec::to_bytes(value);
+        let length = u32::try_from(plain.len()).unwrap_or(u32::MAX).to_le_bytes();
+        let mut file = [mark, length.as_slice(), plain.as_slice()].concat();
         file.extend(blake3::hash(&file).as_bytes());
         file
     }
 
-    /// Reads a single-frame file as written by `to_file`, verifies its checksum, and decodes its
-    /// value. The value may have at most `bytes_max` bytes, and `INFLATION_MAX` times the size of
-    /// the frame.
+    /// Reads a single-frame file as written by `file_of`, verifies its checksum, and decodes its
+    /// value.
     ///
     /// # Errors
     /// As for [`Frame::read`].
-    pub fn read_file<T: BorshDeserialize>(
-        source: &mut dyn Read,
-        mark: &[u8],
-        bytes_max: usize,
-    ) -> io::Result<T> {
-        let (frame, mut checksum) = (Frame::read_first(source, mark, bytes_max)?, Vec::new());
+    pub fn read_file<T: BorshDeserialize>(source: &mut dyn Read, mark: &[u8]) -> io::Result<T> {
+        let (frame, mut checksum) = (Frame::read_first(source, mark, usize::MAX)?, Vec::new());
         source.take(const { blake3::OUT_LEN as u64 + 1 }).read_to_end(&mut checksum)?;
         if blake3::Hasher::new().update(mark).update(&frame.0).finalize() != *checksum.as_slice() {
             return Err(Flaw::Malformed("its checksum is wrong").into());
         }
-        Ok(frame.unpack(bytes_max.min(frame.0.len().saturating_mul(INFLATION_MAX)))?)
+        borsh::from_slice(frame.content()).map_err(|_| UNDECODABLE.into())
     }
 
     /// Checks that the file begins with `mark`, which names its format and version, and reads the

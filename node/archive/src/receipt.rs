@@ -32,7 +32,6 @@ pub fn receipt(head: &Head, decided: &Decided, record: Record) -> Option<History
     }
     let certified = head.certified();
     Some(HistoryReceipt {
-        mark: HistoryReceipt::MARK,
         header: certified.header.clone(),
         signatures: head.signatures.clone(),
         hand_overs: head.hand_overs.clone(),

@@ -15,7 +15,7 @@
 //! Headers are proven by *heads*. A head is a chain of consecutive snapshot headers, with a
 //! quorum's signatures of the last header and the hand-overs that lead to the signing committee.
 //!
-//! A statement file consists of the line `smt statement 1`, one compressed block ([`Frame`]) with
+//! A statement file consists of the line `smt statement 1`, one uncompressed [`Frame`] with
 //! the [`Statement`], and a checksum.
 
 use crate::balances::Balances;
@@ -38,9 +38,6 @@ use std::io::{self, Read};
 
 /// The first bytes of a statement file, which name its format and version.
 const MARK: &[u8] = b"smt statement 1\n";
-
-/// The maximum size of a statement before compression, in bytes. A line takes about 1.5 KB.
-const STATEMENT_BYTES_MAX: usize = u32::MAX as usize;
 
 /// A record that concerns the account.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -383,7 +380,7 @@ impl Statement {
     /// Encodes the statement as the contents of a statement file.
     #[must_use]
     pub fn to_file(&self) -> Vec<u8> {
-        Frame::pack(self).to_file(MARK)
+        Frame::file_of(MARK, self)
     }
 
     /// Reads a statement file, without verifying it.
@@ -391,6 +388,6 @@ impl Statement {
     /// # Errors
     /// As for [`Frame::read`].
     pub fn read(source: &mut dyn Read) -> io::Result<Statement> {
-        Frame::read_file(source, MARK, STATEMENT_BYTES_MAX)
+        Frame::read_file(source, MARK)
     }
 }

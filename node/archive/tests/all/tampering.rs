@@ -7,9 +7,10 @@ use smt_archive::body::Expected;
 use smt_archive::frame::Frame;
 use smt_archive::listing::segment_name;
 use smt_archive::{ArchiveError, Head, Segment, Span, segment};
-use smt_ledger::history::Body;
-use smt_types::Bounded;
+use smt_ledger::history::{Body, RanEntry};
 use smt_types::codec::to_bytes;
+use smt_types::log::Item;
+use smt_types::{Bounded, Epoch};
 
 /// Writes segments as a forger would.
 struct Forger {
@@ -212,12 +213,38 @@ fn a_segment_of_another_shard_is_refused() {
 
 #[test]
 fn a_small_file_cannot_inflate_to_a_huge_value() {
-    // Each record is as long as an account in a checkpoint.
-    let is_read = |records: Vec<[u32; 12]>| {
-        let file = Frame::pack(&records).to_file(b"mark");
-        Frame::read_file::<Vec<[u32; 12]>>(&mut file.as_slice(), b"mark", usize::MAX).is_ok()
-    };
-    assert!(!is_read(vec![[0; 12]; 20_000]));
-    // Anybody can open accounts at consecutive addresses, which must not spoil a checkpoint.
-    assert!(is_read((0..20_000).map(|at| [0, 0, 0, 0, 0, 0, 0, at, 1, 0, 0, 0]).collect()));
+    // Each record is as long as an account in a checkpoint. Anybody can open accounts at
+    // consecutive addresses, so honest records can compress well too.
+    let consecutive = (0..20_000).map(|at| [0, 0, 0, 0, 0, 0, 0, at, 1, 0, 0, 0]).collect();
+    let read = |file: Vec<u8>| Frame::read_file::<Vec<[u32; 12]>>(&mut file.as_slice(), b"mark");
+    for records in [vec![[0u32; 12]; 20_000], consecutive] {
+        let mut compressed = [b"mark".as_slice(), Frame::pack(&records).as_bytes()].concat();
+        compressed.extend(blake3::hash(&compressed).as_bytes());
+        assert!(read(compressed).is_err());
+        assert!(read(Frame::file_of(b"mark", &records)).unwrap() == records);
+    }
+}
+
+#[test]
+fn a_body_with_longer_lists_than_its_header_allows_is_not_even_decoded() {
+    let forger = Forger::new();
+    let (expected, body) = Expected::all(&forger.head)
+        .zip(&forger.bodies)
+        .find(|(_, body)| !body.payments.is_empty() && !body.entries.is_empty())
+        .unwrap();
+    assert_eq!(expected.decode(&Frame::pack(body)).as_ref(), Ok(body));
+    let outcome = forger.bodies.iter().flat_map(|body| body.outcomes()).next().unwrap();
+    let mut forgeries = vec![body.clone(); 4];
+    forgeries[0].payments.push(body.payments[0].clone());
+    forgeries[1].entries.push(RanEntry { outcomes: Vec::new(), ..body.entries[0].clone() });
+    forgeries[2].entries[0].items = vec![Item::Deliver { epoch: Epoch(0) }; 2_000];
+    forgeries[3].entries[0].outcomes.push(outcome.clone());
+    for forged in &forgeries {
+        let frame = Frame::pack(forged);
+        assert!(
+            frame.unpack::<Body>(expected.bytes_max()).is_ok(),
+            "its bytes are within the limit"
+        );
+        assert!(expected.decode(&frame).is_err());
+    }
 }
