@@ -1,6 +1,15 @@
-//! The shielded pool. `docs/internals/pool.md` explains its design.
+//! The program of the shielded pool. `docs/internals/pool.md` explains its design.
 //!
-//! Wallets trust only the module that is built into them. After a change here, run `scripts/generate pool --write`.
+//! A *note* is an amount with a hidden owner. A *deposit* turns a public payment into a note. A
+//! *spend* consumes two notes and publishes their *nullifiers*, so that they cannot be spent again.
+//! It can create two new notes, withdraw money, or both. A spend that only withdraws is an *exit*.
+//! Each deposit and each spend adds an *entry* to the pool's log.
+//!
+//! The pool has no owner, so it charges fees and buys its own gas and storage from the registry. It
+//! *books* storage before it takes money, so even a full pool has room for all notes to exit.
+//!
+//! Wallets trust only the module that is built into them. After a change here, run
+//! `scripts/generate pool --write`.
 
 mod frontier;
 mod nullifiers;
@@ -12,43 +21,47 @@ pub use records::*;
 use frontier::{Frontier, ZERO};
 use smt_object::*;
 
-/// Entries that share a row of the log.
+/// The number of log entries that are stored together in one row, to save the overhead of rows.
 const ROW_ENTRIES: u32 = 8;
 
-/// Most rows that `entries` returns.
+/// The maximum number of rows that one call of `entries` reads.
 const PAGE_ROWS: usize = 12;
 
-/// The storage of an empty pool: its program, its fixed rows, and two purchases that wait for their replies.
+/// The bytes of storage that an empty pool needs for its program, its fixed rows, and two purchases
+/// that wait for their replies.
 pub const FIRST_BYTES: u64 = 2 << 20;
 
-/// The most storage that a deposit or a transfer takes together with one exit. That includes their parts of the rows that they share.
+/// The bytes that are booked for a deposit or a transfer together with one later exit. That
+/// includes their share of the overhead of rows.
 pub const ENTRY_BYTES: u64 = (64 << 10) / ENTRIES_PER_UNIT;
 
-/// Bytes of a part of the proving key.
+/// The size of the parts in which the proving key is uploaded and downloaded, in bytes.
 pub const KEY_PART_BYTES: usize = 60_000;
 
-/// The storage that such a part takes.
+/// The bytes of storage that are booked for one part of the proving key.
 pub const STORED_PART_BYTES: u64 = KEY_PART_BYTES as u64 * 3 / 2 + 1_000;
 
 /// How far ahead a transfer may expire, in milliseconds.
 const LIFETIME_MS_MAX: u64 = 60 * 60_000;
 
-/// The methods that take the registry's replies to purchases.
+/// The ids of the methods that handle the registry's replies to purchases.
 const BOUGHT_GAS: u32 = 6;
 const BOUGHT_STORAGE: u32 = 7;
 
-/// The registry's getter for an object's capacity and the price of storage.
+/// The id of the registry's getter for an object's capacity and the price of storage.
 const STORAGE: u32 = 17;
 
-/// The pool buys gas once it has the fees of so many spends.
+/// The pool buys gas once it has collected the gas fees of this many spends.
 pub const SPENDS_PER_PURCHASE: u64 = 16;
 
-/// A shielded pool. Money enters and leaves in public. Inside, nobody sees payer, payee or amount. Use it with `smt-node wallet`.
+/// A shielded pool. Money enters and leaves in public. Inside, nobody sees payer, payee or amount.
+/// Use it with `smt-node wallet`.
 #[shared_object]
 pub struct Pool {
     terms: Value<Terms>,
     head: Head,
-    /// Wallets restore their notes from it, so it has to outlast the shard's history.
+    /// All entries. Wallets restore their notes from them, even after the shard has pruned its
+    /// history.
     log: List<Vec<Entry>>,
     /// The nullifiers of all spent notes.
     spent: Map<Element, Vec<Element>>,
@@ -65,25 +78,26 @@ pub struct Pool {
 impl Pool {
     #[init]
     fn init(&mut self, terms: Terms) {
-        self.head = Head { booked_bytes: FIRST_BYTES, missing_key: terms.proving_key, ..Head::default() };
+        self.head =
+            Head { booked_bytes: FIRST_BYTES, missing_key: terms.proving_key, ..Head::default() };
         self.terms.set(&terms);
     }
 
-    /// The network, the keys, and the lowest price of storage.
+    /// Returns the pool's network, its keys, and the lowest price of storage.
     #[getter(1)]
     pub fn terms(&self) -> Terms {
         check_query();
         self.stored_terms()
     }
 
-    /// The length and hash of the log, and the sum of all unspent notes.
+    /// Returns the length and hash of the log, and the sum of all unspent notes.
     #[getter(2)]
     pub fn head(&self) -> Head {
         check_query();
         self.head.clone()
     }
 
-    /// Up to 96 entries of the log.
+    /// Returns up to 96 entries of the log, starting at number `from`.
     #[getter(3)]
     pub fn entries(&self, from: u32) -> Vec<Entry> {
         check_query();
@@ -95,8 +109,13 @@ impl Pool {
     #[receiver(4)]
     pub fn deposit(&mut self, payment: Payment) -> Result<()> {
         let deposit = Deposit::from_memo(&payment.memo);
-        let deposit = deposit.ok_or_else(|| Refusal::new("bad_memo", "deposit with `smt-node wallet shield`"))?;
-        ensure!(self.head.missing_key == ZERO, "not_ready", "the pool does not have its proving key yet");
+        let deposit = deposit
+            .ok_or_else(|| Refusal::new("bad_memo", "deposit with `smt-node wallet shield`"))?;
+        ensure!(
+            self.head.missing_key == ZERO,
+            "not_ready",
+            "the pool does not have its proving key yet"
+        );
         let terms = self.stored_terms();
         let least = terms.least_deposit(deposit.doublings, fee());
         ensure!(payment.amount >= least, "too_little", "the least deposit is {least}");
@@ -105,42 +124,68 @@ impl Pool {
         let fees = terms.storage_fee(deposit.doublings, fee());
         let amount = payment.amount.checked_sub(fees).ok_or_else(out_of_range)?;
         self.head.shielded = self.head.shielded.checked_add(amount).ok_or_else(out_of_range)?;
-        let root = self.add_notes([poseidon(&[deposit.hidden_owner, zk::element(amount.into())]), ZERO]);
+        let root =
+            self.add_notes([poseidon(&[deposit.hidden_owner, zk::element(amount.into())]), ZERO]);
         let action = Action::Deposit(deposit.paid_by(&caller()), amount);
         self.record(Entry { time_ms: now(), root: Some(root), fees, payment: None, action });
         self.top_up_storage(unit_price);
         Ok(())
     }
 
-    /// Spends two notes. Anybody may call this, so sign with a new key.
+    /// Spends two notes. Anybody may call this, so sign with a new key to stay anonymous.
     #[mutator(5)]
     pub fn transfer(&mut self, transfer: Transfer) -> Result<()> {
-        // All that can change between a gateway's trial and the real call comes before the proof, so such a failure costs little.
+        // A gateway simulates this call before it accepts it, but the state can change in between.
+        // So make all checks that depend on the state before verifying the proof, which is the
+        // expensive part. A call that fails after its simulation then costs the pool little gas.
         let Transfer { spend, proof } = transfer;
         check_form(&spend)?;
-        let is_spent = spend.nullifiers.iter().any(|nullifier| nullifiers::contains(&self.spent, nullifier));
-        ensure!(!is_spent && spend.nullifiers[0] != spend.nullifiers[1], "spent", "a note has been spent already");
+        let is_spent =
+            spend.nullifiers.iter().any(|nullifier| nullifiers::contains(&self.spent, nullifier));
+        ensure!(
+            !is_spent && spend.nullifiers[0] != spend.nullifiers[1],
+            "spent",
+            "a note has been spent already"
+        );
         let terms = self.stored_terms();
-        let unit_price = if spend.outputs.is_some() { self.book_entry(&terms, spend.doublings)? } else { 0 };
-        let (fees, released) = spend.fees(&terms, fee()).zip(spend.released(&terms, fee())).ok_or_else(out_of_range)?;
+        let unit_price =
+            if spend.outputs.is_some() { self.book_entry(&terms, spend.doublings)? } else { 0 };
+        let (fees, released) = spend
+            .fees(&terms, fee())
+            .zip(spend.released(&terms, fee()))
+            .ok_or_else(out_of_range)?;
         let claim = self.claim(&spend, &terms, released)?;
-        ensure!(groth16_verify(&terms.key, &proof, &[claim]), "bad_proof", "the proof is not for this transfer");
+        ensure!(
+            groth16_verify(&terms.key, &proof, &[claim]),
+            "bad_proof",
+            "the proof is not for this transfer"
+        );
 
-        spend.nullifiers.iter().for_each(|nullifier| nullifiers::insert(&mut self.spent, nullifier));
+        spend
+            .nullifiers
+            .iter()
+            .for_each(|nullifier| nullifiers::insert(&mut self.spent, nullifier));
         self.head.shielded = self.head.shielded.checked_sub(released).ok_or_else(out_of_range)?;
         self.head.for_gas += gas_fee(fee());
         let payment = spend.withdrawal.as_ref().map(|Withdrawal { payee, amount, memo }| {
             pay(*payee, *amount, memo);
             self.count_payment()
         });
-        let root = spend.outputs.as_ref().map(|[first, second]| self.add_notes([first.note, second.note]));
-        self.record(Entry { time_ms: now(), root, fees, payment, action: Action::Spend(Box::new(spend)) });
+        let root =
+            spend.outputs.as_ref().map(|[first, second]| self.add_notes([first.note, second.note]));
+        self.record(Entry {
+            time_ms: now(),
+            root,
+            fees,
+            payment,
+            action: Action::Spend(Box::new(spend)),
+        });
         self.top_up_gas();
         self.top_up_storage(unit_price);
         Ok(())
     }
 
-    /// The next purchase uses money that has come back.
+    /// Ends a purchase of gas. Money that has come back is kept for the next purchase.
     #[reply(6)]
     fn bought_gas(&mut self, _reply: Result<()>) {
         self.head.for_gas += amount();
@@ -152,10 +197,12 @@ impl Pool {
         self.is_buying_storage = false;
     }
 
-    /// Stores the next part of the proving key. `rest` is the hash of all later parts. Anybody may call this.
+    /// Stores the next part of the proving key. `rest` is the hash of all later parts. Anybody may
+    /// call this.
     #[mutator(8)]
     pub fn add_key_part(&mut self, part: Vec<u8>, rest: [u8; 32]) -> Result<()> {
-        let is_next = self.head.missing_key != ZERO && key_hash(&part, &rest) == self.head.missing_key;
+        let is_next =
+            self.head.missing_key != ZERO && key_hash(&part, &rest) == self.head.missing_key;
         ensure!(is_next, "wrong_part", "this is not the next part of the pool's proving key");
         self.book(STORED_PART_BYTES)?;
         self.key.push(&part);
@@ -163,7 +210,7 @@ impl Pool {
         Ok(())
     }
 
-    /// A part of the proving key's file. It is empty beyond the end.
+    /// Returns a part of the proving key's file, or no bytes if there is no such part.
     #[getter(9)]
     pub fn key_part(&self, number: u32) -> Vec<u8> {
         check_query();
@@ -174,40 +221,64 @@ impl Pool {
         self.terms.get().expect("`init` has set them")
     }
 
-    /// The circuit's public value. `poseidon` refuses numbers from the modulus on, so a nullifier has only one form.
+    /// Computes the circuit's only public input, a hash of everything that the proof must match.
+    /// `poseidon` refuses numbers that are not below the field's modulus, so nobody can spend a
+    /// note again with a second encoding of its nullifier.
     fn claim(&self, spend: &Spend, terms: &Terms, released: u64) -> Result<Element> {
         let row = self.log.get(spend.anchor / ROW_ENTRIES).unwrap_or_default();
         let root = row.get((spend.anchor % ROW_ENTRIES) as usize).and_then(|entry| entry.root);
-        let root = root.ok_or_else(|| Refusal::new("unknown_root", "the anchor is no entry that has added notes"))?;
+        let root = root.ok_or_else(|| {
+            Refusal::new("unknown_root", "the anchor is no entry that has added notes")
+        })?;
         let notes = match &spend.outputs {
             Some([first, second]) => [first.note, second.note],
-            // Notes of amount 0, so that an exit leaves nothing behind.
+            // The circuit always creates two notes. For an exit, both must have the amount 0, so
+            // that no money is left behind.
             None => [poseidon(&[ZERO, ZERO]); 2],
         };
         let ([first, second], binding) = (spend.nullifiers, spend.binding(terms, &object()));
-        Ok(poseidon(&[root, first, second, notes[0], notes[1], zk::element(released.into()), binding]))
+        Ok(poseidon(&[
+            root,
+            first,
+            second,
+            notes[0],
+            notes[1],
+            zk::element(released.into()),
+            binding,
+        ]))
     }
 
-    /// Reserves storage. Returns the present price of a unit, or 0 if none is for sale.
+    /// Books `bytes` of storage, or fails if the pool has no room for them. Returns the current
+    /// price of a unit of storage, or 0 if none is for sale.
     fn book(&mut self, bytes: u64) -> Result<u64> {
         let (capacity, unit_price): (u64, u64) = call(registry(), STORAGE, (object(),))?;
         self.head.booked_bytes += bytes;
-        // Only an entry starts a purchase, so room for one has to outlast the purchase that is under way.
+        // While a purchase is under way, keep room for one more entry. If that purchase fails, it
+        // takes a new entry to start the next one.
         let needed = self.head.booked_bytes + if self.is_buying_storage { ENTRY_BYTES } else { 0 };
         ensure!(needed <= capacity, "state_full", "the pool has no room; withdraw whole notes");
         Ok(unit_price)
     }
 
-    /// The same for an entry that adds notes, and for one exit. That is enough, because a transfer can make two notes of value only by
-    /// spending at least one. So exits need no booking, and always have room.
+    /// Books storage for an entry that adds notes and for one exit, and returns the price as `book`
+    /// does. One exit is enough, because a transfer can make two notes of value only by spending at
+    /// least one. So exits need no booking, and always have room.
     fn book_entry(&mut self, terms: &Terms, doublings: u8) -> Result<u64> {
-        ensure!(self.head.groups < GROUPS_MAX, "tree_full", "the pool takes no more notes; withdraw whole notes");
+        ensure!(
+            self.head.groups < GROUPS_MAX,
+            "tree_full",
+            "the pool takes no more notes; withdraw whole notes"
+        );
         let unit_price = self.book(ENTRY_BYTES)?;
-        ensure!(terms.price_after(doublings) >= unit_price, "fee_too_low", "the price of storage has risen");
+        ensure!(
+            terms.price_after(doublings) >= unit_price,
+            "fee_too_low",
+            "the price of storage has risen"
+        );
         Ok(unit_price)
     }
 
-    /// Returns the new root.
+    /// Appends two notes to the Merkle tree of all notes, and returns its new root.
     fn add_notes(&mut self, notes: [Element; 2]) -> Element {
         let mut frontier = self.frontier.get().unwrap_or_default();
         let root = frontier.append(self.head.groups, notes);
@@ -216,9 +287,10 @@ impl Pool {
         root
     }
 
-    /// Spends the storage fees if they buy a unit, unless a purchase is under way.
+    /// Buys storage if the collected fees pay for a unit, unless a purchase is under way.
     fn top_up_storage(&mut self, unit_price: u64) {
-        let offer = balance().saturating_sub(self.head.shielded + self.head.for_gas).saturating_sub(fee());
+        let offer =
+            balance().saturating_sub(self.head.shielded + self.head.for_gas).saturating_sub(fee());
         if unit_price > 0 && offer >= unit_price && !self.is_buying_storage {
             buy_storage(offer).then(BOUGHT_STORAGE, ());
             self.count_payment();
@@ -226,7 +298,7 @@ impl Pool {
         }
     }
 
-    /// Spends the gas fees if there are enough, unless a purchase is under way.
+    /// Buys gas if enough fees have been collected, unless a purchase is under way.
     fn top_up_gas(&mut self) {
         let least = gas_fee(fee()).saturating_mul(SPENDS_PER_PURCHASE).max(1);
         if self.head.for_gas >= least && !self.is_buying_gas {
@@ -236,12 +308,14 @@ impl Pool {
         }
     }
 
-    /// Returns the number that the ledger has given to the payment that the pool has just made.
+    /// Counts the payment that the pool has just made, and returns the number that the ledger has
+    /// given to it.
     fn count_payment(&mut self) -> u64 {
         self.payments += 1;
         self.payments - 1
     }
 
+    /// Appends an entry to the log, and extends the log's hash chain.
     fn record(&mut self, entry: Entry) {
         self.head.digest = entry.digest(&self.head.digest);
         let index = self.head.entries / ROW_ENTRIES;
@@ -255,23 +329,43 @@ impl Pool {
     }
 }
 
-/// Ends a getter that runs as an operation or a message, which alone have a seed. It would use the pool's gas without paying a fee.
+/// Aborts a getter that runs as an operation or a message, because it would use the pool's gas
+/// without paying a fee. A query is recognised by its random seed, which is all zeros.
 fn check_query() {
     assert!(host::seed() == [0; 32], "read the pool with a query; it does not pay for getters");
 }
 
+/// Checks a spend's expiry and its withdrawal, which do not depend on the pool's state.
 fn check_form(spend: &Spend) -> Result<()> {
-    ensure!(spend.expires_ms() <= now() + LIFETIME_MS_MAX, "bad_transfer", "a transfer has to expire within an hour");
-    // The call has to expire first. So the ledger drops a late one for free, and none passes its trial only to expire at the pool's cost.
-    ensure!(deadline() < spend.expires_ms(), "expired", "the transfer has expired, or expires before its call does");
-    // An exit that needs no note of value could use up the room that is kept for others.
+    ensure!(
+        spend.expires_ms() <= now() + LIFETIME_MS_MAX,
+        "bad_transfer",
+        "a transfer has to expire within an hour"
+    );
+    // The call must expire before the transfer does. The ledger then drops a late call for free,
+    // instead of running it at the pool's cost.
+    ensure!(
+        deadline() < spend.expires_ms(),
+        "expired",
+        "the transfer has expired, or expires before its call does"
+    );
+    // An exit must withdraw money. Otherwise anybody could make exits from notes of amount 0, and
+    // use up the room that is booked for the exits of others.
     let Some(withdrawal) = &spend.withdrawal else {
-        ensure!(spend.outputs.is_some(), "bad_transfer", "a transfer has to make notes or withdraw money");
+        ensure!(
+            spend.outputs.is_some(),
+            "bad_transfer",
+            "a transfer has to make notes or withdraw money"
+        );
         return Ok(());
     };
     ensure!(withdrawal.amount > 0, "bad_transfer", "a withdrawal of 0 is not possible");
-    // An object can return a payment, and a return can arrive without a call that says whose it is.
-    ensure!(!withdrawal.payee.is_object(), "bad_transfer", "withdraw to a key, and pay the object from there");
+    // An object can refuse a payment, and the pool could not tell whose money has come back.
+    ensure!(
+        !withdrawal.payee.is_object(),
+        "bad_transfer",
+        "withdraw to a key, and pay the object from there"
+    );
     Ok(())
 }
 
