@@ -5,7 +5,8 @@
 //! The memory is divided into three tiers, which a request uses in this order:
 //!
 //! 1. One quarter is divided equally among the connections. Each connection's amount is its
-//!    *guarantee*.
+//!    *guarantee*. Where there are no connections, this quarter is a last reserve for networks that
+//!    hold at most a quarter of a part.
 //! 2. One quarter is divided into up to 256 *parts*, one per client address.
 //! 3. The remaining half is *common*. One address may use a quarter of the common memory that is
 //!    free at that moment. With IPv6, all addresses in a /56 together may use a third of it, and
@@ -71,6 +72,8 @@ enum Client {
     Network(IpNet),
     /// A connection that is counted by itself instead of under its address, by its unique number.
     Connection(u64),
+    /// A client that has proven who it is, by a number that the caller has chosen for it.
+    Known(u64),
 }
 
 /// The handle through which one connection reserves memory.
@@ -122,7 +125,8 @@ impl Memory {
 
     /// Returns whether a client may reserve `more` bytes beyond its connection's guarantee. The
     /// client and each of its wider networks must stay within `LIMITS`, and the second and third
-    /// tiers together must stay within their three quarters of the memory.
+    /// tiers together must stay within their three quarters of the memory, unless the client may
+    /// use the last reserve.
     fn has_room(&self, used: &Used, clients: &[Client], more: usize) -> bool {
         let free = (self.max / 2).saturating_sub(used.common);
         let is_within = |(client, (parts, divisor)): (&Client, (usize, usize))| {
@@ -133,7 +137,13 @@ impl Memory {
             used.held_by(*client).saturating_add(more) <= max
         };
         let total = used.parts.saturating_add(used.common).saturating_add(more);
-        clients.iter().zip(LIMITS).all(is_within) && total <= self.max.saturating_sub(self.max / 4)
+        let holds_little =
+            |widest: &Client| used.held_by(*widest).saturating_add(more) <= self.part / 4;
+        let fits_reserve = || {
+            self.guaranteed == 0 && total <= self.max && clients.last().is_some_and(holds_little)
+        };
+        clients.iter().zip(LIMITS).all(is_within)
+            && (total <= self.max.saturating_sub(self.max / 4) || fits_reserve())
     }
 }
 
@@ -176,6 +186,11 @@ impl Share {
             memory,
             Arc::new([Client::Connection(CONNECTIONS.fetch_add(1, Ordering::Relaxed))]),
         )
+    }
+
+    /// Creates a handle that is counted together with all others that have this `id`.
+    pub fn of_known(memory: &Arc<Memory>, id: u64) -> Share {
+        Share::new(memory, Arc::new([Client::Known(id)]))
     }
 
     /// Creates a handle for the same client in another `Memory`, such as the one that limits
@@ -316,6 +331,21 @@ mod tests {
         assert!(memory.used() < MAX / 5 && connect(1, 0).take(8 << 20).is_ok());
         drop((machine, site));
         assert!(memory.used() == 0 && memory.lock().clients.is_empty());
+    }
+
+    #[test]
+    fn a_thousand_greedy_addresses_leave_room_for_a_short_call() {
+        for (max, connections) in [(32 << 20, 0), (256 << 20, 10_240)] {
+            let memory = Memory::new(max, connections);
+            let connect = |host: u32| Share::of(&memory).for_address(host.to_be_bytes().into());
+            let fill = |share: Share| {
+                std::iter::from_fn(|| share.take(CALL_BYTES).ok()).collect::<Vec<_>>()
+            };
+            let _held: Vec<_> = (0..1_000).map(|host| fill(connect(host))).collect();
+            assert!(connect(1_000).take(6_000).is_ok());
+            let _more: Vec<_> = (1_000..10_000).map(|host| fill(connect(host))).collect();
+            assert!(memory.used() <= max);
+        }
     }
 
     #[test]

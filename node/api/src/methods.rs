@@ -106,6 +106,9 @@ pub struct MethodRow {
     pub forwarding: Forwarding,
     /// How fresh a state of its shard the method needs.
     pub needs: Needs,
+    /// Whether the method is a query whose reply the client verifies. If the client repeats it, the
+    /// node forwards it to another replica, because the last reply may have been forged.
+    pub is_verified_by_client: bool,
     /// Who may call the method.
     pub permission: Permission,
     /// Who gets the method's answer on a closed network, which shows an object's state only to its
@@ -197,7 +200,7 @@ const ACCOUNT_ERRORS: &[ErrorKind] = &[BadAddress, WrongPrefix, UnknownAccount, 
 /// its routing (see below), its `Forwarding` and its `Needs`. Then comes `request => reply`. The
 /// rest are the fields `permission`, `audience`, `cost`, `cost_per_item`, `errors` and `summary` of
 /// `MethodRow`. A `server` row lacks the third to sixth columns, and has `websocket_only` in place
-/// of `cost_per_item`.
+/// of `cost_per_item`. `as Verified` after a reply sets `is_verified_by_client`.
 ///
 /// The routing column specifies which shard a request is about, and which nodes can answer it:
 ///
@@ -252,7 +255,7 @@ macro_rules! for_each_method {
                     "When a payment was made, and its time to `final` as its gateway has measured \
                      it.";
                 "smt_getReceipt", GetReceipt, get_receipt, Custom, Followers, Past,
-                    schema::ById => schema::ReceiptReply,
+                    schema::ById => schema::ReceiptReply as Verified,
                     Read, Anyone, 2, None,
                     &[UnknownTransaction, Pruned, NotYet, SlotVoid, ShardUnavailable],
                     "The receipt of a final payment. It can be verified offline with the committee \
@@ -260,14 +263,14 @@ macro_rules! for_each_method {
                      receipt](formats.md#history-receipt).";
                 "smt_getPayerReceipts", GetPayerReceipts, get_payer_receipts,
                     Custom, Followers, Past,
-                    schema::PayerReceiptsQuery => schema::PayerReceipts,
+                    schema::PayerReceiptsQuery => schema::PayerReceipts as Verified,
                     Read, Anyone, 50, None,
                     &[BadAddress, WrongPrefix, Pruned, NotYet, NotAvailable, ShardUnavailable],
                     "Proves what became of a payer's seqs, newest first and in pages: each has a \
                      receipt, or a proof that it is void. A wallet searches them for an \
                      idempotency key that another device has used.";
                 "smt_getProof", GetProof, get_proof, Cuts(address), Followers, Past,
-                    schema::ByAddress => schema::Proof,
+                    schema::ByAddress => schema::Proof as Verified,
                     Read, Anyone, 5, None, &[BadAddress, WrongPrefix, NotYet, ShardUnavailable],
                     "Proves an account's state with the newest certified header of its shard, or \
                      proves that an address has no account.";
@@ -331,7 +334,7 @@ macro_rules! for_each_method {
                     &[BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
                     "A shared object's interface and owner.";
                 "smt_getProgram", GetProgram, get_program, Live(object), Followers, Past,
-                    schema::ProgramQuery => schema::ProgramReply,
+                    schema::ProgramQuery => schema::ProgramReply as Verified,
                     Read, Anyone, 10, None,
                     &[BadAddress, WrongPrefix, UnknownProgram, ShardUnavailable],
                     "A program that was published in the node's shard, or in that of `object`.";
@@ -369,21 +372,21 @@ macro_rules! for_each_method {
                      it read and changed.";
                 "smt_getObjectProof", GetObjectProof, get_object_proof,
                     Live(object), Followers, Past,
-                    schema::ObjectProofQuery => schema::Proof,
+                    schema::ObjectProofQuery => schema::Proof as Verified,
                     Read, SoleOwner, 5, None,
                     &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, NotYet,
                       ShardUnavailable],
                     "Proves a value in a shared object's state with the newest certified header of \
                      its shard, or proves that there is none.";
                 "smt_getPaymentProof", GetPaymentProof, get_payment_proof, Cuts(id), Replicas, Past,
-                    schema::ById => schema::PaymentProof,
+                    schema::ById => schema::PaymentProof as Verified,
                     Read, Anyone, 20, None,
                     &[UnknownTransaction, Pruned, NotYet, SlotVoid, NotAvailable, ShardUnavailable],
                     "Proves a payment with the newest proven state: the payer has signed it, and \
                      its shard has applied it. The proof can be verified offline with the genesis \
                      hash.";
                 "smt_getSeqProof", GetSeqProof, get_seq_proof, Cuts(id), Replicas, Past,
-                    schema::ById => schema::SeqProof,
+                    schema::ById => schema::SeqProof as Verified,
                     Read, Anyone, 20, None, &[UnknownTransaction, Pruned, NotYet, ShardUnavailable],
                     "Proves what consumed the seq of a payment (the payment itself, another one, \
                      or nothing) with the newest certified header of the payer's shard. A wallet \
@@ -399,7 +402,7 @@ macro_rules! for_each_method {
                      is still on its way.";
                 "smt_getHistoryReceipt", GetHistoryReceipt, get_history_receipt,
                     Cuts(address), Followers, Past,
-                    schema::RecordQuery => schema::ReceiptReply,
+                    schema::RecordQuery => schema::ReceiptReply as Verified,
                     Read, Anyone, 20, None,
                     &[BadAddress, WrongPrefix, Pruned, NotYet, ShardUnavailable],
                     "The [history receipt](formats.md#history-receipt) of an object's payment, of \
@@ -558,12 +561,22 @@ macro_rules! for_each_method {
     };
 }
 
+/// Returns whether a row has `as Verified` after its reply.
+macro_rules! is_verified {
+    () => {
+        false
+    };
+    (Verified) => {
+        true
+    };
+}
+
 /// Generates a `MethodDef` type for each row of the table, the list `METHODS`, and `decodes`.
 macro_rules! define {
     (
         backend {
             $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?,
-              $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+              $forwarding:ident, $needs:ident, $params:ty => $reply:ty $(as $verified:ident)?,
               $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr,
               $summary:literal;)*
         }
@@ -603,6 +616,7 @@ macro_rules! define {
                 summary: $summary,
                 forwarding: Forwarding::$forwarding,
                 needs: Needs::$needs,
+                is_verified_by_client: is_verified!($($verified)?),
                 permission: Permission::$permission,
                 audience: Audience::$audience,
                 cost: $cost,
@@ -617,6 +631,7 @@ macro_rules! define {
                 summary: $ssummary,
                 forwarding: Forwarding::Never,
                 needs: Needs::Nothing,
+                is_verified_by_client: false,
                 permission: Permission::$spermission,
                 audience: Audience::Anyone,
                 cost: $scost,

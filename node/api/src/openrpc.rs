@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use std::sync::OnceLock;
 
 /// Version of this interface. It changes when a method or field changes its meaning.
-pub const API_VERSION: &str = "6.0.0";
+pub const API_VERSION: &str = "1.0.0";
 
 /// Builds the OpenRPC document.
 #[must_use]

@@ -123,8 +123,8 @@ impl Feeds {
                 // Without a usable list of keys, any key may have changed. An empty journal that
                 // begins at `end` wakes all waiters.
                 Ok(Changes { end, .. }) => wakeups.advance(&Journal::after(end)),
-                // Keep the waiters, and poll again after the pause.
-                Err(error) if error.kind == ErrorKind::Overloaded => {}
+                // A busy replica has refused or displaced the poll. Keep the waiters, and retry.
+                Err(error) if matches!(error.kind, ErrorKind::Overloaded | ErrorKind::Timeout) => {}
                 Err(error) => wakeups.fail(error),
             }
             sleep(CHANGES_PAUSE).await;

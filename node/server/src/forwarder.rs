@@ -54,6 +54,7 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// Time limit for a query. It is shorter than a request's, so that a silent shard leaves time to
@@ -72,20 +73,8 @@ const DECLINED: [ErrorKind; 3] =
 /// How long a query that needs several replicas waits for one that is not connected yet.
 const CONNECT_WAIT: Duration = Duration::from_secs(1);
 
-/// The size of a triad, the only committee that is assumed to have no Byzantine replica.
-const TRIAD: usize = 3;
-
-/// The queries whose replies the client verifies, although this node does not.
-const VERIFIED_BY_CLIENT: [&str; 8] = [
-    methods::GetHistoryReceipt::NAME,
-    methods::GetObjectProof::NAME,
-    methods::GetPayerReceipts::NAME,
-    methods::GetPaymentProof::NAME,
-    methods::GetProgram::NAME,
-    methods::GetProof::NAME,
-    methods::GetReceipt::NAME,
-    methods::GetSeqProof::NAME,
-];
+/// How long to wait for the other holders of a call that an honest replica has refused.
+const REFUSED_WAIT: Duration = Duration::from_secs(1);
 
 /// A call to be forwarded.
 pub(crate) struct Request {
@@ -146,9 +135,11 @@ impl Request {
     /// calls go. Unless it is `Believed`, a repetition of this call goes to the next replica first.
     /// After `Refused`, all calls to the shard do.
     fn verdict(&self, answer: &Answer) -> Verdict {
+        let is_verified =
+            || methods::find(self.method).is_some_and(|row| row.is_verified_by_client);
         // Test for success, because a Byzantine replica could disguise an error with white space.
         match (answer.outcome.starts_with(br#"{"Ok""#), self.is_query) {
-            (true, true) if !VERIFIED_BY_CLIENT.contains(&self.method) => Verdict::Believed,
+            (true, true) if !is_verified() => Verdict::Believed,
             (true, _) => Verdict::Doubtful,
             (false, true) => Verdict::Failed,
             (false, false) => Verdict::Refused,
@@ -242,19 +233,34 @@ impl Forwarder {
 
     /// Forwards a call that one replica may refuse while another accepts it. An error for which
     /// `is_refusal` holds is returned only once every replica that holds the call has refused it.
+    /// If a holder stays silent, the outcome is unknown, and the client's retry begins elsewhere.
     pub(crate) async fn offer<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
         request: &Request,
         is_refusal: impl Fn(&RpcError) -> bool,
     ) -> Result<R, RpcError> {
+        let (mut refusals_needed, refused) = (self.committee(shard)?.1, Notify::new());
         let accept = |answer: &Answer| {
             let outcome: Result<R, RpcError> = serde_json::from_slice(&answer.outcome).ok()?;
             let has_other_holders = outcome.as_ref().is_err_and(&is_refusal)
                 && request.holders.fetch_sub(1, Ordering::Relaxed) > 1;
+            refusals_needed = refusals_needed.saturating_sub(usize::from(has_other_holders));
+            if refusals_needed == 0 {
+                refused.notify_one();
+            }
             (!has_other_holders).then_some(outcome)
         };
-        self.ask_replicas(shard, request, accept).await?
+        let given_up = async {
+            refused.notified().await;
+            sleep(REFUSED_WAIT).await;
+            let text = "some have refused the call, but one that has it is silent";
+            unanswered(shard, request, vec![RpcError::new(ErrorKind::ShardUnavailable, text)])
+        };
+        tokio::select! {
+            outcome = self.ask_replicas(shard, request, accept) => outcome?,
+            error = given_up => Err(error),
+        }
     }
 
     /// Returns the first answer of a replica of `shard` that passes `check`. One replica's error
@@ -290,14 +296,14 @@ impl Forwarder {
 
     /// Sends a query to all replicas of `shard` at once. Returns the first 2f + 1 replies, where f
     /// replicas may be Byzantine, so most of them are honest. A triad is asked as usual, because
-    /// its f is 0.
+    /// its f is 0. An error counts once f + 1 replicas have returned its kind.
     pub(crate) async fn ask_honest_majority<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
         request: &Request,
     ) -> Result<Vec<R>, RpcError> {
-        let (size, one_honest) = self.committee(shard)?;
-        if size <= TRIAD {
+        let (_, one_honest) = self.committee(shard)?;
+        if !self.may_lie(shard) {
             return self.ask_shard(shard, request).await.map(|reply| vec![reply]);
         }
         // `visits` dials shards and replicas to which this node has no permanent connection.
@@ -313,11 +319,17 @@ impl Forwarder {
                 self.ask_patiently::<R>(node, request).await
             });
         }
-        let (mut replies, mut errors) = (Vec::new(), Vec::new());
+        let (mut replies, mut errors) = (Vec::new(), Vec::<RpcError>::new());
         while let Some(outcome) = attempts.next().await {
             match outcome {
                 Ok(reply) => replies.push(reply),
-                Err(error) => errors.push(error),
+                Err(error) => {
+                    let same = errors.iter().filter(|other| other.kind == error.kind).count();
+                    if same.saturating_add(1) >= one_honest && !DECLINED.contains(&error.kind) {
+                        return Err(error);
+                    }
+                    errors.push(error);
+                }
             }
             if replies.len() >= one_honest.saturating_mul(2).saturating_sub(1) {
                 return Ok(replies);
@@ -391,8 +403,9 @@ impl Forwarder {
         request: &Request,
         accept: impl FnMut(&Answer) -> Option<T>,
     ) -> Result<T, RpcError> {
-        let may_lie = self.committee(shard)?.0 > TRIAD;
-        let call = may_lie.then(|| self.hasher.hash_one((shard, request.method, &request.params)));
+        let call = self
+            .may_lie(shard)
+            .then(|| self.hasher.hash_one((shard, request.method, &request.params)));
         self.ask_in_turn(shard, request, call, accept).await
     }
 
@@ -411,16 +424,29 @@ impl Forwarder {
         // Dial the shard if it is outside our district.
         self.node.handle.visits.reach(shard).await;
         let first = lock(&self.preference).first(shard, call).unwrap_or(self.node.id().replica);
-        let attempt = |replica| {
-            self.send(NodeId { shard, replica }, request, GRACE).map(move |sent| (replica, sent))
+        let mut pending: Vec<ReplicaIndex> = asking_order(first, size).collect();
+        let slow = lock(&self.preference).slow(shard, Instant::now());
+        pending.sort_by_key(|replica| Some(*replica) == slow);
+        let attempt = |replica: ReplicaIndex| async move {
+            let began = Instant::now();
+            let sent = self.send(NodeId { shard, replica }, request, GRACE).await;
+            (replica, sent, began.elapsed())
         };
         // `Hedged` starts one more attempt after each result or delay, with at most `one_honest`
         // running at once.
-        let attempts = asking_order(first, size).map(|replica| attempt(replica).boxed()).collect();
+        let attempts = pending.iter().map(|replica| attempt(*replica).boxed()).collect();
         let mut attempts =
             Hedged::new(attempts, self.hedge_delay().saturating_add(request.expected), one_honest);
         let (mut outdated, mut errors, mut is_quickest) = (Vec::new(), Vec::new(), true);
-        while let Some((replica, sent)) = attempts.next().await {
+        while let Some((replica, sent, took)) = attempts.next().await {
+            // A quick answer shows that a replica which was asked earlier has no reason to be late.
+            if let Some(overtaken) = pending.first().filter(|earliest| **earliest != replica)
+                && sent.is_ok()
+                && took < self.hedge_delay()
+            {
+                lock(&self.preference).mark_slow(shard, *overtaken, Instant::now());
+            }
+            pending.retain(|other| *other != replica);
             match sent {
                 Ok(answer) if answer.is_behind => outdated.push(answer),
                 Ok(answer) => {
@@ -500,6 +526,11 @@ impl Forwarder {
             committee.size(),
             committee.size().saturating_sub(committee.quorum()).saturating_add(1),
         ))
+    }
+
+    /// Returns whether the committee of `shard` may have Byzantine replicas.
+    pub(crate) fn may_lie(&self, shard: ShardAddress) -> bool {
+        self.node.view.network.committee(shard).is_some_and(|committee| committee.liars() > 0)
     }
 
     /// Returns how long to wait for an answer before also asking the next replica or shard.

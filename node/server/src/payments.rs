@@ -21,6 +21,7 @@ mod histories;
 pub(crate) mod lookup;
 pub(crate) mod receipts;
 pub(crate) mod records;
+pub(crate) mod seq_search;
 mod seqs;
 pub(crate) mod submit;
 
@@ -44,8 +45,7 @@ use submit::Gateway;
 /// The maximum number of payments in one forwarded request if any of them has a long memo, as a
 /// call of an object does.
 const CALLS_PER_SUBMIT: usize = 100;
-const _: () =
-    assert!(CALLS_PER_SUBMIT * MAX_PAYMENT_BYTES + 1024 < smt_gossip::OTHER_REQUEST_BYTES_MAX);
+const _: () = assert!(CALLS_PER_SUBMIT * MAX_PAYMENT_BYTES + 1024 < smt_gossip::REQUEST_BYTES_MAX);
 
 /// Items of a request by their shards, each with its index in the request.
 type ByShard<T> = BTreeMap<ShardAddress, Vec<(usize, T)>>;

@@ -26,6 +26,7 @@ use crate::payments::epochs;
 use crate::payments::lookup::{Lookup, Search};
 use crate::payments::receipts::Receipts;
 use crate::payments::records::Records;
+use crate::payments::seq_search::SeqSearch;
 use crate::payments::submit::Gateway;
 use crate::proofs::exchange::ProofExchange;
 use crate::proofs::paths::Paths;
@@ -83,7 +84,8 @@ impl Router {
         let forward = || forwarder.clone();
         let proofs = Arc::new(ProofStore::new(node()));
         let paths = Arc::new(Paths::new(node(), proofs.clone()));
-        let accounts = Arc::new(Accounts { node: node(), proofs: proofs.clone() });
+        let accounts =
+            Arc::new(Accounts { node: node(), proofs: proofs.clone(), seqs: SeqSearch::default() });
         let receipts = Arc::new(Receipts::new(node(), forward()));
         let lookup = Arc::new(Lookup {
             node: node(),
@@ -698,7 +700,7 @@ macro_rules! routes {
     (
         backend {
             $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?,
-              $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+              $forwarding:ident, $needs:ident, $params:ty => $reply:ty $(as $verified:ident)?,
               $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr,
               $summary:literal;)*
         }

@@ -9,9 +9,11 @@
 
 mod answers;
 mod epochs;
+pub(crate) mod majority;
 
 use crate::clients::Budget;
 use crate::context::{self, Context};
+use crate::forwarder::Request;
 use crate::live::Query;
 use crate::node::Node;
 use crate::payments::lookup::Search;
@@ -35,9 +37,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::Notify;
+use tokio::time::{Instant, sleep_until};
 
 /// The shortest time between two lookups of a payment or an account, and the pause before a retry.
 const LOOKUP_PAUSE: Duration = Duration::from_millis(100);
+
+/// The longest time for which one replica is believed that an account has not changed.
+const CONFIRM_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The minimum time between two searches for new operations of an object.
 const SCAN_PAUSE: Duration = Duration::from_millis(20);
@@ -168,8 +174,7 @@ impl Subscriptions {
                     before: None,
                     limit: Some(1),
                 };
-                let next =
-                    request.from.unwrap_or(GetOperations::call(&self.router, end).await?.next);
+                let next = request.from.unwrap_or(self.operations(end).await?.next);
                 (is_here, async move { this.follow_object(object, next, &events).await }.boxed())
             }
             // This topic sends a getter's answer whenever it changes.
@@ -223,8 +228,8 @@ impl Subscriptions {
         let mut feeds: Vec<_> =
             near.map(|shard| (shard, self.router.feeds.activity(shard))).collect();
         loop {
-            // Ask one replica of each shard for the payment. If it is final, also ask the payee's
-            // shard whether it has been credited.
+            // Ask each shard for the payment. If it is final, also ask the payee's shard
+            // whether it has been credited.
             let found = self
                 .counted_lookup(|| {
                     self.router.lookup.find_with_credit(id.into(), Search::EachShard)
@@ -313,16 +318,66 @@ impl Subscriptions {
         Ok(())
     }
 
-    /// Sends an account whenever its balance or next seq has changed.
+    /// Returns whether lookups in `shard` go to replicas that may be Byzantine.
+    fn needs_majority(&self, shard: ShardAddress) -> bool {
+        !self.node.is_replica_of(shard) && self.router.forwarder.may_lie(shard)
+    }
+
+    /// Returns a page of an object's operations, from which no single replica can omit any.
+    async fn operations(
+        &self,
+        query: schema::OperationsQuery,
+    ) -> Result<schema::Operations, RpcError> {
+        let shard = self.node.home(&query.object)?;
+        if !self.needs_majority(shard) {
+            return GetOperations::call(&self.router, query).await;
+        }
+        let request = Request::of::<GetOperations>(&query);
+        let pages = self.router.forwarder.ask_honest_majority(shard, &request).await?;
+        majority::confirmed_page(pages).ok_or_else(majority::missing)
+    }
+
+    /// Asks the replicas of `shard` for an account, and returns the median of their replies, which
+    /// lies between two honest ones.
+    async fn median_account(
+        &self,
+        shard: ShardAddress,
+        address: AddressText,
+    ) -> Result<schema::Account, RpcError> {
+        let request = Request::of::<GetAccount>(&schema::ByAddress { address });
+        let replies: Vec<schema::Account> =
+            self.router.forwarder.ask_honest_majority(shard, &request).await?;
+        majority::median(replies, |account| (account.next_seq, account.balance))
+    }
+
+    /// Sends an account whenever its balance or next seq has changed. If the replica that answers
+    /// may be Byzantine, the others are asked too: after a change, and at regular intervals.
     async fn follow_account(&self, address: AddressText, sink: &EventSink) -> Result<(), RpcError> {
         let shard = self.node.home(&address)?;
         let (mut sent, mut feed) = (None, self.router.feeds.activity(shard));
+        let (needs_majority, mut confirm_at) = (self.needs_majority(shard), Instant::now());
+        let mut pause = LOOKUP_PAUSE;
+        let state = |found: &Result<schema::Account, RpcError>| {
+            found.as_ref().ok().map(|account| (account.balance, account.next_seq))
+        };
         loop {
             let params = schema::ByAddress { address: address.clone() };
-            let found = unless_behind(
+            let mut found = unless_behind(
                 self.counted_lookup(|| GetAccount::call(&self.router, params)).await,
             )?;
-            let needs_no_retry = !found.as_ref().is_err_and(|error| error.retryable);
+            let claimed = state(&found);
+            if needs_majority && (claimed != sent || confirm_at <= Instant::now()) {
+                let median = self.counted_lookup(|| self.median_account(shard, address.clone()));
+                // A follower may reach too few replicas, and then has to believe the first reply.
+                found = unless_behind(median.await).unwrap_or(found);
+                confirm_at = context::after(CONFIRM_INTERVAL);
+            }
+            // If the replicas differ, some may be about to apply a payment, so look again.
+            let needs_no_retry =
+                state(&found) == claimed && !found.as_ref().is_err_and(|error| error.retryable);
+            if needs_no_retry || state(&found).is_some_and(|new| Some(new) != sent) {
+                pause = LOOKUP_PAUSE;
+            }
             if let Ok(account) = found
                 && sent != Some((account.balance, account.next_seq))
             {
@@ -336,9 +391,14 @@ impl Subscriptions {
                     return Ok(());
                 }
             }
-            tokio::time::sleep(LOOKUP_PAUSE).await;
+            tokio::time::sleep(pause).await;
+            // Back off while retries bring nothing new, because a liar can differ for ever.
+            pause = pause.saturating_mul(2).min(CONFIRM_INTERVAL);
             if needs_no_retry {
-                feed.changed(|activity| activity.payments).await?;
+                tokio::select! {
+                    changed = feed.changed(|activity| activity.payments) => changed?,
+                    () = sleep_until(confirm_at), if needs_majority => {}
+                }
             }
         }
     }
@@ -361,9 +421,7 @@ impl Subscriptions {
                 before: None,
                 limit: None,
             };
-            match unless_behind(
-                self.counted_lookup(|| GetOperations::call(&self.router, query)).await,
-            )? {
+            match unless_behind(self.counted_lookup(|| self.operations(query)).await)? {
                 Ok(page) => {
                     for operation in page.operations {
                         if !sink.send_in_turn(Event::Operation(Box::new(operation))).await {

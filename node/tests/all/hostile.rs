@@ -3,17 +3,19 @@
 //!
 //! `gossip/src` has the tests for unknown peers and invalid framing.
 
-use crate::network_watches::notification;
+use crate::network_watches::{answer, getter, notification};
 use crate::support::join::{BALANCE, Home, Network, Running, SEED};
 use crate::support::net::{
-    Endpoint, LONG, Net, Person, Process, Rng, eventually, node, seed, smt, turn,
+    Caller, Endpoint, LONG, Net, Person, Process, Rng, cbor, eventually, node, seed, smt, turn,
 };
 use crate::support::prover::{Prover, Reader, wait_proven};
 use crate::support::socket::Socket;
 use crate::support::times::Times;
 use serde_json::{Value, json};
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::methods::{GetEvidence, GetSnapshot, MethodDef as _};
+use smt_api::methods::{
+    GetAccount, GetEvidence, GetOperations, GetSnapshot, GetTransaction, MethodDef as _,
+};
 use smt_api::schema::{Empty, HeaderSignature, Readiness, Snapshot, SnapshotQuery, WaitFor};
 use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_genesis::keys::ReplicaSecrets;
@@ -40,6 +42,7 @@ use smt_types::{
     Lamport, NetworkId, ReplicaIndex, ShardAddress, Signature, SignedPayment, Signer as _,
     SnapshotHeader, View,
 };
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex};
@@ -55,6 +58,10 @@ struct Attacker {
     victims: Vec<PeerId>,
     /// Its answer to the next request for a header.
     header_lie: Arc<Mutex<Option<Value>>>,
+    /// Its replies to all calls of these methods.
+    lies: Arc<Mutex<BTreeMap<&'static str, Value>>>,
+    /// Once this is set, it leaves all calls unanswered, and counts those that ask for a header.
+    ignored: Arc<Mutex<Option<usize>>>,
 }
 
 impl Attacker {
@@ -81,17 +88,34 @@ impl Attacker {
         }
         let header_lie = Arc::new(Mutex::new(None::<Value>));
         let next_lie = header_lie.clone();
+        let lies = Arc::new(Mutex::new(BTreeMap::<&'static str, Value>::new()));
+        let ignored = Arc::new(Mutex::new(None::<usize>));
+        let (standing_lies, counter, mut held) = (lies.clone(), ignored.clone(), None);
         // It hears everything. Asked how far it is, it says that it is far ahead, and shows
         // nothing.
         tokio::spawn(async move {
             while let Some(event) = events.recv().await {
                 if let SwarmEvent::Request { reply, body, .. } = event {
                     if let Some(calls) = forwarded::decode_request(&body) {
+                        if let Some(count) = counter.lock().unwrap().as_mut() {
+                            *count += calls
+                                .iter()
+                                .filter(|call| call.method == GetSnapshot::NAME)
+                                .count();
+                            // Hold the newest request open, as a replica without answers does.
+                            if let Some(older) = Option::replace(&mut held, reply) {
+                                older.send(Vec::<forwarded::Answer>::new().to_bytes().into()).ok();
+                            }
+                            continue;
+                        }
                         let answer = |call: &forwarded::Call| {
                             let lie = next_lie
                                 .lock()
                                 .unwrap()
                                 .take_if(|_| call.method == GetSnapshot::NAME);
+                            let standing =
+                                standing_lies.lock().unwrap().get(call.method.as_str()).cloned();
+                            let lie = lie.or(standing.map(|reply| json!({ "Ok": reply })));
                             let outcome = lie.unwrap_or(json!("nonsense")).to_string().into_bytes();
                             forwarded::Answer {
                                 id: call.id,
@@ -116,7 +140,7 @@ impl Attacker {
             }
         });
         let victims = victims.iter().map(|victim| victim.peer).collect();
-        Attacker { me, secrets, network: id, committee, swarm, victims, header_lie }
+        Attacker { me, secrets, network: id, committee, swarm, victims, header_lie, lies, ignored }
     }
 
     fn send(&self, body: &[u8]) {
@@ -188,6 +212,74 @@ impl Attacker {
             Message::Applied(Box::new(applied)),
         ]
     }
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn one_replica_of_four_neither_silences_subscriptions_nor_delays_each_call() {
+    let _turn = turn();
+    let home = Home::made("3", 4, SEED, 1_000, "");
+    // A node first asks the replica of its own index.
+    let [asker, liar, honest] = [0, 4, 5].map(|index| home.nodes()[index]);
+    let network = Network::among(&home, |node| *node != liar, |_, _| {});
+    let net = network.net();
+    let (at, honest, [alice, bob]) = (net.at(asker), net.at(honest), net.pair(liar.shard));
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let victim = network.running[&asker].peer.parse().unwrap();
+    let attacker = runtime.block_on(Attacker::start(&home, liar, &[victim]));
+    let before = eventually("the account", LONG, || honest.account(&alice));
+    let far = 1_u64 << 60;
+    let outcome = json!({ "Ok": cbor(&json!([])) });
+    attacker.lies.lock().unwrap().extend([
+        (GetAccount::NAME, json!(before)),
+        (GetOperations::NAME, json!({ "operations": [], "next": far.to_string() })),
+        (forwarded::ACTIVITY, json!({ "payments": 0, "headers": 0 })),
+        (
+            forwarded::EVALUATE,
+            json!({ "ordinal": far, "outcome": outcome, "reads": [], "has_read_caller": false }),
+        ),
+    ]);
+    let peers = home.nodes().len() - 1;
+    smt_harness::probe::wait_connected(&network.running[&asker].rpc, peers, LONG).unwrap();
+    let mut caller = Caller::new(honest, Rng(3).key());
+    let [mut account, mut operations, mut list] = [
+        json!({ "topic": "account", "address": alice.text() }),
+        json!({ "topic": "object", "address": caller.object }),
+        // This getter of the built-in table lists its rows.
+        getter(&caller.object, 5, json!(["", 10])),
+    ]
+    .map(|topic| Socket::subscribe(at.client.url(), topic));
+    assert_eq!(notification(&mut account)["event"]["next_seq"], "0");
+    assert!(operations.next()["result"].is_object());
+    assert_eq!(answer(&mut list), json!([]));
+
+    honest.pay(&net.sign(&alice, 0, &bob, 1), WaitFor::Final);
+    let (_, ordinal) = caller.call(honest, "put", &json!(["key", "value"]));
+    assert_eq!(notification(&mut account)["event"]["next_seq"], "1");
+    assert_eq!(notification(&mut operations)["event"]["ordinal"], ordinal.to_string());
+    assert_eq!(answer(&mut list), json!([["key", "value"]]));
+    drop((account, operations, list));
+
+    // The replica claims that the payment makes no progress.
+    let id = net.sign(&alice, 0, &bob, 1).payment.id();
+    let mut stuck = json!(honest.transaction(id).unwrap());
+    (stuck["stage"], stuck["credited_epoch"]) = (json!("received"), Value::Null);
+    let topic = json!({ "topic": "transaction", "id": stuck["id"] });
+    attacker.lies.lock().unwrap().insert(GetTransaction::NAME, stuck);
+    let mut stages = Socket::subscribe(at.client.url(), topic);
+    for stage in ["received", "certified", "final", "snapshotted", "credited"] {
+        assert_eq!(notification(&mut stages)["event"]["stage"], stage);
+    }
+
+    // Now the replica hangs. Each repeated request for a receipt moves the preference on, so the
+    // requests for a header would keep coming back to it.
+    *attacker.ignored.lock().unwrap() = Some(0);
+    for _ in 0..24 {
+        eventually("the receipt", LONG, || at.receipt(id));
+        at.snapshot(liar.shard, None).unwrap();
+    }
+    let ignored = attacker.ignored.lock().unwrap().unwrap();
+    assert!(ignored <= 4, "the hung replica has delayed {ignored} calls");
 }
 
 #[test]

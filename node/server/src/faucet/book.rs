@@ -15,14 +15,14 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::wire::{Hex32, HexBytes};
 use smt_base::host::{client_networks, network_name};
 use smt_base::output::duration;
+use smt_base::version::Version;
 use smt_genesis::shape::FAUCET_MAX;
 use smt_types::{Address, Amount, Canonical as _, Seq, SignedPayment};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// The format version of the book's file. Files of this version omit the field `version`; only
-/// later versions will have it.
+/// The format version of the book's file.
 pub(super) const VERSION: u32 = 1;
 
 const DAY_US: u64 = 86_400_000_000;
@@ -46,6 +46,7 @@ const DEVELOPMENT_PENDING_MAX: usize = 1_024;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Book {
+    version: Version<VERSION>,
     /// The account that `next_seq` and `pending` belong to.
     account: Option<Hex32>,
     /// The first seq that is neither signed nor used.

@@ -23,7 +23,7 @@ use futures::stream::FuturesUnordered;
 use ipnet::IpNet;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::{CALL_BYTES, Charge, Memory, Share};
-use smt_gossip::{OTHER_REQUEST_BYTES_MAX, PeerId, SwarmHandle};
+use smt_gossip::{PeerId, REQUEST_BYTES_MAX, SwarmHandle};
 use smt_replica::ReplicaHandle;
 use smt_replica::peers::forwarded::{self, Answer, CALLS_MAX, Call};
 use std::collections::HashMap;
@@ -32,8 +32,9 @@ use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, timeout_at};
 
-/// The memory that the calls of this node's clients share at a replica, in bytes. It is less than
-/// the replica grants to one node.
+/// The memory that the calls of this node's clients share at a replica, in bytes. All but the last
+/// reserve, which is a quarter, fits into what the replica grants to one node. Beyond that, the
+/// replica ends the calls of the busiest clients, so the reserve does not stay full.
 const MEMORY_BYTES: usize = 32 << 20;
 
 /// The maximum number of queries that one IPv4 address or IPv6 /48 can have running at a replica.
@@ -91,7 +92,7 @@ impl Link {
     pub(super) fn open(handle: &ReplicaHandle, peer: PeerId) -> Link {
         let (calls, queued) = mpsc::unbounded_channel();
         handle.spawn(run(handle.swarm().clone(), peer, queued));
-        // The 0 means that no connection is guaranteed a part of this memory.
+        // The 0 replaces the connections' guarantees by a reserve for clients that hold little.
         let memory = Memory::new(MEMORY_BYTES, 0);
         Link { calls, own: Share::of(&memory), memory, turns: Mutex::default() }
     }
@@ -145,7 +146,7 @@ impl Link {
         deadline: Instant,
         turn: Option<OwnedSemaphorePermit>,
     ) -> Result<oneshot::Receiver<Answer>, RpcError> {
-        if params.len().saturating_add(ENVELOPE_BYTES) > OTHER_REQUEST_BYTES_MAX {
+        if params.len().saturating_add(ENVELOPE_BYTES) > REQUEST_BYTES_MAX {
             let text = format!(
                 "the parameters have {} bytes, which is too long to be forwarded",
                 params.len()
@@ -239,7 +240,7 @@ impl Calls {
     /// Takes the calls for the next request from the queue, and gives each an id. Calls for which
     /// nobody waits any more are dropped.
     fn next_request(&mut self) -> Vec<Call> {
-        let taken = self.unsent.take(OTHER_REQUEST_BYTES_MAX, CALLS_MAX);
+        let taken = self.unsent.take(REQUEST_BYTES_MAX, CALLS_MAX);
         let wanted = taken.into_iter().filter(|(_, pending)| !pending.reply.is_closed());
         let numbered = wanted.map(|(call, pending)| {
             let left = pending.deadline.saturating_duration_since(Instant::now());

@@ -3,9 +3,17 @@
 //! Usually that is the *preferred* replica, which was the quickest to answer. But a Byzantine
 //! replica can be quick too, and this node passes most answers on without verifying them. So if a
 //! client repeats a call whose answer it may have rejected, the next replica is asked first.
+//!
+//! A replica that another one has overtaken is *slow*, and is asked last for a while. A shard has
+//! at most one slow replica, so a quick liar cannot get ahead of all honest ones in that way.
 
 use smt_types::{ReplicaIndex, ShardAddress};
 use std::collections::HashMap;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long a slow replica is asked last.
+const SLOW_PERIOD: Duration = Duration::from_secs(20);
 
 /// The maximum number of calls that are remembered.
 const CALLS_MAX: u64 = 1 << 14;
@@ -30,6 +38,8 @@ pub(super) enum Verdict {
 #[derive(Default)]
 pub(super) struct Preference {
     preferred: HashMap<ShardAddress, ReplicaIndex>,
+    /// The slow replica of each shard, and when it was overtaken.
+    slow: HashMap<ShardAddress, (ReplicaIndex, Instant)>,
     /// Recent calls, each with the replica to ask if it is repeated. The key is the call modulo
     /// `CALLS_MAX`, so new calls displace old ones.
     repeats: HashMap<u64, (u64, ReplicaIndex)>,
@@ -39,6 +49,17 @@ impl Preference {
     /// Returns the replica to ask first, or `None` if there is no reason to prefer any.
     pub(super) fn first(&self, shard: ShardAddress, call: Option<u64>) -> Option<ReplicaIndex> {
         call.and_then(|call| self.for_repeat(call)).or_else(|| self.preferred.get(&shard).copied())
+    }
+
+    /// Returns the replica to ask last, even if `first` names it.
+    pub(super) fn slow(&self, shard: ShardAddress, now: Instant) -> Option<ReplicaIndex> {
+        let (replica, since) = *self.slow.get(&shard)?;
+        (now.saturating_duration_since(since) < SLOW_PERIOD).then_some(replica)
+    }
+
+    /// Makes `replica` the slow replica of `shard`.
+    pub(super) fn mark_slow(&mut self, shard: ShardAddress, replica: ReplicaIndex, now: Instant) {
+        self.slow.insert(shard, (replica, now));
     }
 
     /// Makes `replica` the preferred replica of `shard`.

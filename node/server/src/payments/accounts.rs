@@ -5,6 +5,7 @@
 //! has made or received. Rows are sorted by epoch, and within an epoch the outgoing payments come
 //! first, by seq. The index thread writes the rows shortly after each cut.
 
+use super::seq_search::SeqSearch;
 use crate::context;
 use crate::node::{Node, reading};
 use crate::proofs::store::ProofStore;
@@ -34,6 +35,7 @@ pub(super) const HISTORY_READS_MAX: usize = 32_768;
 pub(crate) struct Accounts {
     pub(crate) node: Node,
     pub(crate) proofs: Arc<ProofStore>,
+    pub(crate) seqs: SeqSearch,
 }
 
 impl Accounts {
@@ -119,39 +121,9 @@ impl Accounts {
     /// Returns the epoch of the payer's last payment at or before `slot`, or 0 if its history has
     /// none. Each read of the store consumes one item of the budget `reads`, and the result is
     /// `None` if that runs out.
-    ///
-    /// An account's payments enter cuts in the order of their seqs, so a binary search finds the
-    /// epoch. It takes about twenty reads, plus one for each epoch on the way in which the account
-    /// only received payments.
     pub(super) fn last_paid_in(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<Epoch> {
-        let (reader, payer) = (self.node.committed(), slot.payer);
-        // Returns the epoch and seq of the payer's first outgoing payment from `epoch` on, or
-        // `u64::MAX` for both if none is found before `end`.
-        let mut first_from = |mut epoch: u64, end: u64| {
-            while epoch < end {
-                reads.next()?;
-                let from = stored::paid_key(&payer, Epoch(epoch), Seq(0));
-                // Read the payer's first row from `from` on.
-                let rows = reader.range(Column::History, &payer.0, &from, 1);
-                let Some((found, is_out, number)) =
-                    rows.first().and_then(|(key, _)| stored::read_history_key(key))
-                else {
-                    break;
-                };
-                if is_out {
-                    return Some((found.0, number));
-                }
-                epoch = found.0.saturating_add(1);
-            }
-            Some((u64::MAX, u64::MAX))
-        };
-        let (mut low, mut high) = (0u64, self.node.handle.status().epoch.saturating_add(2));
-        while high.saturating_sub(low) > 1 {
-            let middle = low.midpoint(high);
-            let (epoch, seq) = first_from(middle, high)?;
-            if seq <= slot.seq.0 && epoch < u64::MAX { low = epoch } else { high = middle }
-        }
-        Some(Epoch(low))
+        let high = self.node.handle.status().epoch.saturating_add(2);
+        self.seqs.last_paid_in(&self.node.committed(), slot, high, reads)
     }
 
     /// Waits until the histories include all decided cuts, which takes a fraction of a second at

@@ -16,6 +16,7 @@ use crate::node::{self, Node};
 use crate::payments::batches::Batches;
 use crate::proofs::paths::Paths;
 use crate::proofs::store::ProofStore;
+use crate::subscriptions::majority::median;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::GetTransaction;
 use smt_api::schema;
@@ -24,8 +25,11 @@ use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::{Reject, stored};
 use smt_ledger::history::{SeqProof, StoredHistory};
 use smt_replica::peers::forwarded::CREDITED;
+use smt_types::codec::to_bytes;
 use smt_types::proof::Record;
-use smt_types::{Canonical as _, Digest, Epoch, PaymentId, SignedPayment, Slot};
+use smt_types::{
+    Canonical as _, Digest, Epoch, Payment, PaymentId, ShardAddress, SignedPayment, Slot,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -46,7 +50,8 @@ enum Known {
 /// Which other nodes are asked for a payment.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Search {
-    /// One replica of each shard. That finds all recent payments, and is cheap enough to repeat.
+    /// So many replicas of each shard that most are honest. No liar can then hide or invent
+    /// progress, but a payment that only a few replicas know is not found.
     EachShard,
     /// One replica of each shard. If that search ends with the error `pruned`, every connected
     /// replica is asked too, because some may keep more old epochs.
@@ -101,10 +106,12 @@ impl Lookup {
         // The search includes our own shard, because another replica may know more than this node.
         // `homes` remembers in which shard an id was found, and that shard is asked first.
         let ask = |shard| async move {
-            self.forwarder
-                .forward::<GetTransaction>(shard, params)
-                .await
-                .inspect(|_| self.forwarder.homes.note(&id.0, shard))
+            let found = if self.needs_majority(shard, search) {
+                self.median_in(shard, id).await
+            } else {
+                self.forwarder.forward::<GetTransaction>(shard, params).await
+            };
+            found.inspect(|_| self.forwarder.homes.note(&id.0, shard))
         };
         match self
             .forwarder
@@ -128,6 +135,48 @@ impl Lookup {
         Err(failure)
     }
 
+    /// Returns whether `search` must ask several replicas of `shard`.
+    fn needs_majority(&self, shard: ShardAddress, search: Search) -> bool {
+        search == Search::EachShard && self.forwarder.may_lie(shard)
+    }
+
+    /// Asks the replicas of `shard` for a payment, and returns the record with the median progress.
+    async fn median_in(
+        &self,
+        shard: ShardAddress,
+        id: Hex32,
+    ) -> Result<schema::Transaction, RpcError> {
+        let request = Request::of::<GetTransaction>(&schema::ById { id });
+        let mut replies: Vec<schema::Transaction> =
+            self.forwarder.ask_honest_majority(shard, &request).await?;
+        let has_failed = |found: &schema::Transaction| rank(found.stage) > rank(Stage::Proven);
+        let is_credited = |found: &schema::Transaction| {
+            found.credited_epoch.is_some() || found.stage == Stage::Credited
+        };
+        replies.retain(|found| {
+            self.verified_home(id, found) == Some(shard)
+                && !(has_failed(found) && is_credited(found))
+        });
+        // Failures sort first and credits last, so neither can lie between two honest replies that
+        // report something else.
+        median(replies, |found| (!has_failed(found), is_credited(found), rank(found.stage)))
+    }
+
+    /// Returns the payer's shard, if `found` has the payment `id` and names its true shards.
+    /// Without this check, a replica of any shard could divert the search.
+    fn verified_home(&self, id: Hex32, found: &schema::Transaction) -> Option<ShardAddress> {
+        let schema::PaymentFields { network, payer_key, seq, amount, memo, nonce, .. } =
+            &found.payment;
+        let payee = self.node.address(&found.payment.payee).ok()?;
+        let bytes = to_bytes(&(*network, payer_key.0, seq.0, payee, amount.0, &memo.0, nonce.0));
+        let payment = Payment::from_bytes(&bytes, bytes.len()).ok()?;
+        let home = payment.payer.address().shard(self.node.level());
+        let is_true = payment.id() == PaymentId::from(id)
+            && self.node.shard(&found.shard).ok()? == home
+            && self.node.shard(&found.payee_shard).ok()? == payee.shard(self.node.level());
+        is_true.then_some(home)
+    }
+
     /// Finds a payment like `find`. If it is final, also asks the payee's shard for the epoch in
     /// which it was credited.
     pub(crate) async fn find_with_credit(
@@ -143,6 +192,12 @@ impl Lookup {
                 }
                 // Ignore errors, so that the client still gets the payer's side if the payee's
                 // shard does not answer.
+                shard if self.needs_majority(shard, search) => {
+                    let request = Request::query(CREDITED, &id);
+                    let epochs =
+                        self.forwarder.ask_honest_majority::<Option<u64>>(shard, &request).await;
+                    epochs.and_then(|epochs| median(epochs, |epoch| *epoch)).unwrap_or_default()
+                }
                 shard => self
                     .forwarder
                     .ask_shard(shard, &Request::query(CREDITED, &id))

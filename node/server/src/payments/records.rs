@@ -17,7 +17,10 @@ use smt_ledger::history::{Body, SeqProof, StoredHistory};
 use smt_store::disk::Committed;
 use smt_types::log::position_of;
 use smt_types::proof::{HistoryReceipt, Record};
-use smt_types::{Bounded, Canonical as _, Digest, Epoch, OperationId, PaymentId};
+use smt_types::seat::MAX_HAND_OVERS;
+use smt_types::{
+    Bounded, Canonical as _, Digest, Epoch, HandOver, OperationId, PaymentId, SnapshotHeader,
+};
 use std::sync::Arc;
 
 /// Makes history receipts.
@@ -150,12 +153,34 @@ impl Records {
         if let Some(archived) =
             self.node.archived_receipt(id.0, |record| matches!(record, Record::Credit(_))).await?
         {
-            return Ok(archived);
+            return Ok(self.under_open_committee(&archived).await.unwrap_or(archived));
         }
         self.prove(epoch, move |body| {
             body.credits.iter().rfind(|credit| credit.payment == id).cloned().map(Record::Credit)
         })
         .await
+    }
+
+    /// Proves the record of an archived receipt against the newest certified header, because
+    /// clients refuse an object's reply under the header of a closed committee. Returns `None` if
+    /// the receipt's committee still serves, or if the store lacks the history's old nodes.
+    async fn under_open_committee(&self, archived: &HistoryReceipt) -> Option<HistoryReceipt> {
+        self.node.view.roster.of(archived.header.shard)?.hand_over_after(archived.header.epoch)?;
+        let (certified, parts) =
+            self.node.at_certified(|replica| Some(replica.ledger().parts())).await.ok()?;
+        let (header, signatures) = (certified.header, certified.signatures);
+        let reader = Committed(self.node.handle.store());
+        let slot = StoredHistory::new(&reader, header.epoch).extend(&archived.proof.slot)?;
+        let (hand_overs, proof) = (self.hand_overs_before(&header), SeqProof { parts, slot });
+        let receipt = HistoryReceipt { header, signatures, hand_overs, proof, ..archived.clone() };
+        receipt.check_path().is_ok().then_some(receipt)
+    }
+
+    /// Returns the hand-overs that lead from genesis to the committee of `header`.
+    fn hand_overs_before(&self, header: &SnapshotHeader) -> Bounded<HandOver, MAX_HAND_OVERS> {
+        let succession = self.node.view.roster.of(header.shard);
+        let all = succession.iter().flat_map(|all| all.hand_overs());
+        Bounded::truncated(all.filter(|one| one.header.epoch < header.epoch).cloned().collect())
     }
 
     /// Proves a record of `epoch` against the newest certified header. `find` selects the record
@@ -169,12 +194,7 @@ impl Records {
         let (certified, parts) =
             self.node.at_certified(|replica| Some(replica.ledger().parts())).await?;
         let (header, signatures) = (certified.header, certified.signatures);
-        let succession = self.node.view.roster.of(header.shard);
-        let earlier = succession
-            .iter()
-            .flat_map(|all| all.hand_overs())
-            .filter(|one| one.header.epoch < header.epoch);
-        let hand_overs = Bounded::truncated(earlier.cloned().collect());
+        let hand_overs = self.hand_overs_before(&header);
         let (paths, handle) = (self.paths.clone(), self.node.handle.clone());
         // This closure runs on a getter thread, because reading an epoch may take a tenth of a
         // second.
@@ -185,10 +205,10 @@ impl Records {
             let slot = transactions
                 .prove_leaf(&record.key(), &StoredHistory::new(&reader, header.epoch))
                 .ok()?;
-            // `MARK` identifies the encoding as a history receipt. The proof has the same format as
-            // that of a payment's slot, hence the names `SeqProof` and `slot`.
-            let (mark, proof) = (HistoryReceipt::MARK, SeqProof { parts, slot });
-            let receipt = HistoryReceipt { mark, header, signatures, hand_overs, proof, record };
+            // The proof has the same format as that of a payment's slot, hence the names `SeqProof`
+            // and `slot`.
+            let proof = SeqProof { parts, slot };
+            let receipt = HistoryReceipt { header, signatures, hand_overs, proof, record };
             // Verify the proof before returning it, because the store may lack some of the data if
             // this node has not executed the epoch itself.
             receipt.check_path().is_ok().then_some(receipt)

@@ -63,7 +63,8 @@ impl Lookup {
         }
         // Not even the first seq has a receipt. Find out whether it is undecided, void or pruned.
         let text = format!("this node cannot prove what became of seq {}", first.seq);
-        if first.seq >= cut_seq {
+        // If the reads have run out, the next call continues the search.
+        if first.seq >= cut_seq || reads.is_empty() {
             return Err(RpcError::new(ErrorKind::NotYet, text));
         }
         // The search needs account histories, which an operator can turn off. `first_in_store` is

@@ -16,6 +16,7 @@ use crate::context::{Context, after};
 use crate::lock;
 use crate::queue::Queue;
 use crate::router::{Router, failure};
+use futures::future::{AbortHandle, AbortRegistration, Abortable};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
 use smt_api::error::{ErrorKind, RpcError};
@@ -28,7 +29,8 @@ use smt_replica::ingress::Forwarded;
 use smt_replica::peers::forwarded;
 use smt_replica::peers::forwarded::{Answer, Call, HOLD};
 use smt_types::Canonical as _;
-use std::collections::HashMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, HashMap};
 use std::panic::AssertUnwindSafe;
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
@@ -117,13 +119,14 @@ impl Mailboxes {
         let mailbox = open.entry(caller).or_insert_with(|| {
             let (mailbox, requests) = mpsc::channel(REQUESTS_MAX);
             let memory = if request.is_guest { &self.for_guests } else { &self.for_replicas };
+            // A node can create any number of peer ids, so identify a guest by its IP address, and
+            // a replica by its seat.
+            let network = request.origin.and_then(|address| client_networks(address).next_back());
+            let node = network.map_or_else(|| party(request.seat), |(widest, _)| party(widest));
             let share = |memory| match request.origin {
                 Some(address) => Share::of(memory).for_address(address),
-                None => Share::of(memory),
+                None => Share::of_known(memory, node),
             };
-            // A guest can create any number of peer ids, so identify it by its IP address.
-            let network = request.origin.and_then(|address| client_networks(address).next_back());
-            let node = network.map_or_else(|| party(request.from), |(widest, _)| party(widest));
             let task = self.clone().serve(
                 caller,
                 node,
@@ -152,21 +155,24 @@ impl Mailboxes {
     ) {
         let (_, is_guest) = caller;
         let mut outbox = Outbox { answers: Queue::new(), memory: for_answers };
+        let mut admitted = Admitted::new(for_calls);
         let (mut running, mut held, mut timer) =
             (FuturesUnordered::new(), None, pin!(tokio::time::sleep(IDLE)));
         loop {
+            // Displaced calls are no longer charged, so they must be gone before new ones come.
+            let has_displaced = running.len() > admitted.calls.len();
             tokio::select! {
-                Some((calls, reply)) = requests.recv() => {
+                Some((calls, reply)) = requests.recv(), if !has_displaced => {
                     if let Some(earlier) = held.replace(reply) {
                         outbox.send(earlier);
                     }
                     timer.as_mut().reset(after(HOLD));
                     for call in calls {
-                        let load = call.load;
-                        match for_calls.take(call.held_bytes()) {
-                            Ok(charge) => running.push(
-                                self.run(call, node, is_guest)
-                                    .map(move |answer| (answer, load, charge))
+                        let (id, load) = (call.id, call.load);
+                        match admitted.admit(load, call.held_bytes()) {
+                            Ok((rank, abort)) => running.push(
+                                Abortable::new(self.run(call, node, is_guest), abort)
+                                    .map(move |answer| (answer.ok(), id, load, rank))
                             ),
                             Err(error) => outbox.fail(call.id, &error),
                         }
@@ -175,10 +181,12 @@ impl Mailboxes {
                 Some(first) = running.next() => {
                     let ready = std::iter::from_fn(|| running.next().now_or_never()?)
                         .take(ANSWERS_PER_YIELD);
-                    [first]
-                        .into_iter()
-                        .chain(ready)
-                        .for_each(|(answer, load, charge)| outbox.push(answer, load, charge));
+                    for (answer, id, load, rank) in [first].into_iter().chain(ready) {
+                        match Option::zip(answer, admitted.calls.remove(&rank)) {
+                            Some((answer, (charge, _))) => outbox.push(answer, load, charge),
+                            None => outbox.fail(id, &displaced()),
+                        }
+                    }
                 }
                 () = &mut timer => {
                     // `deliver` holds the same lock, so no request can arrive between the check for
@@ -246,6 +254,57 @@ impl Mailboxes {
     }
 }
 
+/// The order in which calls are displaced, highest first: by their client's load including the call
+/// itself, and then by age.
+type Rank = (usize, Reverse<u64>);
+
+/// The memory of a node's running calls.
+struct Admitted {
+    calls: BTreeMap<Rank, (Charge, AbortHandle)>,
+    memory: Share,
+    /// The number of calls that have arrived.
+    count: u64,
+}
+
+impl Admitted {
+    fn new(memory: Share) -> Admitted {
+        Admitted { calls: BTreeMap::new(), memory, count: 0 }
+    }
+
+    /// Reserves `bytes` for a call whose client has this `load`. If memory is short, it aborts the
+    /// calls of a higher rank. Otherwise calls that only wait could keep all of the node's other
+    /// clients out.
+    ///
+    /// # Errors
+    /// `overloaded` if that does not make enough room.
+    fn admit(&mut self, load: u32, bytes: usize) -> Result<(Rank, AbortRegistration), RpcError> {
+        self.count = self.count.wrapping_add(1);
+        let rank = ((load as usize).saturating_add(bytes / CALL_BYTES), Reverse(self.count));
+        let charge = loop {
+            match self.memory.take(bytes) {
+                Ok(charge) => break charge,
+                Err(error) => {
+                    let highest = self.calls.last_entry().filter(|call| *call.key() > rank);
+                    let (_charge, call) = highest.ok_or(error)?.remove();
+                    call.abort();
+                }
+            }
+        };
+        let (handle, registration) = AbortHandle::new_pair();
+        self.calls.insert(rank, (charge, handle));
+        Ok((rank, registration))
+    }
+}
+
+/// Returns the error for a call that had to make room. The call may have taken effect, so the error
+/// must not be `overloaded`, which promises that it has not.
+fn displaced() -> RpcError {
+    RpcError::new(
+        ErrorKind::Timeout,
+        "the replica has stopped waiting for the outcome, because too many calls wait",
+    )
+}
+
 /// The answers that a node has not collected yet.
 struct Outbox {
     answers: Queue<(Answer, Option<Charge>)>,
@@ -306,6 +365,19 @@ impl Outbox {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn waiting_calls_make_room_for_those_of_a_client_with_less_load() {
+        let mut admitted = Admitted::new(Share::of(&Memory::new(1 << 20, 0)));
+        let mut admit = |load| admitted.admit(load, CALL_BYTES).ok().map(|call| call.1.handle());
+        let greedy: Vec<_> = (1..1_000).map_while(&mut admit).collect();
+        assert!(greedy.len() < 32 && !greedy.iter().any(AbortHandle::is_aborted));
+        assert!(admit(1).is_some());
+        assert_eq!(greedy.iter().position(AbortHandle::is_aborted), Some(greedy.len() - 1));
+        // If every call comes from another client, the oldest ones make room.
+        let crowd: Vec<_> = (0..100).map(|_| admit(1).unwrap()).collect();
+        assert_eq!(crowd.iter().position(|call| !call.is_aborted()), Some(100 - greedy.len()));
+    }
 
     #[test]
     fn a_client_with_many_long_answers_loses_its_own_and_delays_no_longer_one_of_another() {

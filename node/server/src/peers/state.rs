@@ -4,6 +4,7 @@
 //! not a replica, such as a follower. Anybody can connect as a guest, so guests have tighter
 //! limits.
 
+use crate::lock;
 use smt_base::clock::Clock;
 use smt_consensus::{follow, stored};
 use smt_gossip::Bytes;
@@ -12,16 +13,22 @@ use smt_replica::job::Job;
 use smt_replica::sync::{Answer, Ask};
 use smt_replica::{ReplicaHandle, stream};
 use smt_store::disk::Committed;
+use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Epoch};
-use std::sync::Arc;
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::task::block_in_place;
 use tracing::debug;
 
 /// The maximum number of requests of replicas that are served at once. It is small because answers
-/// are large. A replica that is refused retries.
+/// are large. Further requests wait for their turn.
 const FOR_REPLICAS_MAX: usize = 16;
+
+/// The maximum number of one replica's requests that are waiting or being served. Each replica has
+/// its own limit, so that a faulty one cannot keep another from catching up.
+const REPLICA_WAITING_MAX: usize = 8;
 
 /// The maximum number of guests' requests that are served at once. Chunks and segments do not
 /// count, because they have their own limits of one at a time.
@@ -36,11 +43,13 @@ const GUESTS_WAITING_MAX: usize = 1024;
 /// payments nor occupy a whole processor.
 const GUEST_CHUNK_REST: Duration = Duration::from_millis(8);
 
-/// Serves the requests, with semaphores that limit how many run at once. Guests' requests are
-/// queued instead of refused, so that an attacker can slow a follower down but not lock it out.
+/// Serves the requests, with semaphores that limit how many run at once. Requests are queued
+/// instead of refused, so that an attacker can slow another node down but not lock it out.
 pub(crate) struct StateServer {
     /// Enforces `FOR_REPLICAS_MAX`.
     replicas: Arc<Semaphore>,
+    /// Enforces `REPLICA_WAITING_MAX` for each replica that has open requests.
+    seats: Mutex<HashMap<NodeId, Arc<Semaphore>>>,
     /// Enforces `GUESTS_WAITING_MAX`.
     waiting: Arc<Semaphore>,
     /// Enforces `FOR_GUESTS_MAX`.
@@ -59,11 +68,24 @@ impl Default for StateServer {
         let [replicas, waiting, guests, guest_chunks, segments, guest_segments] =
             [FOR_REPLICAS_MAX, GUESTS_WAITING_MAX, FOR_GUESTS_MAX, 1, 1, 1]
                 .map(|permits| Arc::new(Semaphore::new(permits)));
-        StateServer { replicas, waiting, guests, guest_chunks, segments, guest_segments }
+        let seats = Mutex::default();
+        StateServer { replicas, seats, waiting, guests, guest_chunks, segments, guest_segments }
     }
 }
 
 impl StateServer {
+    /// Counts a request of the replica in `seat`, or else of a guest, as open until the permit is
+    /// dropped. Returns `None` if too many are open.
+    fn admit(&self, seat: Option<NodeId>) -> Option<OwnedSemaphorePermit> {
+        let Some(seat) = seat else { return self.waiting.clone().try_acquire_owned().ok() };
+        let mut seats = lock(&self.seats);
+        // Each permit holds a reference to its semaphore.
+        seats.retain(|_, permits| Arc::strong_count(permits) > 1);
+        let permits =
+            seats.entry(seat).or_insert_with(|| Arc::new(Semaphore::new(REPLICA_WAITING_MAX)));
+        Arc::clone(permits).try_acquire_owned().ok()
+    }
+
     /// Answers another node's request once the limits allow it. If too many requests are open, the
     /// request is dropped, which tells the sender that there will be no answer.
     pub(crate) fn answer(
@@ -73,32 +95,24 @@ impl StateServer {
         ask: Ask,
         request: Forwarded,
     ) {
-        let Forwarded { reply, is_guest, .. } = request;
-        // A request needs a permit from `admission` at once, and then waits for a permit from
-        // `queue`. It keeps the second permit during the pause `rest`, which delays the next
-        // request.
-        let (admission, queue, rest) = match (is_guest, &ask) {
-            (false, Ask::Segment(..)) => (&self.replicas, Some(self.segments.clone()), None),
-            (false, _) => (&self.replicas, None, None),
-            (true, Ask::Segment(..)) => {
-                (&self.waiting, Some(self.guest_segments.clone()), Some(GUEST_CHUNK_REST))
-            }
-            (true, Ask::Chunk(..)) => {
-                (&self.waiting, Some(self.guest_chunks.clone()), Some(GUEST_CHUNK_REST))
-            }
-            (true, _) => (&self.waiting, Some(self.guests.clone()), None),
+        let Forwarded { reply, seat, is_guest, .. } = request;
+        let Some(admitted) = self.admit(seat) else { return };
+        // A request waits for a permit from `queue`. It keeps that permit during the pause `rest`,
+        // which delays the next request.
+        let (queue, rest) = match (is_guest, &ask) {
+            (false, Ask::Segment(..)) => (self.segments.clone(), None),
+            (false, _) => (self.replicas.clone(), None),
+            (true, Ask::Segment(..)) => (self.guest_segments.clone(), Some(GUEST_CHUNK_REST)),
+            (true, Ask::Chunk(..)) => (self.guest_chunks.clone(), Some(GUEST_CHUNK_REST)),
+            (true, _) => (self.guests.clone(), None),
         };
-        let Ok(admitted) = admission.clone().try_acquire_owned() else { return };
         tokio::spawn(async move {
             if let Ask::Cuts((epoch, _)) = ask {
                 // Wait for the requested cut before joining a queue, so that a long poll blocks no
                 // other request.
                 drop(tokio::time::timeout(stream::HOLD, until_certified(&handle, epoch)).await);
             }
-            let _permit = match queue {
-                Some(queue) => queue.acquire_owned().await.ok(),
-                None => None,
-            };
+            let _permit = queue.acquire_owned().await;
             let began = Instant::now();
             if let Some(answer) = answer(&handle, clock, ask).await
                 && let Err(error) = reply.send(Bytes::from(answer.to_bytes()))
@@ -150,5 +164,25 @@ async fn answer(handle: &ReplicaHandle, clock: Clock, ask: Ask) -> Option<Answer
             handle.push(Job::Sync(ask, sender)).await.ok()?;
             answered.await.ok()
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_types::{ReplicaIndex, ShardAddress};
+
+    #[test]
+    fn open_requests_of_faulty_replicas_keep_no_other_replica_out() {
+        let server = StateServer::default();
+        let fill = |index| {
+            let seat = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(index) };
+            std::iter::from_fn(|| server.admit(Some(seat))).collect::<Vec<_>>()
+        };
+        let open = [0, 1, 2, 3].map(fill);
+        assert_eq!(open.each_ref().map(Vec::len), [REPLICA_WAITING_MAX; 4]);
+        drop(open);
+        assert_eq!(fill(0).len(), REPLICA_WAITING_MAX);
+        assert_eq!(lock(&server.seats).len(), 1);
     }
 }

@@ -67,7 +67,7 @@ macro_rules! access {
     (
         backend {
             $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?,
-              $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+              $forwarding:ident, $needs:ident, $params:ty => $reply:ty $(as $verified:ident)?,
               $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr,
               $summary:literal;)*
         }

@@ -10,6 +10,7 @@
 
 mod together;
 
+use super::majority;
 use crate::context::{self, Context};
 use crate::feeds::Feeds;
 use crate::forwarder::{Forwarder, Request};
@@ -46,8 +47,8 @@ const FUEL_PER_US: u64 = 100;
 /// The shortest time between two runs of a getter that runs on another node.
 const REMOTE_PAUSE: Duration = Duration::from_millis(50);
 
-/// The interval at which a getter is rerun if it has read the time, or if the node was too busy to
-/// run it.
+/// The interval at which a getter is rerun if it has read the time, if its result is not confirmed,
+/// or if the node was too busy to run it.
 const TICK: Duration = Duration::from_secs(1);
 
 /// The temporary errors after which a watch retries its getter instead of ending.
@@ -77,6 +78,8 @@ struct GetterResult {
     reads: ReadSet,
     /// Whether the getter has read its caller's address, so that its answer can differ by client.
     has_read_caller: bool,
+    /// Whether the result is known to come from an honest replica.
+    is_confirmed: bool,
     /// The minimum time from the start of this run to the start of the next.
     pause: Duration,
 }
@@ -202,7 +205,7 @@ impl Answers {
             self.runs.fetch_add(1, Ordering::Relaxed);
             // The run is boxed, so that the task is small while it is idle.
             let run = Box::pin(context.clone().scope(self.run_getter(&watch.query, after)));
-            let GetterResult { ordinal, outcome, reads, has_read_caller, pause } =
+            let GetterResult { ordinal, outcome, reads, has_read_caller, is_confirmed, pause } =
                 match context.payer.clone().meter(run).await {
                     Err(error) if BUSY.contains(&error.kind) => {
                         refused.push(context.payer);
@@ -242,7 +245,7 @@ impl Answers {
                 changed = waiter.changed() => changed.map(drop)?,
                 () = watch.joined.notified() => {}
                 // A volatile answer can change without any key changing, as with the time.
-                () = sleep(TICK), if reads.is_volatile() => {}
+                () = sleep(TICK), if reads.is_volatile() || !is_confirmed => {}
             }
             if let Some(rest) = pause.checked_sub(began.elapsed()) {
                 sleep(rest).await;
@@ -250,7 +253,7 @@ impl Answers {
         }
     }
 
-    /// Runs a getter here, or on a replica of its object's shard.
+    /// Runs a getter here, or on the replicas of its object's shard.
     ///
     /// `after` is the ordinal of the previous run. A remote replica answers only once it has
     /// reached that ordinal. Without that wait, answers could go back in time, because a different
@@ -266,6 +269,7 @@ impl Answers {
                 outcome,
                 reads: queried.reads.clone(),
                 has_read_caller: queried.has_read_caller,
+                is_confirmed: true,
                 pause,
             });
         }
@@ -277,8 +281,16 @@ impl Answers {
             after: Some(Decimal(after)),
         };
         // `EVALUATE` runs the getter, and also returns the ranges of keys that it has read.
-        let Evaluation { ordinal, outcome, reads, has_read_caller } =
-            self.forwarder.ask_shard(shard, &Request::query(EVALUATE, &read)).await?;
+        let replies: Vec<Evaluation> =
+            self.forwarder.ask_honest_majority(shard, &Request::query(EVALUATE, &read)).await?;
+        let agree = |a: &Evaluation, b: &Evaluation| {
+            is_same(&a.outcome, &b.outcome)
+                && a.reads == b.reads
+                && a.has_read_caller == b.has_read_caller
+        };
+        let (Evaluation { ordinal, outcome, reads, has_read_caller }, is_confirmed) =
+            majority::choose(replies, after, |reply| reply.ordinal, agree)
+                .ok_or_else(majority::missing)?;
         let reads =
             ReadSet::new(reads.into_iter().map(|(first, last)| (first.0, last.0)).collect());
         Ok(GetterResult {
@@ -286,13 +298,14 @@ impl Answers {
             outcome: outcome.map(|answer| answer.0),
             reads,
             has_read_caller,
+            is_confirmed,
             pause: REMOTE_PAUSE,
         })
     }
 }
 
 /// Whether two outcomes are equal. Errors are compared without the ordinal that they name.
-fn is_same(old: &Result<Vec<u8>, RpcError>, new: &Result<Vec<u8>, RpcError>) -> bool {
+fn is_same<T: PartialEq>(old: &Result<T, RpcError>, new: &Result<T, RpcError>) -> bool {
     let [old, new] = [old, new].map(|outcome| {
         outcome.as_ref().map_err(|error| (error.kind, &error.message, error.details.get("refusal")))
     });

@@ -19,6 +19,7 @@ use crate::forwarder::Request;
 use crate::live::Query;
 use crate::live::groups::Run;
 use crate::live::groups::{Group, Member};
+use crate::subscriptions::majority;
 use crate::{context, lock};
 use smt_api::error::RpcError;
 use smt_api::subscription::Version;
@@ -173,7 +174,15 @@ impl Answers {
         if self.node.is_replica_of(shard) {
             return self.objects.evaluate_all(getters).await;
         }
-        self.forwarder.ask_shard(shard, &Request::query(EVALUATE_ALL, &getters)).await
+        let request = Request::query(EVALUATE_ALL, &getters);
+        let replies: Vec<Evaluations> = self.forwarder.ask_honest_majority(shard, &request).await?;
+        let agree = |a: &Evaluations, b: &Evaluations| {
+            a.outcomes.len() == b.outcomes.len()
+                && a.outcomes.iter().zip(&b.outcomes).all(|(a, b)| is_same(a, b))
+        };
+        // The result needs no confirmation, because the group checks again after its own runs.
+        let chosen = majority::choose(replies, after, |reply| reply.ordinal, agree);
+        chosen.map(|(reply, _)| reply).ok_or_else(majority::missing)
     }
 }
 

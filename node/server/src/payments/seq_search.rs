@@ -1,0 +1,119 @@
+//! Finds the epoch in which a payer has used a seq, by a binary search of its history.
+//!
+//! The search needs one read for each epoch in which the account has only received money, and any
+//! stranger can add such epochs. A call has a limited number of reads. So long *stretches* of these
+//! epochs are remembered, and a repeated call continues where the last one has stopped.
+
+use crate::lock;
+use smt_consensus::{Reader, stored};
+use smt_store::Column;
+use smt_types::{Address, Epoch, Seq, Slot};
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Mutex;
+
+/// A stretch is remembered if it has taken this many reads. A search has at most 64 steps, so
+/// shorter stretches cannot use up a call's reads.
+const STRETCH_READS_MIN: usize = 256;
+
+/// The number of stretches at which all are forgotten. They take about 1.5 MiB.
+const STRETCHES_MAX: usize = 16_384;
+
+/// Searches the histories of this shard's accounts.
+#[derive(Default)]
+pub(crate) struct SeqSearch {
+    /// Maps an account and the first epoch of a stretch to the epoch after it. A stretch stays
+    /// true, because it ends at a stored row and an account's rows are written cut by cut.
+    stretches: Mutex<BTreeMap<(Address, u64), u64>>,
+}
+
+impl SeqSearch {
+    /// Returns the epoch, below `high`, of the payer's last payment at or before `slot`, or 0 if
+    /// there is none. Each read consumes one item of `reads`. Returns `None` if that runs out.
+    pub(super) fn last_paid_in(
+        &self,
+        reader: &dyn Reader,
+        slot: &Slot,
+        mut high: u64,
+        reads: &mut Range<usize>,
+    ) -> Option<Epoch> {
+        let mut low = 0u64;
+        while high.saturating_sub(low) > 1 {
+            let (middle, reads_before) = (low.midpoint(high), reads.len());
+            let (mut epoch, mut paid_in) = (self.skip(slot.payer, middle), None);
+            while epoch < high && reads.next().is_some() {
+                let from = stored::paid_key(&slot.payer, Epoch(epoch), Seq(0));
+                let rows = reader.range(Column::History, &slot.payer.0, &from, 1);
+                let row = rows.first().and_then(|(key, _)| stored::read_history_key(key));
+                let Some((found, is_out, seq)) = row else { break };
+                if is_out {
+                    paid_in = (seq <= slot.seq.0).then_some(found.0);
+                    break;
+                }
+                epoch = self.skip(slot.payer, found.0.saturating_add(1));
+            }
+            if reads_before.saturating_sub(reads.len()) >= STRETCH_READS_MIN {
+                self.remember(slot.payer, middle, epoch);
+            }
+            match paid_in {
+                Some(epoch) => low = epoch,
+                None if Range::is_empty(reads) => return None,
+                None => high = middle,
+            }
+        }
+        Some(Epoch(low))
+    }
+
+    /// Returns the end of the known stretch that contains `epoch`, or else `epoch`.
+    fn skip(&self, payer: Address, epoch: u64) -> u64 {
+        let stretches = lock(&self.stretches);
+        let last = stretches.range((payer, 0)..=(payer, epoch)).next_back();
+        last.map_or(epoch, |(_, end)| epoch.max(*end))
+    }
+
+    /// Records the stretch `first..end`, in place of those that begin within it.
+    fn remember(&self, payer: Address, first: u64, end: u64) {
+        let mut stretches = lock(&self.stretches);
+        stretches.extract_if((payer, first)..(payer, end), |_, _| true).for_each(drop);
+        if stretches.len() >= STRETCHES_MAX {
+            stretches.clear();
+        }
+        stretches.insert((payer, first), end);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::payments::accounts::HISTORY_READS_MAX;
+    use std::collections::BTreeSet;
+
+    /// The keys of one account's history.
+    struct History(BTreeSet<Vec<u8>>);
+
+    impl Reader for History {
+        fn get(&self, _: Column, _: &[u8]) -> Option<Vec<u8>> {
+            None
+        }
+
+        fn range(&self, _: Column, _: &[u8], from: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
+            self.0.range(from.to_vec()..).take(limit).map(|key| (key.clone(), Vec::new())).collect()
+        }
+    }
+
+    #[test]
+    fn repeated_searches_get_past_a_strangers_payments() {
+        let (payer, paid) = (Address([1; 32]), [(0, 7), (1, 90_000), (2, 90_001)]);
+        let received = (1..100_000).map(|epoch| stored::received_key(&payer, Epoch(epoch), 0));
+        let made = paid.map(|(seq, epoch)| stored::paid_key(&payer, Epoch(epoch), Seq(seq)));
+        let (history, search) = (History(received.chain(made).collect()), SeqSearch::default());
+        let find = |seq, high| {
+            let slot = Slot { payer, seq: Seq(seq) };
+            search.last_paid_in(&history, &slot, high, &mut (0..HISTORY_READS_MAX))
+        };
+        assert_eq!(find(0, 100_000), None);
+        for (seq, epoch) in paid {
+            assert_eq!((100_001..100_005).find_map(|high| find(seq, high)), Some(Epoch(epoch)));
+        }
+    }
+}
