@@ -268,6 +268,8 @@ class Runner:
         match step:
             case "faucet", amount:
                 wallet.faucet(amount)
+            case ["payable"]:
+                return wallet.payable()
             case ["balance"]:
                 return wallet.balance()
             case "pay", payee, amount, memo, wait, key:

@@ -284,6 +284,7 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   event: () => events!.next(),
 
   faucet: (amount) => wallet.faucet(BigInt(amount)),
+  payable: () => wallet.payable(),
   balance: () => wallet.balance(),
   pay: (payee, amount, memo, wait, key) => pay(wallet, payee, amount, memo, wait, key),
   "pay many": async (lines) =>

@@ -123,13 +123,9 @@ impl Deposit {
         let earlier = earlier.map(|entry| entry.signed.payment);
         let amount = match self.amount.or(earlier.as_ref().map(|payment| payment.amount)) {
             Some(amount) => amount,
-            None => Amount(
-                node.remote
-                    .account(&node.network.show(&payer))?
-                    .balance
-                    .0
-                    .saturating_sub(pool.fee.0),
-            ),
+            None => Sender::new(&node.remote, &node.network, payer)
+                .payable(&payer, Patience::new(Progress::Final, node.timeout))
+                .map_err(IntoFailure::into_failure)?,
         };
         let memo = match earlier {
             Some(payment) => payment.memo.to_vec(),

@@ -17,6 +17,7 @@
 use crate::network::{Network, NetworkError};
 use serde::{Deserialize, Serialize};
 use smt_base::durable;
+use smt_base::version::Version;
 use smt_types::{Digest, NetworkKind};
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -28,8 +29,7 @@ const FILE: &str = "networks.json";
 const LOCK_FILE: &str = "networks.lock";
 const LOCAL: &str = "local";
 
-/// The format version of the file. Version 1 is implied by the absence of a `version` field, which
-/// any later format must have.
+/// The format version of the file.
 const VERSION: u32 = 1;
 
 /// The maximum number of names in a wallet.
@@ -105,6 +105,7 @@ pub struct Named {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Names {
+    version: Version<VERSION>,
     /// The default network. It is `None` until a network is added or the user chooses `local`.
     default: Option<NetworkName>,
     networks: BTreeMap<NetworkName, Named>,

@@ -16,7 +16,7 @@ use smt_client::journal::{Journal, JournalError};
 use smt_ledger::{GenesisState, LedgerError};
 use smt_types::address::Hrp;
 use smt_types::genesis::{GenesisError, MAX_GENESIS_BYTES};
-use smt_types::{Address, Canonical, Digest, Genesis, NetworkId, NetworkKind};
+use smt_types::{Address, Canonical, DecodeError, Digest, Genesis, NetworkId, NetworkKind};
 use std::io;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -273,8 +273,11 @@ impl Network {
             }
             Err(source) => return Err(file_error(&path, source)),
         };
-        let genesis = Genesis::from_bytes(&bytes, MAX_GENESIS_BYTES)
-            .map_err(|error| damaged(&path, error))?;
+        let genesis =
+            Genesis::from_bytes(&bytes, MAX_GENESIS_BYTES).map_err(|error| match error {
+                DecodeError::Newer(_) => NetworkError::Genesis(error.into()),
+                _ => damaged(&path, error),
+            })?;
         // Check everything but the committees' keys.
         genesis.check_shape()?;
         if genesis.file_digest() != file {

@@ -15,7 +15,7 @@ use smt_client::journal::{Entry, Journal};
 use smt_client::send::{Patience, Request, SendError, Sent};
 use smt_client::{Key, Round};
 use smt_types::crypto::SecretKey;
-use smt_types::{Address, PaymentId, Seq, SignedPayment};
+use smt_types::{Address, Amount, PaymentId, Seq, SignedPayment};
 
 /// A journal entry for a payment that was unfinished, and the result of sending it again.
 pub type Finished = (Entry, Result<Sent, SendError>);
@@ -60,6 +60,14 @@ impl<'a> Sender<'a> {
             request,
             patience,
         ))
+    }
+
+    /// Returns the largest amount that `payer` can pay after the fee, once its balance is proven.
+    ///
+    /// # Errors
+    /// [`SendError`]. Nothing is signed.
+    pub fn payable(&self, payer: &Address, patience: Patience) -> Result<Amount, SendError> {
+        block_on(self.async_sender(&self.endpoint()?).payable(payer, patience))
     }
 
     /// Records and sends a payment that was signed earlier, by this wallet or another one.

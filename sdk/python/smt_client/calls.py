@@ -42,7 +42,7 @@ from .key import (
     signature,
 )
 from .network import Network
-from .reply import decimal
+from .reply import Reply, decimal
 
 ARGUMENT_BYTES_MAX = 64 << 10
 FUEL_MAX = 10_000_000
@@ -51,6 +51,10 @@ CALL_SECONDS = 120
 #: The default timeout. It exceeds a call's lifetime, because after the expiry a node can give a
 #: definite answer: the call has either run or never will.
 OUTCOME_SECONDS = CALL_SECONDS + 30
+#: The time in which other endpoints must confirm a failure.
+CONFIRM_SECONDS = 4
+#: How much of that time one endpoint gets, unless it is the last.
+ASIDE_SECONDS = 1.5
 #: The maximum lead of a shard's time over this machine's clock. A day covers a clock that was set
 #: to the wrong time zone. There is a limit because we compute a call's expiry from the shard's
 #: time, so a node that lies about that time could hold the call back for this long.
@@ -202,10 +206,11 @@ class Calls:
             outcome = await self._submit(call, deadline, is_in_doubt=False)
             if store:
                 await _remove_if_finished(call, outcome, store)
-            # Reuse the lane only if the call is known to have run, successfully or not. After any
-            # other outcome its seq may be unused, which would block the lane's next call.
-            if isinstance(outcome, bytes) or "ordinal" in outcome.details:
-                lane.next += 1
+            # A call that was turned away leaves its seq to the next one, which thereby cancels it.
+            # If we do not know whether the seq is used, the next call needs a new lane.
+            has_run = isinstance(outcome, bytes) or "ordinal" in outcome.details
+            if has_run or (isinstance(outcome, SmtError) and _is_turned_away(outcome)):
+                lane.next += has_run
                 self._lanes[name] = lane
                 self._forget_stale_lanes()
         if isinstance(outcome, SmtError):
@@ -290,15 +295,22 @@ class Calls:
         """
         endpoints, forgotten = self._endpoints, itertools.count(1)
         turned_away: SmtError | None = None
-        was_in_doubt = is_in_doubt
+        was_in_doubt, url = is_in_doubt, ""
+        report: tuple[str, SmtError] | None = None
+        # A wait for a used-up rate must leave time to confirm the failure.
+        wait_end = deadline.end - (CONFIRM_SECONDS if len(endpoints.urls) > 1 else 0)
 
         async def attempt() -> bytes:
             """Submits the call once. That leaves it in doubt, unless it was clearly rejected."""
-            nonlocal is_in_doubt, was_in_doubt, turned_away
+            nonlocal is_in_doubt, was_in_doubt, turned_away, url, report
             was_in_doubt, is_in_doubt = is_in_doubt, True
             try:
-                reply = await endpoints.ask("smt_submitOperation", operation=call.signed.hex())
+                channel = await endpoints.channel()
+                url, params = channel.url, {"operation": call.signed.hex()}
+                reply = Reply(await channel.call("smt_submitOperation", params))
             except SmtError as error:
+                if error.from_node:
+                    report = url, error
                 if _is_turned_away(error):
                     # The application's copy of the error is not retryable. A retry would sign a
                     # second call, and we have no proof that the endpoint has dropped the first.
@@ -314,7 +326,7 @@ class Calls:
                     # call was in doubt already, or if a rate limit will allow it in time.
                     is_in_doubt, error.retryable = (
                         was_in_doubt,
-                        was_in_doubt or _is_worth_waiting(error, deadline),
+                        was_in_doubt or _is_worth_waiting(error, wait_end),
                     )
                 elif error.kind in ("rate_limited", "unreachable") and not error.refused:
                     # This submission was never processed, so it adds no doubt.
@@ -342,21 +354,74 @@ class Calls:
             has_expired = error.kind == "operation_expired" and not error.refused
             # A rejection is the outcome if no submission was accepted, or none ran in time.
             if turned_away and (not is_in_doubt or has_expired):
-                return turned_away
+                return await self._confirm(call, turned_away, report, was_in_doubt, deadline)
             is_forgotten = error.kind in FORGOTTEN and not error.refused
             is_unknown = is_forgotten or (was_in_doubt and not _is_conclusive(error))
             if error.from_node and not error.retryable and not is_unknown:
-                self.note_ordinal(call.object, error)
-                return error
+                outcome = await self._confirm(call, error, report, was_in_doubt, deadline)
+                if isinstance(outcome, SmtError):
+                    self.note_ordinal(call.object, outcome)
+                return outcome
             cause = turned_away if turned_away and error.kind == "timeout" else error
-            details = {"id": call.id, "operation": call.signed.hex(), "cause": cause.kind}
-            return SmtError(
-                "outcome_unknown",
-                f"the call is signed and may have run: {cause}",
-                False,
-                details,
-                from_node=is_forgotten,
-            )
+            return _outcome_unknown(call, cause, is_forgotten)
+
+    async def _confirm(
+        self,
+        call: OpenCall,
+        failure: SmtError,
+        report: tuple[str, SmtError] | None,
+        is_in_doubt: bool,
+        deadline: Deadline,
+    ) -> bytes | SmtError:
+        """Submits a failed call to the other endpoints in turn, until two agree on its outcome.
+
+        `report` is the last error that an endpoint has sent, with that endpoint's URL. If another
+        endpoint confirms it, or there is no other, the outcome is `failure`. A success needs no
+        second endpoint, unless it contradicts a conclusive error.
+        """
+        endpoints, urls = self._endpoints, list(dict.fromkeys(self._endpoints.urls))
+        if report is None or len(urls) == 1:
+            return failure
+        at, first = urls.index(report[0]), _verdict(report[1])
+        seen: list[object] = [first]
+        is_disputed, silent = _is_conclusive(report[1]), 0
+        is_in_doubt |= is_disputed
+        # This is the order of failover, so the endpoint that was just left comes last.
+        others = urls[at + 1 :] + urls[:at]
+        limit = Deadline(CONFIRM_SECONDS)
+        limit.end = min(limit.end, deadline.end)
+        with contextlib.suppress(SmtError):
+            async with endpoints.within(limit):
+                for url in others:
+                    seconds = CONFIRM_SECONDS if url == others[-1] else ASIDE_SECONDS
+                    try:
+                        reply = await endpoints.ask_aside(
+                            url, "smt_submitOperation", seconds, operation=call.signed.hex()
+                        )
+                        ordinal, answer = reply.number("ordinal"), reply.hex("answer")
+                    except SmtError as error:
+                        if _is_declined(error):
+                            continue
+                        if error.kind == "timeout" and not error.refused:
+                            silent += 1
+                            continue
+                        # A rejection shows nothing once the call is in doubt. It also needs one
+                        # more confirmation for each endpoint that has stayed silent.
+                        agreeing = seen.count(_verdict(error))
+                        counts = (not is_in_doubt and agreeing > silent) or _is_conclusive(error)
+                        if agreeing and counts:
+                            error.retryable = False
+                            return failure if _verdict(error) == first else error
+                        seen.append(_verdict(error))
+                        is_disputed |= _is_conclusive(error)
+                        is_in_doubt |= not _is_turned_away(error)
+                    else:
+                        if (ordinal, answer) in seen or not is_disputed:
+                            self.note_ordinal(call.object, ordinal)
+                            return answer
+                        seen.append((ordinal, answer))
+                        is_in_doubt = True
+        return _outcome_unknown(call, failure, False)
 
     async def _new_lane(self, address: Address, own_gas: bool, deadline: Deadline) -> _Lane:
         """Creates a lane with a random number, and fetches the shard's time for its expiries."""
@@ -394,6 +459,18 @@ def check_length(arguments: bytes) -> bytes:
     return arguments
 
 
+def _outcome_unknown(call: OpenCall, cause: SmtError, is_forgotten: bool) -> SmtError:
+    details = {"id": call.id, "operation": call.signed.hex(), "cause": cause.kind}
+    message = f"the call is signed and may have run: {cause}"
+    return SmtError("outcome_unknown", message, False, details, from_node=is_forgotten)
+
+
+def _verdict(error: SmtError) -> object:
+    """Returns the parts of a failure on which two endpoints must agree."""
+    is_final = _is_turned_away(error) or not error.retryable
+    return error.kind, error.refused, error.details.get("ordinal"), is_final
+
+
 def _is_turned_away(error: SmtError) -> bool:
     """Returns whether the endpoint rejected a call for lack of gas, or after a failed trial run.
 
@@ -402,6 +479,15 @@ def _is_turned_away(error: SmtError) -> bool:
     # A node adds the detail `tried` to the error of a failed trial run.
     is_unpaid = error.kind in ("no_gas", "rate_used_up") and not error.refused
     return (is_unpaid or "tried" in error.details) and "ordinal" not in error.details
+
+
+def _is_declined(error: SmtError) -> bool:
+    """Returns whether an endpoint has neither taken nor judged a call.
+
+    A full mempool (`held`) does not show that: it may have evicted the call after passing it on.
+    """
+    kinds = ("behind", "overloaded", "rate_limited", "unreachable")
+    return error.kind in kinds and not error.refused and "held" not in error.details
 
 
 def _is_conclusive(error: SmtError) -> bool:
@@ -414,13 +500,13 @@ def _is_conclusive(error: SmtError) -> bool:
     return can_never_run or "ordinal" in error.details
 
 
-def _is_worth_waiting(error: SmtError, deadline: Deadline) -> bool:
-    """Returns whether the call hit its sponsor's rate limit, and can retry before the deadline."""
+def _is_worth_waiting(error: SmtError, end: float) -> bool:
+    """Returns whether the call hit its sponsor's rate limit, and can retry before `end`."""
     seconds = (decimal(error.details.get("retry_after_ms", "")) or 0) / 1000
     return (
         error.kind == "rate_used_up"
         and not error.refused
-        and asyncio.get_running_loop().time() + seconds < deadline.end
+        and asyncio.get_running_loop().time() + seconds < end
     )
 
 

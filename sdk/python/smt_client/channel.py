@@ -27,6 +27,7 @@ from websockets.uri import parse_uri
 from .error import SmtError, bad_reply, invalid
 from .patch import apply_patch, read_frame
 from .reply import Reply
+from .watchdog import LATE_SECONDS, TICK_SECONDS, Switches, Watchdog
 
 #: The time limit for opening a WebSocket.
 OPEN_SECONDS = 5
@@ -122,14 +123,19 @@ class _Request:
     #: Fails the channel if the reply is overdue.
     timer: asyncio.TimerHandle
     subscription: Subscription | None
+    method: str
+    #: The watchdog's time after which the reply is late.
+    due: float
 
 
 class Channel:
     """An open WebSocket to an endpoint. Only the event loop that opened it can use it."""
 
-    def __init__(self, socket: ClientConnection, name: str, host: str) -> None:
+    def __init__(self, socket: ClientConnection, name: str, host: str, switches: Switches) -> None:
         #: The host that logins name. It comes from the URL, so the endpoint cannot choose it.
         self.host = host
+        #: The endpoint's URL, which `endpoints.py` sets.
+        self.url = ""
         #: The signed logins for this channel in hex, by public key. `login.py` manages them.
         self.logins: dict[bytes, str] = {}
         #: A lock for each public key, so that concurrent requests log in only once.
@@ -144,9 +150,12 @@ class Channel:
         self._changed: set[Subscription] = set()
         self._outbox: asyncio.Queue[str] = asyncio.Queue()
         self.tasks = [asyncio.create_task(self._read()), asyncio.create_task(self._write())]
+        self.watchdog = Watchdog(switches)
+        if switches.has_others:
+            self.tasks.append(asyncio.create_task(self._supervise()))
 
     @staticmethod
-    async def open(url: str) -> "Channel":
+    async def open(url: str, switches: Switches) -> "Channel":
         """Connects to `url`, or raises the retryable error `unreachable`."""
         parts = urlsplit(url)
         # Errors show only the host and port, because the rest of a URL can contain a password or a
@@ -160,16 +169,18 @@ class Channel:
                 ssl=tls,
                 proxy=None,
                 compression=None,
-                open_timeout=OPEN_SECONDS,
+                open_timeout=LATE_SECONDS if switches.is_allowed() else OPEN_SECONDS,
                 max_size=MESSAGE_BYTES_MAX,
             )
         except (OSError, EOFError, ValueError, WebSocketException) as error:
+            if isinstance(error, TimeoutError):
+                switches.take()
             raise SmtError(
                 "unreachable",
                 f"cannot connect to {name}: {str(error)[:200] or type(error).__name__}",
                 True,
             ) from None
-        return Channel(socket, name, parse_uri(url).host)
+        return Channel(socket, name, parse_uri(url).host, switches)
 
     async def call(
         self,
@@ -234,7 +245,7 @@ class Channel:
         id, loop = next(self._ids), self._socket.loop
         call = {"jsonrpc": "2.0", "id": id, "method": method, "params": params}
         try:
-            self._outbox.put_nowait(json.dumps({**call, "login": login} if login else call))
+            self._outbox.put_nowait(text := json.dumps({**call, "login": login} if login else call))
         except (TypeError, ValueError):
             raise invalid("the parameters cannot be written as JSON") from None
         wait_ms = params.get("timeout_ms")
@@ -246,9 +257,29 @@ class Channel:
             "no_answer", f"{self._name} has not answered within {seconds:.0f} seconds", True
         )
         self._requests[id] = _Request(
-            loop.create_future(), loop.call_later(seconds, self.fail, silence), subscription
+            loop.create_future(),
+            loop.call_later(seconds, self.fail, silence),
+            subscription,
+            method,
+            self.watchdog.sent(method, params, len(text)),
         )
         return self._requests[id].reply
+
+    async def _supervise(self) -> None:
+        """Probes the endpoint, and fails the channel if the watchdog finds the endpoint late."""
+
+        def observe(probe: asyncio.Future[Reply | SmtError]) -> None:
+            if isinstance(reply := probe.result(), Reply):
+                self.watchdog.observe(reply.fields.get("result"))
+
+        while True:
+            await asyncio.sleep(TICK_SECONDS)
+            pending = [(request.method, request.due) for request in self._requests.values()]
+            match self.watchdog.tick(pending, bool(self._subscriptions)):
+                case "leave":
+                    self.fail(SmtError("no_answer", f"{self._name} is late", True))
+                case "probe":
+                    self._send("smt_nodeInfo", {}, None).add_done_callback(observe)
 
     async def _write(self) -> None:
         """Sends the queued requests until the channel closes."""

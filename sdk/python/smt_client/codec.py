@@ -18,6 +18,19 @@ def need(holds: bool, why: str) -> None:
         raise Unproven(why)
 
 
+def content(data: bytes, mark: bytes) -> bytes:
+    """Checks the mark and the version of a receipt or a genesis file, and returns what follows."""
+    reader = Reader(data)
+    found, version = reader.take(len(mark)), reader.number(1)
+    need(found == mark and version > 0, "its first bytes are wrong")
+    need(
+        version == 1,
+        f"it has format version {version}, but this release reads version 1: "
+        "install a newer release",
+    )
+    return data[reader.at :]
+
+
 def little(value: int, length: int) -> bytes:
     """Encodes an unsigned integer as `length` little-endian bytes."""
     return value.to_bytes(length, "little")

@@ -42,6 +42,7 @@ from .key import Signer
 from .login import Authenticator
 from .network import Network, genesis_hash
 from .reply import Reply, decimal
+from .watchdog import Switches
 
 _T = TypeVar("_T")
 
@@ -190,6 +191,7 @@ class Endpoints:
         #: they come from the user's `genesis`, or else from the first endpoint that answers.
         self._identity: dict[str, object] = {"genesis_hash": self._genesis} if genesis else {}
         self._downloads = Downloads()
+        self._switches = Switches(len(self.urls))
         self._network: Network | None = None
         self._is_closed = False
         self._sessions: dict[asyncio.AbstractEventLoop, Session] = {}
@@ -265,6 +267,26 @@ class Endpoints:
     async def ask(self, method: str, signer: Signer | None = None, /, **params: Any) -> Reply:
         """Sends a request like `call`, and wraps the resulting JSON object in a `Reply`."""
         return Reply(await self.call(method, params, signer))
+
+    async def ask_aside(self, url: str, method: str, seconds: float, **params: Any) -> Reply:
+        """Sends one request to `url` on a channel of its own, so that watches are not disturbed.
+
+        If the request was not sent within `seconds`, the error is `unreachable`. If only the reply
+        is missing by then, it is `timeout`.
+        """
+        end = asyncio.get_running_loop().time() + seconds
+        aside = Endpoints(url, self._network.hash if self._network else self._genesis, None)
+        try:
+            try:
+                channel = await asyncio.wait_for(aside.channel(), seconds)
+            except (SmtError, TimeoutError):
+                raise SmtError("unreachable", "the endpoint does not serve", True) from None
+            async with asyncio.timeout_at(end):
+                return Reply(await channel.call(method, params))
+        except TimeoutError:
+            raise SmtError("timeout", "the endpoint has not answered in time", True) from None
+        finally:
+            aside.session().end()
 
     async def repeat(
         self,
@@ -399,10 +421,14 @@ class Endpoints:
 
         On failure, it advances to the next endpoint and returns the error.
         """
-        channel = None
+        channel, url = None, self.urls[session.turn % len(self.urls)]
         try:
-            channel = await Channel.open(self.urls[session.turn % len(self.urls)])
-            self._check_identity(session, Reply(await channel.call("smt_nodeInfo", {})))
+            channel = await Channel.open(url, self._switches)
+            info = await channel.call("smt_nodeInfo", {})
+            _check_api(Reply(info))
+            self._check_identity(session, Reply(info))
+            channel.watchdog.observe(info)
+            channel.url = url
             session.channel = channel
             return channel
         except SmtError as error:
@@ -476,7 +502,7 @@ class Endpoints:
                 raise bad_reply("the genesis file has another hash than it names")
             network = Network(found, file)
         except Unproven as error:
-            raise bad_reply(f"the genesis file is malformed: {error}") from None
+            raise bad_reply(f"the genesis file cannot be read: {error}") from None
         if not self._genesis and not network.is_development:
             raise SmtError(
                 "no_genesis",
@@ -552,3 +578,15 @@ def _websocket_url(url: object) -> str:
     raise invalid(
         "an endpoint is a URL with ws, wss, http or https, and a connection needs at least one"
     )
+
+
+def _check_api(info: Reply) -> None:
+    """Raises `unreachable` if a reply to `smt_nodeInfo` states a later API than ours."""
+    major = re.match(r"[0-9]{1,9}", str(info.fields.get("api_version")))
+    if major and int(major[0]) > 1:
+        raise SmtError(
+            "unreachable",
+            f"the endpoint has API version {major[0]}, but this release speaks version 1: "
+            "install a newer release",
+            True,
+        )

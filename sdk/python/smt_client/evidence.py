@@ -19,7 +19,7 @@ from collections.abc import Iterator
 
 from . import history_receipt, proofs
 from .codec import Reader, Unproven, need
-from .committee import HAND_OVERS_MAX, HandOver, Header, read_signatures
+from .committee import HAND_OVERS_MAX, HandOver, Header
 from .endpoints import Endpoints
 from .error import SmtError, bad_reply
 from .journal import Entry, Store
@@ -83,19 +83,19 @@ async def reply_to(endpoints: Endpoints, network: Network, payment: Payment) -> 
         )
     ).hex("receipt")
     with _from_endpoint():
-        reply = verify_reply(network, payment, encoded)
         # Refuse a header from a committee that has closed. Its keys may have leaked, and a forged
         # refusal would make the user pay again.
-        reader = Reader(encoded.removeprefix(history_receipt.MARK))
-        shard = network.shard_of(address_bytes(payment.payee, network.prefix))
-        network.succession(shard).check_header(Header.read(reader), read_signatures(reader))
-    return reply
+        return verify_reply(network, payment, encoded, refuse_closed=True)
 
 
-def verify_reply(network: Network, payment: Payment, receipt: bytes) -> Payment:
+def verify_reply(
+    network: Network, payment: Payment, receipt: bytes, *, refuse_closed: bool = False
+) -> Payment:
     """Returns the object's reply to `payment` that `receipt` proves, or raises `Unproven`."""
     # The receipt must come from the object's shard.
-    reply = history_receipt.verify(network, receipt, address_bytes(payment.payee, network.prefix))
+    reply = history_receipt.verify(
+        network, receipt, address_bytes(payment.payee, network.prefix), refuse_closed=refuse_closed
+    )
     # A reply's id is derived from the id of the payment that it answers.
     id = digest("smt 2026-12-22 object payment", bytes.fromhex(payment.id)).hex()
     is_reply = reply.answer is not None or reply.refusal is not None
@@ -156,7 +156,16 @@ class Evidence:
 
         That state may be old, so the current next seq can be higher, but never lower.
         """
-        return (await self._account_proof())[0]
+        return (await self._account_proof())[1]
+
+    async def check_balance(self, amount: int, used: int) -> None:
+        """Requires a proof that the account had `amount` after it had used all seqs below `used`.
+
+        A proof lags by an epoch, so the error is retryable.
+        """
+        balance, next_seq, _ = await self._account_proof()
+        if balance < amount or next_seq < used:
+            raise SmtError("not_yet", f"no proof confirms the balance of {amount}", True)
 
     async def is_recently_unused(self, seq: int) -> bool:
         """Returns whether the endpoint proves that `seq` was unused a short time ago.
@@ -166,7 +175,7 @@ class Evidence:
         """
         try:
             async with asyncio.timeout(_PROOF_WAIT_SECONDS_MAX):
-                next_seq, header = await self._account_proof()
+                _, next_seq, header = await self._account_proof()
         except (SmtError, TimeoutError):
             return False
         return (
@@ -231,14 +240,14 @@ class Evidence:
                 reply.hex("proof"), header.state_root, header.epoch, self._account, seq
             )
 
-    async def _account_proof(self) -> tuple[int, Header]:
-        """Returns the account's proven next seq, and the certified header that the proof is for."""
+    async def _account_proof(self) -> tuple[int, int, Header]:
+        """Returns the account's proven balance and next seq, and the proof's certified header."""
         reply = await self._endpoints.ask(
             "smt_getProof", address=address_text(self._account, self._network.prefix)
         )
         with _from_endpoint():
             header = await self._certified(reply)
-            return proofs.next_seq(
+            return *proofs.account(
                 reply.hex("proof"), header.state_root, self._account, self._network.level
             ), header
 

@@ -11,7 +11,7 @@ one cut's *transaction trie*, which lists what that cut contains.
 import dataclasses
 from typing import TYPE_CHECKING
 
-from .codec import Reader, need
+from .codec import Reader, content, need
 from .committee import HAND_OVERS_MAX, HandOver, Header, read_signatures
 from .key import account_of, address_text, digest, is_signed
 from .payment import CALL_BYTES_MAX, SENT_BYTES_MAX, Payment, Record, Refusal
@@ -30,14 +30,16 @@ _RECORDED = b"\x02"
 _CREDIT, _SIGNED = 0, 2
 
 
-def verify(network: "Network", receipt: bytes, account: bytes | None = None) -> Payment:
+def verify(
+    network: "Network", receipt: bytes, account: bytes | None = None, *, refuse_closed: bool = False
+) -> Payment:
     """Returns the credit or the payment that a history receipt proves, or raises `Unproven`.
 
     The receipt must come from the payer's shard or, for a credit, from the payer's or the payee's.
-    If `account` is given, that shard must also be the shard of `account`.
+    If `account` is given, that shard must also be the shard of `account`. With
+    `refuse_closed`, only the last header of a committee that is known to have closed counts.
     """
-    reader = Reader(receipt)
-    need(reader.take(len(MARK)) == MARK, "it is no history receipt")
+    reader = Reader(content(receipt, MARK))
     header, signatures = Header.read(reader), read_signatures(reader)
     hand_overs = [HandOver.read(reader) for _ in range(reader.count(HAND_OVERS_MAX))]
     # `SlotProof.read` verifies that the cut is in the header's history. `header.home` ends with the
@@ -63,8 +65,8 @@ def verify(network: "Network", receipt: bytes, account: bytes | None = None) -> 
     # the header, and no hand-over that we know may have closed it before the header's epoch.
     succession = network.succession(shard)
     committee = succession.follow(hand_overs)[-1]
-    committee.check_header(header, signatures)
     need(succession.at(header.epoch) == committee, "its committee had closed before")
+    (succession if refuse_closed else committee).check_header(header, signatures)
     return payment
 
 

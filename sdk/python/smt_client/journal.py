@@ -56,14 +56,13 @@ _SCHEMA = (
     "CREATE TABLE hand_overs (shard INTEGER NOT NULL, number INTEGER NOT NULL, encoding BLOB NOT "
     "NULL, PRIMARY KEY (shard, number))",
     "CREATE TABLE calls (signed BLOB NOT NULL UNIQUE)",
+    # The verified history receipts of objects' replies to payments, by payment id.
+    "CREATE TABLE replies (payment BLOB PRIMARY KEY, receipt BLOB NOT NULL)",
+    # The cache of `search.py`, which searches an account's past payments for idempotency keys that
+    # other devices have used.
+    "CREATE TABLE searched (payer BLOB PRIMARY KEY, spans TEXT NOT NULL)",
     f"PRAGMA user_version = {_VERSION}",
 )
-#: The verified history receipts of objects' replies to payments, by payment id. Not every journal
-#: of version `_VERSION` has this table, so it is created on demand.
-_REPLIES = "CREATE TABLE IF NOT EXISTS replies (payment BLOB PRIMARY KEY, receipt BLOB NOT NULL)"
-#: The cache of `search.py`, which searches an account's past payments for idempotency keys that
-#: other devices have used. This table is created on demand too.
-_SEARCHED = "CREATE TABLE IF NOT EXISTS searched (payer BLOB PRIMARY KEY, spans TEXT NOT NULL)"
 _INTO_PAYMENTS = (
     "INTO payments (payer, seq, signed, idempotency_key, outcome) VALUES (?, ?, ?, ?, ?)"
 )
@@ -409,7 +408,7 @@ class Store:
             yield database
 
     def _prepare(self, database: sqlite3.Connection) -> None:
-        """Creates any missing tables, and rejects a database of an unknown version."""
+        """Creates the tables of a new database, and rejects one of an unknown version."""
         (version,) = database.execute("PRAGMA user_version").fetchone()
         if version == 0:
             for statement in _SCHEMA:
@@ -418,10 +417,8 @@ class Store:
             raise SmtError(
                 "store",
                 f"the journal in {self._folder} has version {version}, but this library reads "
-                f"{_VERSION}: upgrade it",
+                f"{_VERSION}: install a newer release",
             )
-        database.execute(_REPLIES)
-        database.execute(_SEARCHED)
 
     @contextlib.contextmanager
     def _errors(self) -> Iterator[None]:

@@ -10,7 +10,7 @@ import struct
 from typing import NamedTuple
 
 from . import history_receipt
-from .codec import Reader, Unproven, little, need
+from .codec import Reader, Unproven, content, little, need
 from .committee import (
     HAND_OVERS_MAX,
     LEVEL_MAX,
@@ -28,6 +28,8 @@ from .reply import Reply, unhex
 
 #: Network numbers from this one upwards are reserved for development networks.
 _DEVELOPMENT_NUMBERS = 2**31
+_GENESIS_MARK = b"gens"
+_RECEIPT_MARK = b"rcpt"
 _VERIFYING_KEY_BYTES = 296
 _BATCH_PAYMENTS_MAX = 1024
 #: A network's kind and address prefix, indexed by the *purpose* byte of its genesis file. `value`
@@ -83,8 +85,9 @@ def genesis_hash(file: bytes, reply: Reply) -> str:
         else 0
     )
     # Poseidon's inputs must be below the field's modulus `P`. For the same reason, `halves` splits
-    # the file's digest into two inputs. The file's first four bytes are the network's number.
+    # the file's digest into two inputs. The content begins with the network's number.
     need(root < P and key < P, "a hash is out of range")
+    file = content(file, _GENESIS_MARK)
     inputs = [
         Reader(file).number(4),
         *halves(digest("smt 2026-11-20 genesis file", file)),
@@ -99,6 +102,7 @@ class Network:
     """The parameters and committees in a verified genesis file. See `Connection.network`."""
 
     def __init__(self, hash: str, file: bytes) -> None:
+        file = content(file, _GENESIS_MARK)
         reader = Reader(file)
         #: The genesis hash, in hex.
         self.hash = hash
@@ -239,7 +243,7 @@ class Network:
         quorum of applied records, and the shard's hand-overs. If the signed payment equals `own`,
         the payer's signature is not verified again.
         """
-        reader = Reader(receipt)
+        reader = Reader(content(receipt, _RECEIPT_MARK))
         home, committee_digest, gateway = reader.take(9), reader.take(32), reader.number(1)
         _number, root, count, _clocks = (
             reader.take(8),
@@ -263,7 +267,7 @@ class Network:
         index = reader.number(2)
         need(_batch_root(reader, signed, index, count) == root, "the payment is not in the batch")
 
-        votes, epoch = [], 0
+        votes, epochs = [], []
         # An applied record has the replica's index, a bitmap of the payments that it has applied,
         # the first epoch on which it had not yet reported, and its signature.
         for _ in range(reader.count(REPLICAS_MAX)):
@@ -277,7 +281,7 @@ class Network:
                 length == count and bits >> count == 0 and bits >> index & 1 == 1,
                 f"replica {replica} has not applied the payment",
             )
-            epoch = max(epoch, reader.number(8))
+            epochs.append(reader.number(8))
             applied = digest(
                 "smt 2026-11-20 applied", committee_digest, header, reader.since(start)
             )
@@ -298,8 +302,11 @@ class Network:
         # A closed committee must not sign for later epochs. We allow one more epoch, because a
         # replica can sign for a payment of the closing cut after the next epoch has begun.
         # `closing` is the committee's last header, or None if it is not known to have closed.
-        closing = succession.closing(named[0])
-        need(closing is None or epoch <= closing.epoch + 1, "its committee had closed before")
+        closing, epoch = succession.closing(named[0]), max(epochs)
+        # A faulty signer can overstate its epoch, and a later hand-over must not make that receipt
+        # invalid. So the lowest epoch counts, unless the receipt has that hand-over itself.
+        counted = epoch if hand_overs and hand_overs[-1].header == closing else min(epochs)
+        need(closing is None or counted <= closing.epoch + 1, "its committee had closed before")
         terms = record.terms
         accounts = address_text(payer, self.prefix), address_text(terms.payee, self.prefix)
         return Payment(

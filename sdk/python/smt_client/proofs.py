@@ -67,8 +67,8 @@ class SlotProof:
         return trie_value(self.path, self.transactions, key, 0)
 
 
-def next_seq(proof: bytes, state_root: bytes, address: bytes, level: int) -> int:
-    """Verifies an account proof, and returns the next seq, or 0 if the account does not exist.
+def account(proof: bytes, state_root: bytes, address: bytes, level: int) -> tuple[int, int]:
+    """Verifies an account proof. Returns the balance and next seq, or zeros without an account.
 
     `level` is the number of trits in a shard's address, and so the depth of its account trie's
     root.
@@ -79,7 +79,8 @@ def next_seq(proof: bytes, state_root: bytes, address: bytes, level: int) -> int
     reader.end()
     # An account is its balance and its next seq, 8 bytes each.
     need(value is None or len(value) == 16, "the account is malformed")
-    return int.from_bytes(value[8:], "little") if value else 0
+    balance, next_seq = struct.unpack("<QQ", value or bytes(16))
+    return balance, next_seq
 
 
 def slot_key(address: bytes, seq: int) -> bytes:

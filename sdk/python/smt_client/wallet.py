@@ -137,12 +137,7 @@ class AsyncWallet:
         """
         async with self._endpoints.within(Deadline(timeout)) as deadline:
             address, genesis = await self._identify(deadline)
-            # All seqs below `used` are known to be used. `unsettled` lists the journal's payments
-            # after the last one with a proven outcome.
-            used, store = 0, self._journal.store(genesis) if genesis else None
-            if store and (last := await store.last(self._payer)):
-                unsettled = await store.unsettled(self._payer) if last.outcome is None else []
-                used = unsettled[0].record.seq if unsettled else last.record.seq + 1
+            used = await self._used_seqs(genesis) if genesis else 0
             # `account` fails with a retryable error while the endpoint's next seq is below `used`.
             return (
                 await self._endpoints.repeat(
@@ -155,8 +150,25 @@ class AsyncWallet:
         return (await self._connection.network(timeout=timeout)).fee
 
     async def payable(self, *, timeout: float | None = None) -> int:
-        """Returns the largest amount that one payment can have now: the balance minus the fee."""
-        return max(await self.balance(timeout=timeout) - await self.fee(timeout=timeout), 0)
+        """Returns the largest amount that one payment can have now: the balance minus the fee.
+
+        A payment of more would block the wallet. So this waits for a proof of the balance, which
+        takes an epoch if the balance has just changed.
+        """
+        async with self._endpoints.within(Deadline(timeout)) as deadline:
+            sender = await self._sender(deadline)
+            used, lowest = await self._used_seqs(sender.network.hash), 1 << 64
+
+            async def attempt() -> int:
+                # Keep the lowest report, because proofs never catch up with a growing balance.
+                nonlocal lowest
+                lowest = min(lowest, (await account(self._endpoints, sender.address, used)).balance)
+                if lowest <= sender.network.fee:
+                    return 0
+                await sender.evidence.check_balance(lowest, used)
+                return lowest - sender.network.fee
+
+            return await self._endpoints.repeat(attempt, deadline, is_retryable_or_unproven)
 
     async def pay(
         self,
@@ -462,6 +474,15 @@ class AsyncWallet:
                 await self._endpoints.insist(_prefix, deadline, "smt_nodeInfo"),
             ), None
         return address_text(account_of(self._payer), network.prefix), network.hash
+
+    async def _used_seqs(self, genesis: str) -> int:
+        """Returns the seq below which the journal shows all seqs to be used."""
+        store = self._journal.store(genesis)
+        if not (last := await store.last(self._payer)):
+            return 0
+        # `unsettled` lists the journal's payments after the last one with a proven outcome.
+        unsettled = await store.unsettled(self._payer) if last.outcome is None else []
+        return unsettled[0].record.seq if unsettled else last.record.seq + 1
 
     async def _sender(self, deadline: Deadline) -> Sender:
         """Creates the `Sender` for one call, and loads the hand-overs that the journal has

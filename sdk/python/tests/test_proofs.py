@@ -11,7 +11,7 @@ from smt_client import Journal, Key, Network, SmtError, proofs, t
 from smt_client.codec import Reader, Unproven
 from smt_client.committee import Committee, HandOver, Header, Succession, read_members
 from smt_client.evidence import Evidence
-from smt_client.key import address_bytes, is_signed
+from smt_client.key import address_bytes, digest, is_signed
 from smt_client.network import genesis_hash
 from smt_client.poseidon import poseidon
 from smt_client.reply import Reply
@@ -47,7 +47,10 @@ def network():
     """Three shards, of which the first has the committee of the vectors."""
     return Network(
         "",
-        bytes.fromhex("07000000 01 01 e8030000 03000000") + 3 * MEMBERS + bytes(4 + 4 + 22 + 1 + 4),
+        b"gens\1"
+        + bytes.fromhex("07000000 01 01 e8030000 03000000")
+        + 3 * MEMBERS
+        + bytes(4 + 4 + 22 + 1 + 4),
     )
 
 
@@ -75,7 +78,7 @@ class Primitives(unittest.TestCase):
         reply = Reply({"root": EXAMPLE["root of the global cut"], "supply": str(supply)})
         self.assertEqual(genesis_hash(file, reply), EXAMPLE["genesis hash"])
         self.assertNotEqual(
-            genesis_hash(file[:4] + b"\1" + file[5:], reply), EXAMPLE["genesis hash"]
+            genesis_hash(file[:9] + b"\1" + file[10:], reply), EXAMPLE["genesis hash"]
         )
         read = Network("", file)
         self.assertEqual(
@@ -89,7 +92,7 @@ class Primitives(unittest.TestCase):
             b"\2" + key + b"\1" + key,
             b"\3\1" + key + b"\1" + key,
         ):
-            self.assertEqual(Network("", file[:4] + purpose + file[5:]).level, 1)
+            self.assertEqual(Network("", file[:9] + purpose + file[10:]).level, 1)
 
     def test_a_development_genesis_with_the_number_of_another_network_has_value(self):
         self.assertEqual((network().kind, network().is_development), ("development", False))
@@ -106,16 +109,31 @@ class Receipts(unittest.TestCase):
         for wrong in [*flipped(receipt), receipt[:-1], receipt + b"\0", "no hex"]:
             self.assertRaisesRegex(SmtError, "bad_receipt", known.verify_receipt, wrong)
 
+    def test_a_later_version_is_told_from_damage(self):
+        verify, newer = network().verify_receipt, "version 2.*install a newer release"
+        for receipt in (b"rcpt\2", b"hist\2"):
+            self.assertRaisesRegex(SmtError, newer, verify, receipt)
+        self.assertRaisesRegex(Unproven, newer, Network, "", b"gens\2")
+        self.assertRaisesRegex(SmtError, "first bytes", verify, b"junk\2")
+
     def test_hand_overs_lead_to_later_committees(self):
         known = network()
         for case in 2 * RECORDS["seats"]["receipts"]:
             self.assertEqual(known.verify_receipt(case["bytes"]).epoch, int(case["epoch"]))
 
     def test_a_committee_that_is_known_to_be_closed_signs_nothing_later(self):
-        known, late = network(), RECORDS["receipts"][0]["bytes"]
+        # The committee closes with epoch 3, and the receipt's two records name the epochs 4 and 6.
+        known, overstated = network(), bytes.fromhex(RECORDS["receipts"][0]["bytes"])
+        # Sign the first record again, for epoch 5. Each record has 76 bytes.
+        front, rest = overstated[:-156], overstated[-80:]
+        record, batch = bytes.fromhex("000300070500000000000000"), front[front.index(HOME) :][:109]
+        header = digest("smt 2026-11-20 batch header", batch)
+        applied = digest("smt 2026-11-20 applied", batch[9:41], header, record)
+        late = front + record + Key("10" * 32).sign(applied) + rest
         known.verify_receipt(late)
         known.verify_receipt(RECORDS["seats"]["receipts"][0]["bytes"])
         self.assertRaisesRegex(SmtError, "had closed", known.verify_receipt, late)
+        known.verify_receipt(overstated)
 
 
 class Headers(unittest.TestCase):
@@ -196,10 +214,10 @@ class Proofs(unittest.TestCase):
 
     def test_an_account_proof_gives_the_next_seq_of_its_account_only(self):
         proof, root = example("account proof"), example("state root")
-        self.assertEqual(proofs.next_seq(proof, root, PAYER, 0), 1)
-        self.assertEqual(proofs.next_seq(example("absence proof"), root, b"\xee" * 32, 0), 0)
+        self.assertEqual(proofs.account(proof, root, PAYER, 0), (5000, 1))
+        self.assertEqual(proofs.account(example("absence proof"), root, b"\xee" * 32, 0), (0, 0))
         for wrong in [*flipped(proof), example("absence proof")]:
-            self.assertRaises(Unproven, proofs.next_seq, wrong, root, PAYER, 0)
+            self.assertRaises(Unproven, proofs.account, wrong, root, PAYER, 0)
 
     def test_a_seq_proof_names_what_has_taken_its_seq_only(self):
         taken, skipped, root = (

@@ -307,6 +307,7 @@ impl Runner {
             "buy storage" => {
                 json!(wallet().buy_storage(step.text(1).parse()?, step.number(2)).map(drop)?)
             }
+            "payable" => json!(wallet().payable()?),
             "balance" => json!(wallet().balance()?),
             "pay" => pay(1, serde_json::from_value(step.0[4].clone()).unwrap())?,
             "pay many" => {

@@ -49,6 +49,10 @@ const AHEAD_US_MAX: i64 = 86_400_000_000;
 /// for another half minute. That is still useful, because a node answers an expired call with its
 /// outcome if the call has run.
 const OUTCOME_TIMEOUT: Duration = Duration::from_micros(CALL_US).saturating_add(DEFAULT_TIMEOUT);
+/// The time in which other endpoints must confirm a failure.
+const CONFIRM_TIMEOUT: Duration = Duration::from_secs(4);
+/// How much of that time one endpoint gets, unless it is the last.
+const ASIDE_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// The error kinds that tell a user that nothing was sent. They are never reported for a signed
 /// call, even if the endpoint returns them.
 const UNSENT: &[&str] = &[
@@ -148,7 +152,7 @@ impl Connection {
     }
 
     /// Signs a call, records it in the journal if there is one, and sends it. The next call reuses
-    /// the lane only if this call is known to have run, and otherwise opens a new lane.
+    /// the lane only if this call has run or was turned away, and otherwise opens a new lane.
     pub(crate) async fn operate(
         &self,
         signer: &Checked,
@@ -173,7 +177,13 @@ impl Connection {
             None => None,
         };
         let outcome = self.since(start).send(&signed, object, false).await.report(record);
-        *last = ordinal(&outcome).map(|_| lane);
+        *last = match &outcome {
+            // The next call takes the same seq, and thereby cancels this one.
+            Err(error) if is_turned_away(error) => {
+                Some(Lane { next: signed.operation.seq.0, ..lane })
+            }
+            _ => ordinal(&outcome).map(|_| lane),
+        };
         outcome
     }
 
@@ -278,10 +288,18 @@ impl Connection {
         let (deadline, may_be_accepted) =
             (self.deadline(OUTCOME_TIMEOUT), AtomicBool::new(is_resent));
         let (turned_away, was_in_doubt) = (Mutex::new(None), AtomicBool::new(is_resent));
+        let report = Mutex::new(None::<(usize, Error)>);
+        // A wait for a used-up rate must leave time to confirm the failure.
+        let reserve = if self.endpoint_count() > 1 { CONFIRM_TIMEOUT } else { Duration::ZERO };
+        let submit = || async {
+            let link = self.link().await?;
+            let reply = link.socket.call("smt_submitOperation", &params, None).await;
+            reply.inspect_err(|error| *lock(&report) = Some((link.index, error.clone())))
+        };
         let attempt = || async {
             let maybe_accepted_earlier = may_be_accepted.swap(true, SeqCst);
             was_in_doubt.store(maybe_accepted_earlier, SeqCst);
-            self.call("smt_submitOperation", &params).await.and_then(read).map_err(|mut error| {
+            submit().await.and_then(read).map_err(|mut error| {
                 // Decide whether to retry. `seq_conflict` means that this replica has another call
                 // at our seq, but other replicas may still choose ours. And if one endpoint has
                 // forgotten the outcome, another may still know it.
@@ -292,7 +310,7 @@ impl Connection {
                     *lock(&turned_away) = Some(Error { retryable: false, ..error.clone() });
                     let wait = Duration::from_millis(error.number("retry_after_ms").unwrap_or(0));
                     let is_worth_waiting =
-                        wait < deadline.saturating_duration_since(Instant::now());
+                        wait < deadline.saturating_duration_since(Instant::now() + reserve);
                     error.retryable =
                         maybe_accepted_earlier || error.is(&["rate_used_up"]) && is_worth_waiting;
                 }
@@ -312,24 +330,92 @@ impl Connection {
         self.objects().shared(object).saw(ordinal(&outcome).unwrap_or(0));
         let Err(error) = outcome else { return Sent::Settled(outcome) };
         let cannot_run = !may_be_accepted.into_inner() || error.is(&["operation_expired"]);
-        match lock(&turned_away).take() {
+        let (turned_away, report) = (lock(&turned_away).take(), lock(&report).take());
+        let failure = match turned_away {
             // The call was turned away and can no longer run, so report why it was turned away.
-            Some(why) if cannot_run => Sent::Settled(Err(why)),
+            Some(why) if cannot_run => why,
             // The attempts were cut short, for example by the deadline, so the call may still run.
             why if error.retryable || error.is(UNSENT) => {
-                Sent::Open(outcome_unknown(signed, &why.unwrap_or(error)))
+                return Sent::Open(outcome_unknown(signed, &why.unwrap_or(error)));
             }
             // The endpoints have forgotten the outcome, so resending would not reveal it.
             _ if error.is(&["outcome_unknown", "pruned"]) => {
-                Sent::Settled(Err(outcome_unknown(signed, &error)))
+                return Sent::Settled(Err(outcome_unknown(signed, &error)));
             }
             // The error concerns only the last attempt, and an earlier one may have been accepted.
             _ if was_in_doubt.load(SeqCst) && !is_conclusive(&error) => {
-                Sent::Open(outcome_unknown(signed, &error))
+                return Sent::Open(outcome_unknown(signed, &error));
             }
-            _ => Sent::Settled(Err(error)),
-        }
+            _ => error,
+        };
+        let Some(report) = report else { return Sent::Settled(Err(failure)) };
+        let is_in_doubt = was_in_doubt.load(SeqCst);
+        let agreed = async { Ok(self.confirm(&params, read, &failure, report, is_in_doubt).await) };
+        let agreed = self.within(deadline.min(Instant::now() + CONFIRM_TIMEOUT), agreed).await;
+        let Ok(Some(outcome)) = agreed else {
+            return Sent::Open(outcome_unknown(signed, &failure));
+        };
+        self.objects().shared(object).saw(ordinal(&outcome).unwrap_or(0));
+        Sent::Settled(outcome)
     }
+
+    /// Submits a failed call to the other endpoints in turn, until two agree on its outcome. The
+    /// endpoint at `index` has sent the last error, `reported`. If another endpoint confirms that,
+    /// or there is no other, the outcome is `failure`. Returns `None` if no two agree. A success
+    /// needs no second endpoint, unless it contradicts a conclusive error.
+    async fn confirm(
+        &self,
+        params: &Value,
+        read: impl Fn(Value) -> Result<Outcome>,
+        failure: &Error,
+        (index, reported): (usize, Error),
+        mut is_in_doubt: bool,
+    ) -> Option<Result<Outcome>> {
+        let others = self.other_endpoints(index);
+        if others.is_empty() {
+            return Some(Err(failure.clone()));
+        }
+        let mut is_disputed = is_conclusive(&reported);
+        is_in_doubt |= is_disputed;
+        let (mut seen, mut silent) = (vec![verdict(&Err(reported))], 0_usize);
+        let last = others.last().copied();
+        for other in others {
+            let limit = if Some(other) == last { CONFIRM_TIMEOUT } else { ASIDE_TIMEOUT };
+            let reply = self.call_aside(other, "smt_submitOperation", params, limit).await;
+            let outcome = reply.and_then(&read);
+            let (error, found) = (outcome.as_ref().err(), verdict(&outcome));
+            if error.is_none() && !is_disputed {
+                return Some(outcome);
+            }
+            if error.is_some_and(is_declined) {
+                continue;
+            }
+            if error.is_some_and(|error| error.is(&["timeout"])) {
+                silent = silent.saturating_add(1);
+                continue;
+            }
+            // A rejection shows nothing once the call is in doubt. It also needs one more
+            // confirmation for each endpoint that has received the call and stayed silent.
+            let agreeing = seen.iter().filter(|earlier| **earlier == found).count();
+            let counts = (!is_in_doubt && agreeing > silent) || error.is_none_or(is_conclusive);
+            is_in_doubt |= !error.is_some_and(is_turned_away);
+            is_disputed |= error.is_some_and(is_conclusive);
+            match seen.iter().position(|earlier| counts && *earlier == found) {
+                Some(0) => return Some(Err(failure.clone())),
+                Some(_) => return Some(outcome.map_err(|why| Error { retryable: false, ..why })),
+                None => seen.push(found),
+            }
+        }
+        None
+    }
+}
+
+/// Returns the parts of an outcome on which two endpoints must agree.
+fn verdict(outcome: &Result<Outcome>) -> Result<Outcome, (String, bool, Option<u64>, bool)> {
+    outcome.clone().map_err(|error| {
+        let is_final = is_turned_away(&error) || !error.retryable;
+        (error.kind.clone(), error.refused, error.number("ordinal"), is_final)
+    })
 }
 
 /// Refuses arguments that are too long for any node to accept.
@@ -349,6 +435,13 @@ pub(crate) fn check_length(arguments: &[u8]) -> Result<&[u8]> {
 fn is_turned_away(error: &Error) -> bool {
     (error.is(&["no_gas", "rate_used_up"]) || error.details.contains_key("tried"))
         && error.number("ordinal").is_none()
+}
+
+/// Returns whether an endpoint has neither taken nor judged a call. A full mempool (`held`) does
+/// not show that, because it may have evicted the call after passing it on.
+fn is_declined(error: &Error) -> bool {
+    error.is(&["behind", "overloaded", "rate_limited", "unreachable"])
+        && !error.details.contains_key("held")
 }
 
 /// Returns whether an error reports that the call has run or can never run. Any other error, such

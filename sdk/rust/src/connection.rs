@@ -21,7 +21,8 @@ use crate::error::{bad_reply, digest_field, field, unreadable};
 use crate::key::random;
 use crate::lane::Objects;
 use crate::signer::Checked;
-use crate::socket::Socket;
+use crate::socket::{Socket, is_late};
+use crate::watchdog::{SWITCHES_MAX, Switches};
 use crate::{Address, Digest, Error, Network, Prefix, Result, Signer, lock};
 use serde_json::{Value, json};
 use smt_types::Payer;
@@ -43,6 +44,8 @@ pub(crate) const TIMEOUT_MAX: Duration = Duration::from_secs(30 * 365 * 24 * 3_6
 const PAUSE_MS_MIN: u64 = 50;
 /// The maximum pause between attempts, in milliseconds.
 const PAUSE_MS_MAX: u64 = 2_000;
+/// An endpoint that stays busy is left when the backoff has grown to this many milliseconds.
+const BUSY_PAUSE_MS: u64 = 16 * PAUSE_MS_MIN;
 /// The error kinds that cause a failover, because another endpoint may do better. Socket errors
 /// need not be listed, because a failed socket is replaced anyway.
 const FAILOVER_KINDS: &[&str] = &[
@@ -55,6 +58,9 @@ const FAILOVER_KINDS: &[&str] = &[
     "timeout",
     "wrong_network",
 ];
+
+/// The first number of the `api_version` that this library speaks.
+const API_MAJOR: u32 = 1;
 
 /// A connection to one of several endpoints of a network, which fails over to the next when
 /// necessary. All calls and watches (subscriptions) share one WebSocket.
@@ -104,6 +110,7 @@ struct Route {
     turn: u64,
     /// The genesis hash that the most recent endpoint reported.
     claimed: Option<Digest>,
+    switches: Switches,
 }
 
 /// A socket, and what its endpoint claims about its network.
@@ -115,7 +122,7 @@ pub(crate) struct Link {
     /// The signed logins for this socket, in hex, by public key.
     pub(crate) logins: Mutex<BTreeMap<[u8; 32], Arc<OnceCell<String>>>>,
     /// The endpoint's index in the connection's list.
-    index: usize,
+    pub(crate) index: usize,
     /// The reply to `smt_nodeInfo` when the socket was opened.
     info: Value,
     url: String,
@@ -354,6 +361,31 @@ impl Connection {
         self.inner.endpoints.len()
     }
 
+    /// Returns the indices of the endpoints other than `index`, beginning with the next. A URL that
+    /// is listed twice counts once. Failover has the same order, so the one just left comes last.
+    pub(crate) fn other_endpoints(&self, index: usize) -> Vec<usize> {
+        let urls = &self.inner.endpoints;
+        let is_other = |at: &usize| urls[*at] != urls[index] && !urls[..*at].contains(&urls[*at]);
+        (index..urls.len()).chain(0..index).filter(is_other).collect()
+    }
+
+    /// Sends one request to an endpoint on a socket of its own, so that watches are not disturbed.
+    /// Fails with `unreachable` if that socket does not open within `limit`, and with `timeout` if
+    /// only the reply is missing by then.
+    pub(crate) async fn call_aside(
+        &self,
+        index: usize,
+        method: &str,
+        params: &Value,
+        limit: Duration,
+    ) -> Result<Value> {
+        let end = Instant::now() + limit;
+        let opening = self.open(index, &self.inner.endpoints[index], None);
+        let link = self.within(end, opening).await;
+        let link = link.map_err(|error| Error::transient("unreachable", error.message))?;
+        self.within(end, link.socket.call(method, params, None)).await
+    }
+
     pub(crate) fn objects(&self) -> &Objects {
         &self.inner.objects
     }
@@ -386,11 +418,18 @@ impl Connection {
         if let Some(link) = self.current_link() {
             return Ok(link);
         }
-        let mut failures = Vec::new();
-        for _ in 0..self.endpoint_count() {
+        let (mut failures, mut spare) = (Vec::new(), SWITCHES_MAX);
+        while failures.len() < self.endpoint_count() {
             let (index, url) = self.next_endpoint();
-            match Box::pin(self.open(index, url)).await {
+            let switches =
+                (self.endpoint_count() > 1).then(|| lock(&self.inner.route).switches.clone());
+            match Box::pin(self.open(index, url, switches)).await {
                 Ok(link) => return self.install_link(link),
+                // Start over, so that a slow endpoint gets its full time if no other one answers.
+                Err(error) if is_late(&error) && spare > 0 => {
+                    spare -= 1;
+                    failures.clear();
+                }
                 Err(error) => failures.push((url, error)),
             }
         }
@@ -433,12 +472,22 @@ impl Connection {
 
     /// Connects to the endpoint at `url`, and asks for its genesis hash and address prefix. Fails
     /// with `wrong_network` if the connection expects another genesis.
-    async fn open(&self, index: usize, url: &Uri) -> Result<Link> {
-        let socket = Socket::open(url).await?;
+    async fn open(&self, index: usize, url: &Uri, switches: Option<Switches>) -> Result<Link> {
+        let socket = Socket::open(url, switches).await?;
         let no_params = json!({});
         // `within_rate_limit` retries for up to five seconds if the rate limit refuses the call.
         let info =
             round::within_rate_limit(|| socket.call("smt_nodeInfo", &no_params, None)).await?;
+        let major = info["api_version"].as_str().and_then(|text| text.split('.').next());
+        if let Some(major) = major.and_then(|text| text.parse::<u32>().ok())
+            && major > API_MAJOR
+        {
+            let text = format!(
+                "it has API version {major}, but this release speaks version {API_MAJOR}: install \
+                 a newer release"
+            );
+            return Err(Error::new("unreachable", text));
+        }
         let genesis = digest_field(&info, "genesis_hash")?;
         if !self.accepts_genesis(genesis) {
             return Err(Error::new(
@@ -571,6 +620,9 @@ impl Retry {
             connection.drop_link(turn);
         }
         self.pause_ms = (2 * self.pause_ms).clamp(PAUSE_MS_MIN, PAUSE_MS_MAX);
+        if self.pause_ms >= BUSY_PAUSE_MS && error.is(&["expired", "overloaded"]) {
+            connection.fail_over(turn);
+        }
         let jittered_ms = self.pause_ms * (128 + u64::from(random::<1>()[0])) / 256;
         let pause_ms = error.number("retry_after_ms").unwrap_or(jittered_ms).clamp(1, PAUSE_MS_MAX);
         time::sleep(Duration::from_millis(pause_ms)).await;

@@ -56,8 +56,8 @@ struct Seen {
 /// keeps a forked process from continuing its parent's lane.
 type Caller = (u32, [u8; 32], Payer);
 
-/// The lane of a caller's last call, or `None` unless that call is known to have run. A call holds
-/// the lock until it has its outcome, and waiting calls acquire it in order.
+/// The lane of a caller's last call, or `None` if it is unknown whether its seq is used. A call
+/// holds the lock until it has its outcome, and waiting calls acquire it in order.
 pub(crate) type LastLane = tokio::sync::Mutex<Option<Lane>>;
 
 impl Shared {

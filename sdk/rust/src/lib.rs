@@ -48,6 +48,7 @@ mod socket;
 mod store;
 mod wallet;
 mod watch;
+mod watchdog;
 
 pub use call::{OpenCall, Outcome};
 pub use ciborium::Value as Cbor;

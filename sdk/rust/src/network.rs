@@ -10,7 +10,7 @@
 //! The keys of a closed committee may have leaked. So once the client knows a hand-over, it refuses
 //! state proofs and objects' replies that the old committee has signed, unless they use the header
 //! with which that committee closed. The old committee's payment receipts remain valid, so its keys
-//! can forge one. Checking such a receipt's epoch would not help, because the forger chooses it.
+//! can forge one, provided that it is dated before the hand-over.
 //!
 //! A *history receipt* proves one record, such as a payment or a credit, in the history of a shard.
 
@@ -32,9 +32,9 @@ use smt_types::proof::{
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES, ReceiptError};
 use smt_types::seat::{MAX_HAND_OVER_BYTES, MAX_HAND_OVERS};
 use smt_types::{
-    Address, Canonical, Committee, DecodeError, Digest, Epoch, Genesis, HandOver, NetworkKind,
-    PaymentId, RealChecker, Receipt, ReplicaIndex, Seq, ShardAddress, Slot, SnapshotHeader,
-    Succession,
+    Address, Amount, Canonical, Committee, DecodeError, Digest, Epoch, Genesis, HandOver,
+    NetworkKind, PaymentId, RealChecker, Receipt, ReplicaIndex, Seq, ShardAddress, Slot,
+    SnapshotHeader, Succession,
 };
 use std::collections::BTreeMap;
 use std::fmt;
@@ -57,8 +57,8 @@ pub struct Network {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ProofError {
-    /// The bytes are malformed.
-    #[error("malformed, or made by a newer release: {0}")]
+    /// The bytes are malformed, or have a later format.
+    #[error("it cannot be read: {0}")]
     Decode(#[from] DecodeError),
     /// The reply is malformed.
     #[error(transparent)]
@@ -102,6 +102,8 @@ impl From<Error> for ProofError {
 pub struct NextSeq {
     /// The account's lowest unused seq.
     pub seq: Seq,
+    /// The account's balance in that state.
+    pub balance: Amount,
     /// The state's epoch.
     pub epoch: Epoch,
     /// The state's time, microseconds since 1970.
@@ -131,7 +133,10 @@ impl Network {
     /// verifying key. Both are taken from `reply`, which is from `smt_getGenesis`.
     pub fn from_file(file: &[u8], reply: &Value, wanted: Option<Digest>) -> Result<Network> {
         let genesis =
-            Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(|_| unreadable("file"))?;
+            Genesis::from_bytes(file, MAX_GENESIS_BYTES).map_err(|error| match error {
+                DecodeError::Newer(newer) => bad_reply(format!("cannot read the genesis: {newer}")),
+                _ => unreadable("file"),
+            })?;
         let supply = genesis
             .check_shape()
             .and_then(|()| genesis.supply())
@@ -231,12 +236,19 @@ impl Network {
     pub fn verify_record(&self, receipt: &[u8]) -> Result<(HistoryReceipt, Record), ProofError> {
         let receipt = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)?;
         let record = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?.clone();
+        self.check_known_hand_overs(&receipt)?;
+        Ok((receipt, record))
+    }
+
+    /// Stores the new hand-overs of a verified history receipt. Fails if the known hand-overs
+    /// assign its header's epoch to another committee.
+    fn check_known_hand_overs(&self, receipt: &HistoryReceipt) -> Result<(), ProofError> {
         let mut succession = self.succession(receipt.header.shard)?;
         self.add_hand_overs(&mut succession, &receipt.hand_overs);
         if !receipt.header.is_of(succession.at(receipt.header.epoch)) {
             return Err(ProofError::Receipt(ReceiptError::Foreign));
         }
-        Ok((receipt, record))
+        Ok(())
     }
 
     /// Verifies a credit's history receipt from an endpoint. Returns the signed header, and the
@@ -300,15 +312,27 @@ impl Network {
     pub fn verify(&self, receipt: &[u8]) -> Result<(Option<Receipt>, FinalPayment), ProofError> {
         if HistoryReceipt::is_one(receipt) {
             let receipt = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)?;
-            return Ok((
-                None,
-                receipt.verify_payment(&*self.committee(receipt.header.shard)?, &RealChecker)?,
-            ));
+            let proven =
+                receipt.verify_payment(&*self.committee(receipt.header.shard)?, &RealChecker)?;
+            self.check_known_hand_overs(&receipt)?;
+            return Ok((None, proven));
         }
         let receipt = Receipt::from_bytes(receipt, MAX_RECEIPT_BYTES)?;
         let proven = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?;
-        if !receipt.hand_overs.is_empty() {
-            self.add_hand_overs(&mut self.succession(receipt.header.shard)?, &receipt.hand_overs);
+        // The receipt could omit or contradict a hand-over that we know.
+        let (mut succession, (since, _)) =
+            (self.succession(receipt.header.shard)?, proven.served());
+        self.add_hand_overs(&mut succession, &receipt.hand_overs);
+        if succession.at(since).digest() != receipt.header.committee {
+            return Err(ReceiptError::Foreign.into());
+        }
+        // An honest replica's record names at most the epoch after its committee's last. One such
+        // record is enough, because a faulty signer could otherwise spoil a genuine receipt by
+        // overstating its epoch.
+        if let Some(closed) = succession.hand_over_after(since).map(|last| last.header.epoch)
+            && receipt.applied.iter().all(|part| part.open_epoch.0 > closed.0.saturating_add(1))
+        {
+            return Err(ReceiptError::Closed { epoch: proven.epoch(), closed }.into());
         }
         Ok((Some(receipt), proven))
     }
@@ -323,9 +347,11 @@ impl Network {
     ) -> Result<NextSeq, ProofError> {
         let header = self.verified_header(endpoint, address, reply).await?;
         let proof: AccountProof = decode(&reply["proof"], "proof", MAX_ACCOUNT_PROOF_BYTES)?;
-        let account = proof.verify(&header, address).map_err(Box::new)?.account();
+        let account =
+            proof.verify(&header, address).map_err(Box::new)?.account().unwrap_or_default();
         Ok(NextSeq {
-            seq: account.unwrap_or_default().next_seq,
+            seq: account.next_seq,
+            balance: account.balance,
             epoch: header.epoch,
             time_us: header.dense.time_us,
         })

@@ -181,6 +181,41 @@ impl Sender<'_> {
         }
     }
 
+    /// Returns the largest amount that `payer` can pay: its reported balance minus the fee.
+    ///
+    /// A payment of more would block the wallet. So this waits for a proof that the account had
+    /// that balance after the journal's settled payments.
+    pub async fn payable(&self, payer: &Address, patience: Patience) -> Result<Amount> {
+        let recent = self.journal.recent()?;
+        let settled =
+            recent.iter().rev().find(|(_, state)| **state != State::Signed).map(|(seq, _)| *seq);
+        let (mut lowest, mut backoff) = (u64::MAX, Backoff::new(patience));
+        let epoch = Duration::from_millis(self.network.genesis().epoch_ms.into());
+        let mut since = tokio::time::Instant::now();
+        loop {
+            // Keep the lowest report, because proofs never catch up with a growing balance.
+            lowest = match self.fetch_account(payer, patience).await {
+                Err(SendError::Refused { kind: "unknown_account", .. }) => 0,
+                reported => lowest.min(reported?.balance.0),
+            };
+            let amount = lowest.saturating_sub(self.network.fee());
+            let confirms =
+                |proven: NextSeq| proven.balance.0 >= lowest && Some(proven.seq) > settled;
+            if amount == 0 || self.proven_next_seq(payer).await.is_some_and(confirms) {
+                return Ok(Amount(amount));
+            }
+            // An honest endpoint's proof lags by an epoch, so leave only one that is later.
+            if since.elapsed() > epoch.saturating_add(crate::watchdog::LATE) {
+                self.endpoint.fail_over();
+                since = tokio::time::Instant::now();
+            }
+            if !backoff.pause().await {
+                let text = format!("no proof confirms the balance of {lowest}");
+                return Err(SendError::Call(Error::transient("timeout", text)));
+            }
+        }
+    }
+
     /// Sends the payments for at most [`RUN_MAX`] requests, and puts their outcomes into `run`. The
     /// requests must have passed `Request::check`. If there are several, they must have distinct
     /// idempotency keys and the same idempotency period.

@@ -16,6 +16,7 @@
 //! from the previous answer.
 
 use crate::error::{bad_reply, check, field, unreadable};
+use crate::watchdog::{Action, LATE, Sent, Switches, TICK, Watchdog};
 use crate::{Error, Result, lock};
 use futures::{SinkExt as _, StreamExt as _};
 use rustls_platform_verifier::BuilderVerifierExt as _;
@@ -42,8 +43,8 @@ const GRACE: Duration = Duration::from_secs(5);
 /// The time without any message after which the socket counts as dead. A node pings every 20
 /// seconds.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
-/// The interval at which the task checks for overdue replies and silence.
-const TICK: Duration = Duration::from_millis(500);
+/// The message of the error with which the watchdog ends a socket.
+const LATE_MESSAGE: &str = "the endpoint is late";
 /// The maximum number of calls in flight. It stays below the 256 calls per socket that a node
 /// processes at a time, because further calls would wait unread and appear to have timed out.
 const CALLS_MAX: usize = 200;
@@ -104,12 +105,16 @@ struct State {
     /// one part of a combined subscription are listed.
     changed: BTreeSet<String>,
     last_message_at: Instant,
+    watchdog: Watchdog,
+    /// The id of the watchdog's latest probe. At first it is that of the handshake, the first call.
+    probe_id: u64,
 }
 
 /// A call that awaits its reply.
 struct Pending {
     /// The deadline for the reply. If it passes, the whole socket counts as dead.
     due: Instant,
+    sent: Sent,
     reply: oneshot::Sender<Result<Value>>,
     /// The inbox to register if the call is `smt_subscribe`. The task registers it rather than the
     /// caller, because the first event may follow the reply immediately.
@@ -131,11 +136,21 @@ struct Inbox {
 
 impl Socket {
     /// Connects to the endpoint at `url`, and spawns the task that serves the socket.
-    pub(crate) async fn open(url: &Uri) -> Result<Socket> {
-        let socket = time::timeout(CONNECT_TIMEOUT, connect(url))
-            .await
-            .map_err(|_| disconnected("connecting takes too long"))?;
-        let socket = socket.map_err(connect_error)?;
+    /// `switches` is `None` if the connection has no other endpoint.
+    pub(crate) async fn open(url: &Uri, switches: Option<Switches>) -> Result<Socket> {
+        let give_up = async {
+            time::sleep(LATE).await;
+            if switches.as_ref().is_some_and(Switches::take) {
+                return late();
+            }
+            time::sleep(CONNECT_TIMEOUT.saturating_sub(LATE)).await;
+            disconnected("connecting takes too long")
+        };
+        let socket = tokio::select! {
+            biased;
+            socket = connect(url) => socket.map_err(connect_error)?,
+            error = give_up => return Err(error),
+        };
         let (outgoing, to_write) = mpsc::unbounded_channel();
         let (pending, inboxes, changed) = Default::default();
         let state = State {
@@ -145,6 +160,8 @@ impl Socket {
             inboxes,
             changed,
             last_message_at: Instant::now(),
+            watchdog: Watchdog::new(switches),
+            probe_id: 1,
         };
         let state = Arc::new(Mutex::new(state));
         let task = tokio::spawn(Task(state.clone()).run(socket, to_write)).abort_handle();
@@ -288,17 +305,16 @@ impl State {
         if let Some(login) = login {
             call["login"] = login.into();
         }
-        self.outgoing
-            .as_ref()
-            .map_err(Error::clone)?
-            .send(call.to_string())
-            .map_err(disconnected)?;
+        let text = call.to_string();
+        let bytes = text.len();
+        self.outgoing.as_ref().map_err(Error::clone)?.send(text).map_err(disconnected)?;
         let wait =
             Duration::from_millis(field(params, "timeout_ms").unwrap_or(WAIT_MS_DEFAULT).into());
         let (reply, receiver) = oneshot::channel();
+        let sent = self.watchdog.sent(method, params, bytes);
         self.pending.insert(
             self.next_id,
-            Pending { due: Instant::now() + wait + GRACE, reply, inbox, _permit: permit },
+            Pending { due: Instant::now() + wait + GRACE, sent, reply, inbox, _permit: permit },
         );
         self.next_id += 1;
         Ok(receiver)
@@ -326,6 +342,9 @@ impl State {
         let pending = message["id"].as_u64().and_then(|id| self.pending.remove(&id));
         let pending =
             pending.ok_or_else(|| bad_reply("the endpoint has sent a reply to no call"))?;
+        if message["id"].as_u64() == Some(self.probe_id) {
+            self.watchdog.observe(&message["result"]);
+        }
         // `check` turns the message's JSON-RPC error, if it has one, into `Err`.
         let result = check(&message).and_then(|()| {
             message.get_mut("result").map(Value::take).ok_or_else(|| unreadable("result"))
@@ -400,13 +419,22 @@ impl State {
         Ok(())
     }
 
-    /// Fails if a reply is overdue or the endpoint has been silent for too long. Also ends the
-    /// subscriptions whose caller gave up before the reply came.
+    /// Fails if a reply is overdue or the endpoint is late or silent. Also sends probes, and ends
+    /// the subscriptions whose caller gave up before the reply came.
     fn tick(&mut self, now: Instant) -> Result<()> {
         if now > self.last_message_at + IDLE_TIMEOUT
             || self.pending.values().any(|pending| now > pending.due)
         {
             return Err(Error::transient("no_answer", "the endpoint has not answered in time"));
+        }
+        let pending: Vec<Sent> = self.pending.values().map(|pending| pending.sent).collect();
+        match self.watchdog.tick(&pending, !self.inboxes.is_empty()) {
+            Action::Leave => return Err(late()),
+            Action::Probe => {
+                self.probe_id = self.next_id;
+                drop(self.send("smt_nodeInfo", &json!({}), None, None, None)?);
+            }
+            Action::Wait => {}
         }
         let abandoned = self.inboxes.iter().filter(|(_, inbox)| inbox.events.is_closed());
         for id in abandoned.map(|(id, _)| id.clone()).collect::<Vec<_>>() {
@@ -476,6 +504,16 @@ impl Drop for Task {
     fn drop(&mut self) {
         lock(&self.0).fail(&disconnected("the socket has closed"));
     }
+}
+
+fn late() -> Error {
+    Error::transient("no_answer", LATE_MESSAGE)
+}
+
+/// Returns whether we have left an endpoint early. It may be merely slow, so a caller that tries
+/// each endpoint once does not count that attempt.
+pub(crate) fn is_late(error: &Error) -> bool {
+    error.is(&["no_answer"]) && error.message == LATE_MESSAGE
 }
 
 /// Builds the retryable error for a connection that has failed.

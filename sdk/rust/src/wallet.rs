@@ -145,8 +145,16 @@ impl Wallet {
     }
 
     /// Returns the largest amount that the account can pay now, which is the balance minus the fee.
+    /// A payment of more would block the wallet. So this waits for a proof of the balance, which
+    /// takes an epoch if the balance has just changed.
     pub async fn payable(&self) -> Result<u64> {
-        Ok(self.balance().await?.saturating_sub(self.fee().await?))
+        let patience = self.patience();
+        let (network, journal) = self.open().await?;
+        let payer = Checked::new(&*self.signer).public()?.address();
+        let endpoint = &WalletEndpoint::new(&self.connection, patience.deadline);
+        let sender = Sender { endpoint, network: &network, journal, on_resend: &|_, _| {} };
+        let payable = sender.payable(&payer, patience).await;
+        payable.map(|amount| amount.0).map_err(|error| error_before_signing(error, endpoint))
     }
 
     /// Requests `amount` from the faucet of a development or test network.

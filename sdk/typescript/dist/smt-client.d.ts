@@ -137,8 +137,8 @@ interface NodeInfo {
  * A connection to a network. All requests and subscriptions share one WebSocket to one of the given
  * endpoints.
  *
- * The connection moves to the next endpoint if the socket is lost, a request gets no answer for ten
- * seconds, or the endpoint sends a malformed message. It keeps reconnecting until you call `close`.
+ * The connection moves to the next endpoint if the socket is lost, or if the endpoint is two
+ * seconds late or sends a malformed message. It keeps reconnecting until you call `close`.
  */
 declare class Connection {
     #private;
@@ -1257,7 +1257,11 @@ declare class Wallet {
     balance(options?: WaitOptions): Promise<bigint>;
     /** Returns the fee that each payment costs in addition to its amount, from the genesis. */
     fee(options?: WaitOptions): Promise<bigint>;
-    /** Returns the largest amount that one payment can transfer now: the balance minus the fee. */
+    /**
+     * Returns the largest amount that one payment can transfer now: the balance minus the fee. A
+     * payment of more would block the wallet. So this waits for a proof of the balance, which takes
+     * an epoch if the balance has just changed.
+     */
     payable(options?: WaitOptions): Promise<bigint>;
     /**
      * Pays the amount and the fee. Returns when the receipt is verified and the payment has reached

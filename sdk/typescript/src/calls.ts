@@ -7,8 +7,8 @@
 // The calls of one key to one object share a lane, so they run in the order in which they were
 // made. A new lane begins in two cases:
 //
-// - A call has failed and is not known to have run. Later calls in its lane might wait forever for
-//   its seq.
+// - A call has failed, and may or may not have used its seq. Later calls in its lane might wait
+//   forever for that seq.
 // - The lane has been idle for a minute. The shard forgets a lane whose calls have all expired.
 //
 // An endpoint can *reject* a call instead of passing it to the log. It does so if nobody pays for
@@ -28,7 +28,7 @@ import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 import { shardOf } from "./committee.js";
 import { type Connection } from "./connection.js";
 import { distrust } from "./distrust.js";
-import { badReply, SmtError } from "./error.js";
+import { badReply, isOfEndpoint, SmtError } from "./error.js";
 import { type Address } from "./form.js";
 import {
   addressBytes,
@@ -106,6 +106,8 @@ interface Attempts {
   wasInDoubt?: boolean;
   /** The error with which an endpoint last rejected the call. */
   rejection?: SmtError;
+  /** The last error that an endpoint has sent, and the URLs of the other endpoints. */
+  report?: { error: SmtError; others: string[] };
 }
 
 /** The client's state of a lane, whose calls run in the order of their seqs. */
@@ -114,6 +116,8 @@ interface Lane {
   number: Uint8Array;
   /** The seq of the next call. */
   next: number;
+  /** The seq of the last call that has gone to the signer. */
+  offered?: number;
   /** The number of calls that are signed and still being submitted. */
   inFlight: number;
   /**
@@ -147,6 +151,10 @@ const DOMAIN = "smt 2026-12-22 operation";
 const IN_FLIGHT_MAX = 64;
 /** The time from signing a call until it expires. */
 const CALL_LIFETIME_MS = 120_000;
+/** The time in which other endpoints must confirm a failure. */
+const CONFIRM_MS = 4_000;
+/** How much of that time one endpoint gets, unless it is the last. */
+const ASIDE_MS = 1_500;
 /**
  * The limit on how far a shard's time is ahead of this device's clock. A day covers a clock that is
  * set to the wrong time zone. There must be a limit because a call's expiry is computed from the
@@ -250,7 +258,7 @@ export class Calls {
       overallDeadline,
     );
     queue.signed = Promise.allSettled([turn, signing]).then(() => {});
-    const { network, call, lane, clock } = await signing;
+    const { network, call, lane, clock, before } = await signing;
     try {
       // An endpoint still reports the outcome of an expired call, so keep submitting the call for a
       // while after its expiry.
@@ -271,7 +279,11 @@ export class Calls {
       // An error has an ordinal only if the call has run. If it has none, the call's seq might stay
       // unused, so the next call begins a new lane, and measures the shard's time again.
       const hasRun = this.recordOrdinal(call.object, error as SmtError);
-      if (!hasRun && queue.lane === lane) queue.lane = clock.last = undefined;
+      // But a rejected call leaves its seq to the next one, which thereby cancels it. That is
+      // possible only if no later seq has gone to the signer.
+      if (isRejection(error as SmtError) && lane.offered === before.next)
+        Object.assign(lane, before);
+      else if (!hasRun && queue.lane === lane) queue.lane = clock.last = undefined;
       throw error;
     } finally {
       lane.inFlight--;
@@ -368,6 +380,8 @@ export class Calls {
     );
     overallDeadline.check();
     const signedAt = Date.now() + aheadMs;
+    const before = { next: lane.next, signedAt: lane.signedAt };
+    lane.offered = lane.next;
     // Encode the operation. `little(n, value)` writes a little-endian integer of n bytes.
     const record = concatBytes(
       little(4, network.network),
@@ -397,7 +411,7 @@ export class Calls {
     lane.next++;
     lane.inFlight++;
     lane.signedAt = signedAt;
-    return { network, call, lane, clock };
+    return { network, call, lane, clock, before };
   }
 
   /**
@@ -491,20 +505,64 @@ export class Calls {
         (wasInDoubt && !isConclusive(last)) ||
         error.is("cancelled", "closed", "unreachable", "wrong_network", ...FORGOTTEN)
       ) {
-        const cause = error.is("timeout") && rejection ? rejection : error;
-        const details = { id: call.id, operation: call.operation, cause: cause.kind };
-        throw new SmtError(
-          "outcome_unknown",
-          `the call is signed and may have run, or may still run: ${cause.message}`,
-          false,
-          details,
-        );
+        throw outcomeUnknown(call, error.is("timeout") && rejection ? rejection : error);
       }
+      const outcome = await this.#confirm(call, error, attempts, deadline);
       await this.#removeFromJournal(network, call);
-      throw error;
+      if (outcome instanceof SmtError) throw outcome;
+      this.recordOrdinal(call.object, outcome.ordinal);
+      return outcome;
     } finally {
       this.#sending.delete(call.id);
     }
+  }
+
+  /**
+   * Submits a failed call to the other endpoints in turn, until two agree on its outcome. Returns
+   * `failure` if one confirms the last report, or if there is no other endpoint. Throws
+   * `outcome_unknown` if no two agree. A success needs no second endpoint, unless it contradicts a
+   * conclusive error.
+   */
+  async #confirm(
+    call: OpenCall,
+    failure: SmtError,
+    { report, wasInDoubt }: Attempts,
+    deadline: Deadline,
+  ): Promise<Outcome | SmtError> {
+    if (!report?.others.length) return failure;
+    const [seen, limit] = [[verdict(report.error)], new Deadline({}, CONFIRM_MS)];
+    const params = { operation: call.operation };
+    let isDisputed = isConclusive(report.error);
+    let isInDoubt = wasInDoubt || isDisputed;
+    let silent = 0;
+    for (const url of report.others) {
+      if (this.#link.isClosed || deadline.signal?.aborted || !deadline.leftMs || !limit.leftMs)
+        break;
+      const share =
+        url === report.others.at(-1) ? limit : new Deadline({}, Math.min(ASIDE_MS, limit.leftMs));
+      const outcome = await deadline
+        .race(this.#link.askAside(url, "smt_submitOperation", params, share))
+        .then((reply) => readOutcome(reply, call.id))
+        .catch((error) => (error instanceof SmtError ? error : badReply("it is malformed")));
+      const at = seen.indexOf(verdict(outcome));
+      if (outcome instanceof SmtError) {
+        if (isDeclined(outcome)) continue;
+        if (outcome.is("timeout")) {
+          silent++;
+          continue;
+        }
+        const { kind, message, details, refused } = outcome;
+        isDisputed ||= isConclusive(outcome);
+        // A rejection shows nothing once the call is in doubt. It also needs one more
+        // confirmation for each endpoint that has received the call and stayed silent.
+        const agreeing = seen.filter((earlier) => earlier === verdict(outcome)).length;
+        if (at >= 0 && ((!isInDoubt && agreeing > silent) || isConclusive(outcome)))
+          return at ? new SmtError(kind, message, false, details, undefined, refused) : failure;
+      } else if (at >= 0 || !isDisputed) return outcome;
+      seen.push(verdict(outcome));
+      isInDoubt ||= !(outcome instanceof SmtError && isRejection(outcome));
+    }
+    throw outcomeUnknown(call, failure);
   }
 
   /**
@@ -517,6 +575,8 @@ export class Calls {
     attempts: Attempts,
   ): Promise<Outcome> {
     let historyRetriesLeft = this.#link.endpoints > 1 ? HISTORY_RETRIES_MAX : 0;
+    // A wait for a used-up rate must leave time to confirm the failure.
+    const reserveMs = this.#link.endpoints > 1 ? CONFIRM_MS : 0;
     const failed = (error: SmtError, wasInDoubt: boolean) => {
       // These errors mean that this attempt was not accepted, so it adds no doubt.
       if (isRejection(error) || error.is("rate_limited", "unreachable"))
@@ -538,7 +598,7 @@ export class Calls {
         throw copy(
           wasInDoubt ||
             (error.is("rate_used_up") &&
-              !(Number(error.details.retry_after_ms) >= deadline.leftMs)),
+              (Number(error.details.retry_after_ms) || 0) + reserveMs < deadline.leftMs),
         );
       }
       // After `seq_conflict`, this call can still win its seq at other replicas. And if one replica
@@ -551,15 +611,14 @@ export class Calls {
     return this.#connection.repeat(async () => {
       const wasInDoubt = (attempts.wasInDoubt = attempts.isInDoubt);
       attempts.isInDoubt = true;
-      const reply = await this.#connection
-        .call("smt_submitOperation", { operation })
-        .catch((error) => failed(error, wasInDoubt));
-      if ((reply.id ?? id) !== id) throw badReply("it is about another call");
-      const outcome = {
-        answer: bytesField(reply, "answer"),
-        ordinal: u64Field(reply, "ordinal"),
-        isGuest: reply.guest === true,
-      };
+      const reply = await new Promise((resolve, reject) =>
+        this.#link.request("smt_submitOperation", { operation }, resolve, (error) => {
+          // Note the sender at once. If the link moved on first, a liar could confirm itself.
+          if (isOfEndpoint(error)) attempts.report = { error, others: this.#link.others() };
+          reject(error);
+        }),
+      ).catch((error) => failed(error, wasInDoubt));
+      const outcome = readOutcome(reply, id);
       this.recordOrdinal(object, outcome.ordinal);
       return outcome;
     }, deadline);
@@ -588,6 +647,36 @@ const isRejection = (error: SmtError): boolean =>
  */
 const isConclusive = (error: SmtError): boolean =>
   "ordinal" in error.details || error.is("operation_expired", "seq_used");
+
+/**
+ * Returns whether an endpoint has neither taken nor judged a call. A full mempool (`held`) does not
+ * show that, because it may have evicted the call after passing it on.
+ */
+const isDeclined = (error: SmtError): boolean =>
+  error.is("behind", "overloaded", "rate_limited", "unreachable") && !("held" in error.details);
+
+/** Returns the parts of an outcome on which two endpoints must agree. */
+const verdict = (of: Outcome | SmtError): string =>
+  of instanceof SmtError
+    ? JSON.stringify([of.kind, of.refused, of.details.ordinal, isRejection(of) || !of.retryable])
+    : `${of.ordinal} ${bytesToHex(of.answer)}`;
+
+function readOutcome(reply: any, id: string): Outcome {
+  if ((reply.id ?? id) !== id) throw badReply("it is about another call");
+  return {
+    answer: bytesField(reply, "answer"),
+    ordinal: u64Field(reply, "ordinal"),
+    isGuest: reply.guest === true,
+  };
+}
+
+const outcomeUnknown = ({ id, operation }: OpenCall, cause: SmtError): SmtError =>
+  new SmtError(
+    "outcome_unknown",
+    `the call is signed and may have run, or may still run: ${cause.message}`,
+    false,
+    { id, operation, cause: cause.kind },
+  );
 
 /** Parses a signed operation. See "Operation" in `docs/reference/formats.md` for the layout. */
 function openCall(signed: Uint8Array, { address_prefix }: Network): OpenCall {

@@ -85,8 +85,8 @@ let connectionsMade = 0;
  * A connection to a network. All requests and subscriptions share one WebSocket to one of the given
  * endpoints.
  *
- * The connection moves to the next endpoint if the socket is lost, a request gets no answer for ten
- * seconds, or the endpoint sends a malformed message. It keeps reconnecting until you call `close`.
+ * The connection moves to the next endpoint if the socket is lost, or if the endpoint is two
+ * seconds late or sends a malformed message. It keeps reconnecting until you call `close`.
  */
 export class Connection {
   /** Identifies this connection in cache keys, such as `Answer.key`. @internal */
@@ -141,6 +141,7 @@ export class Connection {
         this.#subscriptions.lost();
         notify(options.status, false);
       },
+      hasSubscriptions: () => !this.#subscriptions.isEmpty,
       notified: (params) => this.#subscriptions.notified(params),
       patched: (frame) => this.#subscriptions.patched(frame),
       wrongNetwork: (error) => this.#subscriptions.endAll(error),

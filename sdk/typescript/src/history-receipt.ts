@@ -18,7 +18,7 @@ import {
 import { addressText, digest } from "./key.js";
 import { accountOf, CALL_BYTES_MAX, memoTextOf, readPayment, SENT_BYTES_MAX } from "./payment.js";
 import { readSlotProof, slotKey } from "./proof.js";
-import { need, Reader } from "./reader.js";
+import { contentOf, need, Reader } from "./reader.js";
 import type { Authority, FinalPayment } from "./receipt.js";
 
 /** The bytes with which every history receipt begins. */
@@ -41,13 +41,14 @@ export const isHistoryReceipt = (receipt: Uint8Array): boolean =>
  *
  * `authority` supplies the network's parameters and committees. The header must come from the shard
  * of `account`, or without `account` from the payer's or the payee's shard. With `mustBeSigned`, a
- * credit is rejected, and only a signed payment is accepted.
+ * credit is rejected, and only a signed payment is accepted. With `refuseClosed`, only the last
+ * header of a committee that is known to have closed counts.
  */
 export function readHistoryReceipt(
   receipt: Uint8Array,
   authority: Authority,
   account?: Uint8Array,
-  mustBeSigned = false,
+  { mustBeSigned = false, refuseClosed = false } = {},
 ): FinalPayment {
   const { address_prefix, level } = authority;
   const { header, signatures, handOvers, slot, tag, reader } = splitHistoryReceipt(receipt);
@@ -81,7 +82,8 @@ export function readHistoryReceipt(
     equalBytes(succession.at(header.epoch).digest, committee.digest),
     "its committee had closed before",
   );
-  committee.checkQuorum(signatures, () => header.digest);
+  if (refuseClosed) succession.certify(header, signatures);
+  else committee.checkQuorum(signatures, () => header.digest);
   // The committee's last epoch, if a hand-over that closes it is known.
   const until = succession.handOvers[chain.length - 1]?.header.epoch;
 
@@ -106,8 +108,7 @@ export function readHistoryReceipt(
  * continues with the record's fields. @internal
  */
 export function splitHistoryReceipt(receipt: Uint8Array) {
-  const reader = new Reader(receipt);
-  need(equalBytes(reader.take(MARK.length), MARK), "it is no history receipt");
+  const reader = new Reader(contentOf(receipt, "hist"));
   const [header, signatures] = [readHeader(reader), readSignatures(reader)];
   const handOvers = reader.list(HAND_OVERS_MAX, () => readHandOver(reader));
   // This verifies that an epoch's trie is in the header's history. `slot.valueOf` later verifies

@@ -10,6 +10,8 @@ import { browserShelf } from "./shelf-browser.js";
 import { defaultFolder, folderShelf, hasFolders, journalFolder } from "./shelf-folder.js";
 
 const DATABASE = "smt-journal";
+/** The version of the format, which each shelf stores under the name `version`. */
+const VERSION = "1";
 
 /**
  * The locks that this process holds or is trying to acquire. Wallets in the same process exclude
@@ -111,13 +113,20 @@ function guarded(shelf: Shelf, location: string, scope: string): Shelf {
       `the journal in ${location} has failed: ${(error as Error).message}`,
     );
   };
-  let isVersionChecked = false;
-  /** Throws if the shelf has a newer format. Version 1 stores no `version`, but later ones do. */
+  let hasVersion = false;
+  /** Throws if the shelf has a later format. An empty shelf has no version yet. */
   const checkVersion = async () => {
-    const version = isVersionChecked ? undefined : await shelf.get("version");
-    if (version !== undefined)
-      throw new Error(`it has version ${version}, but this library reads 1: upgrade it`);
-    isVersionChecked = true;
+    const version = hasVersion ? VERSION : await shelf.get("version");
+    if (version === VERSION) hasVersion = true;
+    else if (version !== undefined)
+      throw new Error(
+        `it has version ${version}, but this library reads ${VERSION}: install a newer release`,
+      );
+  };
+  /** Stores our version unless the shelf has one, and then checks it. */
+  const ensureVersion = async () => {
+    if (!hasVersion) await shelf.add("version", VERSION);
+    await checkVersion();
   };
   return {
     get: (name) =>
@@ -125,17 +134,19 @@ function guarded(shelf: Shelf, location: string, scope: string): Shelf {
         .then(() => shelf.get(name))
         .catch(failed),
     add: (name, text) =>
-      checkVersion()
+      ensureVersion()
         .then(() => shelf.add(name, text))
         .catch(failed),
     addAll: (names, text) =>
-      checkVersion()
+      ensureVersion()
         .then(() => shelf.addAll(names, text))
         .catch(failed),
     remove: (name) => shelf.remove(name).catch(failed),
     list: () =>
       checkVersion()
         .then(() => shelf.list())
+        // Only calls are listed, and none of them equals the text of the entry `version`.
+        .then((texts) => texts.filter((text) => text !== VERSION))
         .catch(failed),
     sync: () => shelf.sync().catch(failed),
     async tryLock(name) {

@@ -12,6 +12,7 @@
 import { badReply, SmtError } from "./error.js";
 import { type Frame, readFrame } from "./patch.js";
 import { type Deadline } from "./wait.js";
+import { LATE_MS, Switches, TICK_MS, Watchdog } from "./watchdog.js";
 
 /**
  * Receives the events of a link. The callbacks run synchronously to preserve their order, because
@@ -21,6 +22,9 @@ import { type Deadline } from "./wait.js";
 export interface LinkListener {
   opened(): void;
   lost(): void;
+  /** Called when any socket is given up, even one that has never opened. */
+  dropped?(): void;
+  hasSubscriptions(): boolean;
   /** Receives the `params` of an `smt_subscription` notification. */
   notified(params: any): void;
   /** Receives a binary notification, which contains a patch. */
@@ -31,6 +35,10 @@ export interface LinkListener {
 
 /** A request that is waiting to be sent or answered. */
 interface Request {
+  method: string;
+  params: object;
+  /** The watchdog's time after which the reply is late. */
+  due: number;
   text: string;
   isSent: boolean;
   timer: ReturnType<typeof setTimeout>;
@@ -47,7 +55,7 @@ const SILENCE_MS = 15_000;
 /** The limit of the exponential backoff, before jitter. */
 export const PAUSE_MS_MAX = 2_000;
 /** How long after connecting an endpoint is kept despite errors, in case it is merely behind. */
-const GRACE_MS = 2_000;
+const GRACE_MS = 500;
 /** Twice the maximum size of a message from an honest node. */
 const MESSAGE_LENGTH_MAX = 16 << 20;
 
@@ -77,6 +85,11 @@ export class Link {
   readonly #waits = new Set<(error: SmtError) => void>();
   /** The endpoints that have reported another genesis since the last successful handshake. */
   readonly #wrongNetworkUrls = new Set<string>();
+  /** The first number of `api_version` in the last handshake, if it is later than ours. */
+  #laterApi: number | undefined;
+  readonly #switches = new Switches();
+  #watchdog = new Watchdog(this.#switches);
+  #ticker: ReturnType<typeof setInterval> | undefined;
   #socket: WebSocket | undefined;
   /** When the current socket completed its handshake. Undefined until then. */
   #openedAt: number | undefined;
@@ -145,6 +158,42 @@ export class Link {
     return () => void (request.isSent || this.#take(id));
   }
 
+  /** Returns the other URLs in the order of failover, so the one just left comes last. */
+  others(): string[] {
+    const urls = [...new Set(this.#urls)];
+    const at = urls.indexOf(this.#url);
+    return [...urls.slice(at + 1), ...urls.slice(0, at)];
+  }
+
+  /**
+   * Sends one request to `url` on a socket of its own, so that watches are not disturbed. Fails
+   * with `unreachable` if that socket does not open by the deadline, and with `timeout` if only the
+   * reply is missing by then.
+   */
+  askAside(url: string, method: string, params: object, deadline: Deadline): Promise<any> {
+    let aside: Link;
+    let isSent = false;
+    const unsent = new SmtError("unreachable", "the endpoint does not serve", true);
+    const reply = new Promise((done, failed) => {
+      const ignore = () => {};
+      const dropped = () => isSent || failed(unsent);
+      const listener = {
+        opened: () => (isSent = true),
+        dropped,
+        lost: ignore,
+        hasSubscriptions: () => false,
+        notified: ignore,
+        patched: ignore,
+        wrongNetwork: ignore,
+      };
+      aside = new Link([url], this.#Socket, this.genesis, listener);
+      aside.request(method, params, done, failed);
+    });
+    return this.until(reply, deadline)
+      .catch((error) => Promise.reject(isSent ? error : unsent))
+      .finally(() => aside.close());
+  }
+
   /** Waits for `work`, but fails early if the deadline passes or the link is closed. */
   until<T>(work: T | Promise<T>, deadline: Deadline): Promise<T> {
     let end: (error: SmtError) => void;
@@ -159,6 +208,13 @@ export class Link {
   /** Returns the error that explains why no socket is open. */
   unreachable(): SmtError {
     if (this.#wrongNetworkUrls.size > 0) return this.#wrongNetwork();
+    if (this.#laterApi)
+      return new SmtError(
+        "unreachable",
+        `an endpoint has API version ${this.#laterApi}, but this release speaks version 1: ` +
+          "install a newer release",
+        true,
+      );
     // Show only each URL's origin, because the rest might contain a password.
     return new SmtError(
       "unreachable",
@@ -210,6 +266,8 @@ export class Link {
       return this.#openNext();
     }
     this.#socket = socket;
+    this.#watchdog = new Watchdog(this.#switches);
+    if (this.endpoints > 1) this.#ticker = setInterval(() => this.#supervise(), TICK_MS);
     socket.binaryType = "arraybuffer";
     const ifCurrent = (work: (event: any) => void) => (event: unknown) =>
       socket === this.#socket && work(event);
@@ -226,9 +284,22 @@ export class Link {
     socket.onerror = socket.onclose = lose;
   }
 
+  /** Probes the endpoint, and drops the socket if the watchdog finds the endpoint late. */
+  #supervise(): void {
+    const sent = [...this.#requests.values()].filter(({ isSent }) => isSent);
+    // A socket that is still connecting counts as an unanswered handshake.
+    const isConnecting = !this.isOpen && sent.length === 0;
+    const pending = isConnecting ? [{ method: "smt_nodeInfo", due: LATE_MS }] : sent;
+    const action = this.#watchdog.tick(pending, this.#listener.hasSubscriptions());
+    const observe = (info: object) => this.#watchdog.observe(info);
+    if (action === "leave") this.#dropSocket("the endpoint is late");
+    if (action === "probe") this.request("smt_nodeInfo", {}, observe, () => {});
+  }
+
   /** Moves to the next endpoint, and connects to it after an exponential backoff with jitter. */
   #openNext(): void {
     this.generation++;
+    this.#listener.dropped?.();
     const pause = Math.min(20 * 2 ** this.#failures++, PAUSE_MS_MAX);
     this.#schedule(pause * (0.5 + Math.random()), () => this.#open());
   }
@@ -240,12 +311,16 @@ export class Link {
    * An endpoint can lie about the hash, so this check only keeps out honest nodes of other
    * networks. Signing and verifying rely on the verified genesis file instead.
    */
-  #finishHandshake({ genesis_hash }: { genesis_hash?: unknown }): void {
+  #finishHandshake({ genesis_hash, ...info }: Record<string, unknown>): void {
+    const major = typeof info.api_version === "string" ? parseInt(info.api_version, 10) : 0;
+    this.#laterApi = major > 1 ? major : undefined;
+    if (this.#laterApi) return this.#dropSocket("it has a later API");
     if (typeof genesis_hash !== "string" || !/^[0-9a-f]{64}$/.test(genesis_hash))
       return this.#dropSocket("it names no genesis");
     if (genesis_hash !== (this.genesis ??= genesis_hash)) return this.#leaveWrongNetwork();
     this.#wrongNetworkUrls.clear();
     this.#openedAt = Date.now();
+    this.#watchdog.observe(info);
     this.#resetIdleTimer();
     for (const request of this.#requests.values()) this.#send(request);
     this.#listener.opened();
@@ -281,6 +356,7 @@ export class Link {
     const [socket, wasOpen] = [this.#socket, this.isOpen];
     if (!socket) return;
     this.#socket = this.#openedAt = undefined;
+    clearInterval(this.#ticker);
     socket.close();
     this.#openNext();
     this.#failRequests(
@@ -323,13 +399,14 @@ export class Link {
       this.#dropSocket(`${method} got no answer`);
       failed(new SmtError("no_answer", `${method} got no answer`, true));
     }, ANSWER_MS);
-    const request = { text, isSent: false, timer, done, failed };
+    const request = { method, params, due: Infinity, text, isSent: false, timer, done, failed };
     this.#requests.set(id, request);
     return [id, request];
   }
 
   #send(request: Request): void {
     request.isSent = true;
+    request.due = this.#watchdog.sent(request.method, request.params, request.text.length);
     this.#socket!.send(request.text);
   }
 

@@ -9,7 +9,7 @@ import { SmtError } from "./error.js";
 import { isHistoryReceipt, readHistoryReceipt } from "./history-receipt.js";
 import { digest, little, PREFIXES } from "./key.js";
 import { bindMethods } from "./reactive.js";
-import { bytesOf, need, Reader, verifying } from "./reader.js";
+import { bytesOf, contentOf, need, Reader, verifying } from "./reader.js";
 import { type FinalPayment, readReceipt } from "./receipt.js";
 
 /** What payments and storage cost, in base units (the smallest unit of money). */
@@ -102,7 +102,8 @@ export class Network {
    */
   constructor(file: Uint8Array, root: Uint8Array, keyHash: Uint8Array) {
     bindMethods(this);
-    const reader = new Reader(file);
+    const content = contentOf(file, "gens");
+    const reader = new Reader(content);
     this.network = reader.number(4);
     const purpose = reader.number(1);
     need(purpose < KINDS.length, "its purpose is unknown");
@@ -176,7 +177,7 @@ export class Network {
 
     const supply = balances.reduce((sum, balance) => sum + balance, 0n);
     // A digest does not fit into one field element, so `halves` splits it into two.
-    const fileDigest = halves(digest("smt 2026-11-20 genesis file", file));
+    const fileDigest = halves(digest("smt 2026-11-20 genesis file", content));
     const hash = poseidon([
       BigInt(this.network),
       ...fileDigest,

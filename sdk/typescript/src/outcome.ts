@@ -2,10 +2,9 @@
 // exactly one reply to each payment, and the history receipt of that reply proves the outcome. A
 // reply is a credit from the object to the payer, so it is represented as a `FinalPayment` too.
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
-import { shardOf } from "./committee.js";
 import { distrust, type Endpoints } from "./distrust.js";
 import { SmtError } from "./error.js";
-import { readHistoryReceipt, splitHistoryReceipt } from "./history-receipt.js";
+import { readHistoryReceipt } from "./history-receipt.js";
 import { addressBytes, digest } from "./key.js";
 import type { Network } from "./network.js";
 import { bytesOf, need } from "./reader.js";
@@ -33,16 +32,9 @@ export function fetchReply(
   // Use only the receipt. The other fields of the RPC result repeat its contents without proof.
   const attempt = async () => {
     const { receipt } = await connection.call("smt_getOutcome", params, deadline);
-    const reply = verifyReply(network, payment, receipt);
     // Refuse a header from a committee that has closed. Its keys may have leaked, and a forged
-    // refusal would make the user pay again. `served.until` is set only for such a committee, and
-    // `certify` then throws for any header but the one in its hand-over.
-    if (reply.served.until !== undefined) {
-      const { header, signatures } = splitHistoryReceipt(bytesOf(receipt));
-      const shard = shardOf(addressBytes(payment.payee), network.level);
-      network.succession(shard).certify(header, signatures);
-    }
-    return reply;
+    // refusal would make the user pay again.
+    return verifyReply(network, payment, receipt, { refuseClosed: true });
   };
   // `distrust` makes an endpoint's error or an invalid receipt retryable, so `repeat` tries again.
   return connection.repeat(() => attempt().catch(distrust), deadline);
@@ -53,8 +45,9 @@ export function verifyReply(
   network: Network,
   { id, payer, payee }: Pick<FinalPayment, "id" | "payer" | "payee">,
   receipt: unknown,
+  options?: { refuseClosed: boolean },
 ): FinalPayment {
-  const reply = readHistoryReceipt(bytesOf(receipt), network, addressBytes(payee));
+  const reply = readHistoryReceipt(bytesOf(receipt), network, addressBytes(payee), options);
   const isOurs = reply.id === replyId(id) && reply.payer === payee && reply.payee === payer;
   need(isOurs && (reply.answer || reply.refusal), "the outcome is of another payment");
   return reply;

@@ -34,6 +34,18 @@ export function bytesOf(hex: unknown, length?: number): Uint8Array {
   return hexToBytes(hex);
 }
 
+/** Checks the mark and the version of a receipt or a genesis file, and returns what follows. */
+export function contentOf(bytes: Uint8Array, mark: "gens" | "rcpt" | "hist"): Uint8Array {
+  const reader = new Reader(bytes);
+  const [found, version] = [String.fromCharCode(...reader.take(4)), reader.number(1)];
+  need(found === mark && version > 0, "its first bytes are wrong");
+  need(
+    version === 1,
+    `it has format version ${version}, but this release reads version 1: install a newer release`,
+  );
+  return bytes.subarray(reader.at);
+}
+
 /** Reads consecutive fields from a byte array. Integers are little-endian. */
 export class Reader {
   /** The number of bytes read so far. */

@@ -18,7 +18,7 @@ import { isHistoryReceipt, readHistoryReceipt, splitHistoryReceipt } from "./his
 import { addressText, digest } from "./key.js";
 import { memoized } from "./memo.js";
 import { accountOf, memoTextOf, readPayment, type SignedPayment } from "./payment.js";
-import { need, Reader } from "./reader.js";
+import { contentOf, need, Reader } from "./reader.js";
 
 /** A payment that a receipt proves. Every field comes from the verified bytes. */
 export interface FinalPayment {
@@ -97,11 +97,11 @@ export function readReceipt(
   authority: Authority,
   own?: Uint8Array,
 ): FinalPayment {
-  // An archive keeps no batches, so it proves a payment with a history receipt instead. The last
-  // argument accepts only a payment that its payer has signed, not a credit.
-  if (isHistoryReceipt(receipt)) return readHistoryReceipt(receipt, authority, undefined, true);
+  // An archive keeps no batches, so it proves a payment with a history receipt instead.
+  if (isHistoryReceipt(receipt))
+    return readHistoryReceipt(receipt, authority, undefined, { mustBeSigned: true });
   const { network, address_prefix, level } = authority;
-  const reader = new Reader(receipt);
+  const reader = new Reader(contentOf(receipt, "rcpt"));
   need(reader.number(4) === network && reader.number(1) === level, "it is of another network");
   const [shard, committeeDigest, gateway] = [reader.number(4), reader.take(32), reader.number(1)];
   // Skip the batch's number.
@@ -147,8 +147,9 @@ export function readReceipt(
     "the payer has not signed",
   );
 
+  const succession = authority.succession(shard);
   // `follow` verifies the hand-overs, and returns the committees from the genesis onwards.
-  const chain = authority.succession(shard).follow(handOvers);
+  const chain = succession.follow(handOvers);
   const newest = chain.at(-1)!;
   // The signers are the committee that the last hand-over appoints, or the one that it closes.
   const committee = chain
@@ -164,6 +165,14 @@ export function readReceipt(
   // A replica can sign its applied record for a payment in its committee's last cut after that cut.
   // So a closed committee's records can name the next committee's first epoch, but no later epoch.
   need(committee === newest || epoch <= newest.since, "its committee had closed before");
+  // The receipt could omit or contradict a hand-over that we know. One timely record is enough
+  // here, because a faulty signer could otherwise spoil a genuine receipt by overstating its epoch.
+  const closed = succession.handOvers[chain.indexOf(committee)]?.header.epoch;
+  need(
+    equalBytes(succession.at(committee.since).digest, committee.digest) &&
+      (closed === undefined || parts.some(({ openEpoch }) => openEpoch <= closed + 1n)),
+    "its committee had closed before",
+  );
 
   return {
     id: bytesToHex(id),
@@ -188,7 +197,7 @@ export const signedPaymentOf = (receipt: Uint8Array): SignedPayment =>
   readPayment(
     isHistoryReceipt(receipt)
       ? splitHistoryReceipt(receipt).reader
-      : new Reader(receipt.subarray(BATCH_HEADER_BYTES)),
+      : new Reader(contentOf(receipt, "rcpt").subarray(BATCH_HEADER_BYTES)),
   );
 
 /**

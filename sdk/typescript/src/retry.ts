@@ -17,6 +17,8 @@ const TRY_ANOTHER_ENDPOINT = [
   "internal",
   "timeout",
 ];
+/** An endpoint that stays busy is left when the backoff has grown to this pause. */
+const BUSY_PAUSE_MS = 800;
 /** Longest pause that an endpoint can ask for. */
 const RETRY_AFTER_MS_MAX = 5_000;
 
@@ -26,7 +28,8 @@ const RETRY_AFTER_MS_MAX = 5_000;
  * has asked for that.
  */
 export function recover(link: Link, error: SmtError, usualMs: number): number {
-  if (error.is(...TRY_ANOTHER_ENDPOINT)) link.leave(error);
+  const staysBusy = usualMs >= BUSY_PAUSE_MS && error.is("expired", "overloaded");
+  if (staysBusy || error.is(...TRY_ANOTHER_ENDPOINT)) link.leave(error);
   const askedMs = Number(error.details.retry_after_ms);
   return askedMs > usualMs && link.isOpen
     ? Math.min(askedMs, RETRY_AFTER_MS_MAX)

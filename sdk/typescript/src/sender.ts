@@ -35,6 +35,7 @@ import { type FinalPayment, readReceipt } from "./receipt.js";
 import { listField, u64Field } from "./reply.js";
 import { type Found, Search } from "./search.js";
 import { Deadline } from "./wait.js";
+import { LATE_MS } from "./watchdog.js";
 
 /** The proven outcome of a payment: it is final, or its seq was consumed without it (`VOID`). */
 export type Outcome = FinalPayment | typeof VOID;
@@ -123,13 +124,38 @@ export class Sender {
 
   /** Fetches the account from an endpoint that has applied the journal's finished payments. */
   async account(deadline: Deadline): Promise<Account> {
-    const last = await this.log.last();
-    // `unsettled` lists the entries whose seqs may still be unused. All lower seqs are consumed.
-    const settled = (await this.log.unsettled(last))[0]?.payment.seq ?? seqAfter(last);
+    const settled = await this.#usedSeqs();
     return this.#connection.repeat(
       () => this.#fetchAccount(settled, deadline).catch(distrust),
       deadline,
     );
+  }
+
+  /**
+   * Returns the reported balance minus the fee, once a proof shows that the account had that much
+   * after the journal's finished payments.
+   */
+  async payable(deadline: Deadline): Promise<bigint> {
+    const settled = await this.#usedSeqs();
+    let lowest = 1n << 64n;
+    let since = Date.now();
+    const attempt = async () => {
+      // Keep the lowest report, because proofs never catch up with a growing balance.
+      const { balance } = await this.#fetchAccount(settled, deadline);
+      if (balance < lowest) lowest = balance;
+      if (lowest <= this.network.fee) return 0n;
+      const proven = await this.#fetchProvenAccount(deadline);
+      if (proven.balance >= lowest && proven.nextSeq >= settled) return lowest - this.network.fee;
+      // An honest endpoint's proof lags by an epoch, and only `unproven` makes us leave it.
+      const isLate = Date.now() - since > this.network.epochMs + LATE_MS;
+      if (isLate) since = Date.now();
+      throw new SmtError(
+        isLate ? "unproven" : "not_yet",
+        `no proof confirms the balance of ${lowest}`,
+        true,
+      );
+    };
+    return this.#connection.repeat(() => attempt().catch(distrust), deadline);
   }
 
   /**
@@ -145,7 +171,7 @@ export class Sender {
       if (account.nextSeq === proven) return account;
       // The key has paid from another device, or the endpoint is lying. A proof of a very recent
       // payment takes an epoch to appear, so a mismatch is retryable.
-      const { nextSeq: shown } = await this.#fetchProvenSeq(deadline);
+      const { nextSeq: shown } = await this.#fetchProvenAccount(deadline);
       if (shown > proven) proven = shown;
       if (account.nextSeq === proven) return account;
       throw new SmtError(
@@ -166,7 +192,7 @@ export class Sender {
    * only one attempt, and any failure gives false.
    */
   async isRecentlyUnused(seq: bigint, { signal, leftMs }: Deadline): Promise<boolean> {
-    const shown = await this.#fetchProvenSeq(
+    const shown = await this.#fetchProvenAccount(
       new Deadline({ signal, timeout: Math.min(leftMs, PROOF_WAIT_MS_MAX) }),
     ).catch(() => undefined);
     return (
@@ -250,7 +276,7 @@ export class Sender {
     const delivery = deliveryOf(entries.slice(-1), entries);
     const { id, seq } = entries.at(-1)!.payment;
     const ignoreIfConsumed = async (error: unknown) => {
-      if (isKind(error, "pruned") && (await this.#fetchProvenSeq(deadline)).nextSeq > seq)
+      if (isKind(error, "pruned") && (await this.#fetchProvenAccount(deadline)).nextSeq > seq)
         return undefined;
       throw error;
     };
@@ -482,17 +508,19 @@ export class Sender {
     );
   }
 
-  /** Fetches and verifies an account proof. Returns its next seq, and the time of its header. */
-  async #fetchProvenSeq(deadline: Deadline): Promise<{ nextSeq: bigint; timeMs: number }> {
+  /** Returns the seq below which the journal shows all seqs to be consumed. */
+  async #usedSeqs(): Promise<bigint> {
+    const last = await this.log.last();
+    // `unsettled` lists the entries whose seqs may still be unused.
+    return (await this.log.unsettled(last))[0]?.payment.seq ?? seqAfter(last);
+  }
+
+  /** Fetches and verifies an account proof. Returns the account, and the time of its header. */
+  async #fetchProvenAccount(deadline: Deadline): Promise<Account & { timeMs: number }> {
     const reply = await this.#connection.call("smt_getProof", { address: this.address }, deadline);
     const header = await this.#certifier.header(reply, deadline);
-    const { nextSeq } = provenAccount(
-      bytesOf(reply.proof),
-      header,
-      this.#account,
-      this.network.level,
-    );
-    return { nextSeq, timeMs: Number(header.timeUs / 1000n) };
+    const account = provenAccount(bytesOf(reply.proof), header, this.#account, this.network.level);
+    return { ...account, timeMs: Number(header.timeUs / 1000n) };
   }
 }
 

@@ -93,6 +93,10 @@ export class Subscriptions {
     return () => this.#end(subscription);
   }
 
+  get isEmpty(): boolean {
+    return this.#all.size === 0;
+  }
+
   /** Starts all subscriptions on a socket that has just opened. */
   opened(): void {
     for (const subscription of this.#all) this.#start(subscription);

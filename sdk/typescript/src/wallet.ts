@@ -288,11 +288,14 @@ export class Wallet {
     return (await this.#getSender(options)).network.fee;
   }
 
-  /** Returns the largest amount that one payment can transfer now: the balance minus the fee. */
+  /**
+   * Returns the largest amount that one payment can transfer now: the balance minus the fee. A
+   * payment of more would block the wallet. So this waits for a proof of the balance, which takes
+   * an epoch if the balance has just changed.
+   */
   async payable(options?: WaitOptions): Promise<bigint> {
     const deadline = new Deadline(options);
-    const amountMax = (await this.balance(deadline)) - (await this.fee(deadline));
-    return amountMax > 0n ? amountMax : 0n;
+    return (await this.#getSender(deadline)).payable(deadline);
   }
 
   /**

@@ -68,6 +68,7 @@ interface Expectation extends Omit<Outcome, "fails"> {
   /** One kind of error, or any of several, where null stands for success. */
   fails?: string | (string | null)[];
   soon?: boolean;
+  within?: number;
   as?: string;
 }
 
@@ -150,6 +151,9 @@ class Client {
   /** The number of requests by method. */
   readonly #requests = new Map<string, number>();
   readonly #wills = new Map<Line, number>();
+  /** The sockets that the verb `stall` has affected, and how. */
+  readonly #stalls = new Map<Line, "hung" | "cut off" | "swallowing" | "busy">();
+  #delayMs = 0;
   #subscriptions = 0;
   #read = { arguments: "", after: "", read: "" };
   #changed = Infinity;
@@ -175,6 +179,7 @@ class Client {
     Object.assign(this.#values, {
       language,
       devices: keyApart(object),
+      spender: keyApart(object),
       employer: keyApart(object),
       ...SHARED,
     });
@@ -185,9 +190,12 @@ class Client {
   }
 
   async check(step: Expectation) {
-    const { do: action, soon, as, fails, ...wanted } = this.#fill(step) as Expectation;
+    const { do: action, soon, within, as, fails, ...wanted } = this.#fill(step) as Expectation;
     for (const end = Date.now() + SOON_MS; ; await sleep(50)) {
+      const began = Date.now();
       const found = await this.#do(action);
+      const ms = Date.now() - began;
+      assert.ok(ms < (within ?? Infinity), `${JSON.stringify(step)} has taken ${ms} ms`);
       if (as) this.#values[as] = found.fails ? found.details : found.gives;
       if ([fails ?? null].flat().includes(found.fails ?? null) && fits(found, wanted)) return;
       assert.ok(
@@ -251,6 +259,12 @@ class Client {
     "end faults": () => void this.faults.splice(0),
     endpoint: (plan) => (this.#plan = plan),
     cut: () => this.endpoint.cut(),
+    stall: (how) =>
+      this.endpoint.lines.forEach((line) => {
+        this.#stalls.set(line, how);
+        line.isMuted = true;
+      }),
+    delay: (ms) => void (this.#delayMs = ms),
     meet: async (place) => {
       while (!meet(this.language, place)) await sleep(20);
     },
@@ -341,6 +355,14 @@ class Client {
 
   async #answer(call: Call): Promise<Reply | void> {
     this.#requests.set(call.method, (this.#requests.get(call.method) ?? 0) + 1);
+    const [stall, isInfo] = [this.#stalls.get(call.line), call.method === "smt_nodeInfo"];
+    if (stall === "hung") return;
+    if (stall === "cut off" && isInfo)
+      return { result: { ...(await call.honest()).result, epoch: "1" } };
+    if (stall === "busy" && !isInfo) return { error: refuse("overloaded", true) };
+    // The node gets the request, so a client that signed again would pay twice.
+    if (stall && call.method.startsWith("smt_submit")) return void call.honest();
+    if (this.#delayMs > 0 && !isInfo) await sleep(this.#delayMs);
     if (this.faults[0]?.on === call.method && this.faults[0].swallow) {
       const fault = this.faults[0].lasts ? this.faults[0] : this.faults.shift()!;
       return fault.refuse
@@ -385,6 +407,8 @@ test("the common cases", options, (context) => runCases(context, "cases", 2));
 test("the cases of applications", options, (context) =>
   runCases(context, "applications", 0, "--closed"),
 );
+test("the cases of failover", options, (context) => runCases(context, "failover", 0));
+test("the cases of false failures", options, (context) => runCases(context, "failures", 0));
 test("the cases of gas", options, (context) => runCases(context, "gas", 0, "--public-limits"));
 
 /** The flags with which a command pays for what it needs, from a new account. */

@@ -24,6 +24,10 @@ const REGISTRY = "smtdev1q4nluaet9gtf8rrajfd92p4ncmafsqvg6n27jmrnsfk6t2hefsusue7
 const OTHER_GENESIS = "01".repeat(32);
 const key = Key.import("01".repeat(32));
 
+/** Overwrites the bytes that follow the mark and the version of a genesis file. */
+const overwritten = (file: string, hex: string) =>
+  file.slice(0, 10) + hex + file.slice(10 + hex.length);
+
 class Client extends SharedObject {
   add(by: number, options?: WaitOptions) {
     return this.change(2, t.tuple(t.u32), [by], t.u32, options);
@@ -132,7 +136,7 @@ test("a genesis file that comes in parts is verified like a whole one", async (c
   const network = async (part: string) =>
     connect(context, [(await sending(part)).url], { genesis: genesis.hash }).connection.network();
   assert.equal((await network(genesis.file)).hash, genesis.hash);
-  for (const part of [genesis.file.slice(2), `ff${genesis.file.slice(2)}`])
+  for (const part of [genesis.file.slice(2), overwritten(genesis.file, "ff")])
     await assert.rejects(network(part), { kind: "wrong_network" });
 });
 
@@ -157,7 +161,7 @@ test("a long genesis file is continued after a lost connection, without another 
     };
   };
   const [liar, honest] = [
-    await flaky(`ff${large.file.slice(2)}`, 1),
+    await flaky(overwritten(large.file, "ff"), 1),
     await flaky(large.file, Infinity),
   ];
   assert.equal(
@@ -173,7 +177,7 @@ test("an endpoint of another network is left, and nothing is signed for it", asy
     smt_nodeInfo: () => ({ ...nodeInfo(), genesis_hash: OTHER_GENESIS }),
   });
   const forged = await endpoint(context, {
-    smt_getGenesis: () => ({ ...genesis, file: `ff${genesis.file.slice(2)}` }),
+    smt_getGenesis: () => ({ ...genesis, file: overwritten(genesis.file, "ff") }),
   });
   const honest = await endpoint(context);
   const options = { genesis: genesis.hash };
@@ -196,10 +200,22 @@ test("an endpoint of another network is left, and nothing is signed for it", asy
   );
 });
 
+test("an endpoint with a later API is skipped", async (context) => {
+  const stating = (api_version: string) =>
+    endpoint(context, { smt_nodeInfo: () => ({ ...nodeInfo(), api_version }) });
+  const [later, current] = [await stating("2.0.0"), await stating("1.9.0")];
+  await assert.rejects(
+    connect(context, [later.url]).client.add(1, { timeout: 2000 }),
+    /API version 2.*newer release/,
+  );
+  assert.equal(await connect(context, [later.url, current.url]).client.add(1), 1);
+  assert.deepEqual(later.sent, []);
+});
+
 test("without a genesis, a network of value can be read but not changed", async (context) => {
-  // The fifth byte of the file is its purpose.
+  // The purpose follows the network's number.
   const server = await endpoint(context, {
-    smt_getGenesis: () => ({ ...genesis, file: `0700000000${genesis.file.slice(10)}` }),
+    smt_getGenesis: () => ({ ...genesis, file: overwritten(genesis.file, "0700000000") }),
   });
   const { client } = connect(context, [server.url]);
   assert.equal(await client.total(), 0);

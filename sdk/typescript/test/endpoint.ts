@@ -20,6 +20,8 @@ export interface Reply {
 export interface Line {
   send(text: string): void;
   cut(): void;
+  /** Whether notifications are withheld. */
+  isMuted?: boolean;
 }
 
 export interface Call {
@@ -192,6 +194,7 @@ export class Endpoint {
     });
     const answers = new Map<string, Answers>();
     node.on("message", (data, isBinary) => {
+      if (line.isMuted && (isBinary || JSON.parse(String(data)).params)) return;
       if (isBinary)
         return void setImmediate(
           () => this.lines.has(line) && this.#passPatch(client, data as Buffer, answers),

@@ -1,6 +1,6 @@
 // Replies of `smt_getGenesis` for stand-ins, and the worked example of docs/reference/formats.md.
 import { readFileSync } from "node:fs";
-import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
+import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { verifyGenesis } from "../src/index.js";
 import { little } from "../src/key.js";
 
@@ -29,6 +29,7 @@ export function genesisOf({
   );
   const committees = Array.from({ length: 3 ** level }, () => committee);
   const head = concatBytes(
+    utf8ToBytes("gens\x01"),
     little(4, network),
     Uint8Array.from(purpose === 3 ? [purpose, 0, level] : [purpose, level]),
     little(4, 1000),

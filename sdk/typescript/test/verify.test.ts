@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { isSigned, readHandOver, readHeader } from "../src/committee.js";
 import { addressBytes, Journal, Key, verifyGenesis } from "../src/index.js";
-import { signRecord } from "../src/key.js";
+import { digest, signRecord } from "../src/key.js";
 import { PAYMENT_CONTEXT, paymentRecord, readPayment } from "../src/payment.js";
 import { provenAccount, provenConsumer } from "../src/proof.js";
 import { Reader } from "../src/reader.js";
@@ -67,6 +67,14 @@ test("a genesis is known by its file, whatever else the reply says", () => {
   assert.equal(verifyGenesis(genesisOf()).isDevelopment, true);
 });
 
+test("a later version of a genesis or receipt is told from damage", () => {
+  const [{ verifyReceipt }, newer] = [ofRecords(), /version 2.*install a newer release/];
+  const later = (mark: string) => utf8ToBytes(`${mark}\x02`);
+  for (const mark of ["rcpt", "hist"]) assert.throws(() => verifyReceipt(later(mark)), newer);
+  assert.throws(() => verifyGenesis({ ...genesisOf(), file: later("gens") }), newer);
+  assert.throws(() => verifyReceipt(later("junk")), /first bytes/);
+});
+
 test("a genesis has one key for proofs or two", () => {
   const [step, join, { file, root }] = [
     "aa".repeat(296),
@@ -79,7 +87,7 @@ test("a genesis has one key for proofs or two", () => {
     [`0301${step}01${join}`, step + join],
   ]) {
     const { level, verifyingKey } = verifyGenesis({
-      file: file.slice(0, 8) + purpose + file.slice(10),
+      file: file.slice(0, 18) + purpose + file.slice(20),
       root,
     });
     assert.deepEqual([level, bytesToHex(verifyingKey!.bytes)], [1, keys]);
@@ -177,6 +185,22 @@ test("receipts of three committees hold with their hand-overs, and none with a f
   }
 });
 
+test("a committee that is known to have closed signs no later receipt", async () => {
+  // The committee closes with epoch 3, and the receipt's two records name the epochs 4 and 6.
+  const [{ verifyReceipt }, overstated] = [ofRecords(), records.receipts[0].bytes as string];
+  // Sign the first record again, for epoch 5. Each record has 76 bytes.
+  const batch = overstated.slice(overstated.indexOf("070000000100000000")).slice(0, 2 * 109);
+  const header = bytesToHex(digest("smt 2026-11-20 batch header", hexToBytes(batch)));
+  const applied = hexToBytes(`${batch.slice(2 * 9, 2 * 41)}${header}000300070500000000000000`);
+  const signed = await signRecord(Key.import("10".repeat(32)), "smt 2026-11-20 applied", applied);
+  const late =
+    overstated.slice(0, -2 * 156) + bytesToHex(signed.slice(-76)) + overstated.slice(-2 * 80);
+  verifyReceipt(late);
+  verifyReceipt(records.seats.receipts[0].bytes);
+  assert.throws(() => verifyReceipt(late), /had closed/);
+  verifyReceipt(overstated);
+});
+
 test("a header needs a quorum, and one of a committee that has closed is not believed", () => {
   const reader = new Reader(hexToBytes(records.header.certified));
   const header = readHeader(reader);
@@ -205,7 +229,7 @@ test("a header needs a quorum, and one of a committee that has closed is not bel
 test("a hand-over that one wallet has verified protects the next one with that journal", async () => {
   const receipt: string = records.seats.receipts[1].bytes;
   const reader = new Reader(hexToBytes(receipt));
-  reader.take(109);
+  reader.take(5 + 109);
   const payment = readPayment(reader);
   const replies: Record<string, object> = {
     smt_submitTransaction: { receipt },

@@ -9,6 +9,8 @@
 use super::{Connection, FAILOVER_KINDS};
 use crate::endpoint::{Endpoint, Query};
 use crate::error::bad_reply;
+use crate::socket::is_late;
+use crate::watchdog::SWITCHES_MAX;
 use crate::{Network, Result};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -133,21 +135,31 @@ impl Connection {
 
     /// Runs `attempt` at most once for each endpoint, until it succeeds or fails with an error that
     /// neither a retry nor another endpoint could fix. At the last endpoint, it also waits out a
-    /// rate limit.
+    /// rate limit. The round starts over after it has left an endpoint that may be merely slow.
     async fn once_each<T, F: Future<Output = Result<T>>>(
         &self,
         attempt: impl Fn() -> F,
     ) -> Result<T> {
-        for _ in 1..self.endpoint_count() {
+        let (mut left, mut spare) = (self.endpoint_count(), SWITCHES_MAX);
+        loop {
+            left -= 1;
             let turn = self.turn();
-            // Connecting tries every endpoint already, so its failure ends the round.
-            self.link().await?;
-            match attempt().await {
+            let result = if left == 0 {
+                within_rate_limit(&attempt).await
+            } else {
+                // Connecting tries every endpoint already, so its failure ends the round.
+                self.link().await?;
+                attempt().await
+            };
+            match result {
+                Err(error) if is_late(&error) && spare > 0 => {
+                    (left, spare) = (self.endpoint_count(), spare - 1);
+                }
+                last if left == 0 => return last,
                 Err(error) if error.retryable || error.is(FAILOVER_KINDS) => self.drop_link(turn),
                 definite => return definite,
             }
         }
-        within_rate_limit(attempt).await
     }
 }
 

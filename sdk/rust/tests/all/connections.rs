@@ -42,6 +42,22 @@ async fn an_endpoint_with_another_genesis_gets_no_signature() {
 }
 
 #[tokio::test]
+async fn an_endpoint_with_a_later_api_is_skipped() {
+    let later = StandIn::new(|call| {
+        (call["method"] == "smt_nodeInfo")
+            .then(|| vec![result(call, json!({ "api_version": "2.0.0" }))])
+    })
+    .await;
+    let alone =
+        Connection::new([&later.url]).unwrap().with_timeout(std::time::Duration::from_secs(2));
+    let error = object(&alone).ask::<(u8,)>(1, &[&5u8]).get().await.unwrap_err();
+    assert!(error.message.contains("API version 2"), "{error}");
+    let current = StandIn::new(|_| None).await;
+    let both = Connection::new([&later.url, &current.url]).unwrap();
+    assert_eq!(echo(&object(&both), 1).await, Ok(1));
+}
+
+#[tokio::test]
 async fn a_broken_reply_counts_as_a_failed_endpoint() {
     let lies: [fn(&Value) -> Value; 6] = [
         |_| json!("no JSON"),

@@ -96,6 +96,8 @@ struct State {
     hand_over: Option<HandOver>,
     /// What its faucet can still give, if it has one.
     faucet: Option<u64>,
+    /// The payments that its faucet has made, newest first.
+    grants: Vec<schema::HistoryEntry>,
     is_behind: bool,
     /// It has deleted the receipts of all lower seqs.
     first_kept: u64,
@@ -177,10 +179,19 @@ impl PayNode {
                 .ok_or_else(|| RpcError::new(ErrorKind::FaucetLimit, "wait a day"))?,
         );
         self.credit(Address::parse(&request.address.0).unwrap().1, amount);
+        let id = Hex32([u8::try_from(self.state().grants.len()).unwrap(); 32]);
+        let grant = schema::HistoryEntry {
+            id,
+            direction: schema::Direction::In,
+            counterparty: example::<schema::FaucetInfo>().address,
+            amount: Decimal(amount),
+            ..example()
+        };
+        self.state().grants.insert(0, grant);
         if let Some(Fault::Answer(error)) = self.state().faults.pop_front() {
             Err(error)
         } else {
-            Ok(example())
+            Ok(Submitted { id, ..example() })
         }
     }
 
@@ -228,6 +239,11 @@ impl PayNode {
 
     /// A receipt of an applied payment, as the protocol has it: batch of two, second place.
     pub fn make_receipt(&self, signed: &SignedPayment) -> Vec<u8> {
+        self.receipt_of_epochs(signed, [3, 4])
+    }
+
+    /// Returns a receipt whose two applied records name these open epochs.
+    pub fn receipt_of_epochs(&self, signed: &SignedPayment, [first, second]: [u64; 2]) -> Vec<u8> {
         let leaves = [smt_types::Digest([5; 32]), signed.leaf()];
         let header = BatchHeader {
             network: self.genesis.network,
@@ -259,7 +275,7 @@ impl PayNode {
             }
         };
         let receipt = Receipt {
-            applied: Bounded::new(vec![part(0, 3), part(2, 4)]).unwrap(),
+            applied: Bounded::new(vec![part(0, first), part(2, second)]).unwrap(),
             path: BatchPath::of(&leaves, 1).unwrap(),
             payment: signed.clone(),
             header,
@@ -282,7 +298,6 @@ impl PayNode {
         let signatures = Bounded::truncated(self.keys.iter().zip(0..2).map(sign).collect());
         let slot = transactions.prove(&signed.payment.slot(), &history).unwrap();
         let receipt = HistoryReceipt {
-            mark: HistoryReceipt::MARK,
             header,
             signatures,
             hand_overs: Bounded::default(),
@@ -480,7 +495,9 @@ impl PayNode {
             } else {
                 schema::Readiness::Ready
             },
-            faucet: state.faucet.map(|_| example()),
+            faucet: state
+                .faucet
+                .map(|_| schema::FaucetInfo { amount_default: Decimal(100), ..example() }),
             ..example()
         };
         state.lies.pop_front().into_iter().for_each(|lie| lie(&mut info));
@@ -520,7 +537,7 @@ impl PayNode {
     }
 
     fn history(&self) -> Result<History, CallError> {
-        Ok(History { entries: Vec::new(), next: None, first_epoch: None })
+        Ok(History { entries: self.state().grants.clone(), next: None, first_epoch: None })
     }
 
     pub fn submit(&self, signed: &SignedPayment) -> Result<Submitted, CallError> {

@@ -287,12 +287,18 @@ fn a_closed_committee_proves_no_record_under_a_later_header() {
     let [early, late] = [4, 6].map(|epoch| node.history_receipt(&signed, epoch));
     let (network, payer) = (network(dir.path(), &node), signed.payment.slot().payer);
     network.verify_record(&late).unwrap();
+    let [overstated, forged] =
+        [[6, 99], [7, 7]].map(|epochs| node.receipt_of_epochs(&signed, epochs));
+    network.verify_receipt(&forged).unwrap();
     node.replace_seat();
     // The client learns the hand-over when it verifies a state of the new committee.
     let state = json!(node.signed_state().account(&payer));
     block_on(network.next_seq(&node, &payer, &state)).unwrap();
     network.verify_record(&early).unwrap();
     network.verify_record(&late).unwrap_err();
+    let accepted =
+        [early, late, overstated, forged].map(|one| network.verify_receipt(&one).is_ok());
+    assert_eq!(accepted, [true, false, true, false]);
 }
 
 #[test]
