@@ -34,6 +34,7 @@ jobs:
         run: |
           git config --global --add safe.directory '*'
           rustup toolchain install
+          rustup target add aarch64-unknown-linux-gnu
       - uses: taiki-e/install-action@v2
         with:
           tool: cargo-nextest,cargo-deny,mdbook@0.5
@@ -42,7 +43,7 @@ jobs:
       - name: Try them
         run: scripts/test release-check /dist/files
       - name: Compile again and compare
-        run: scripts/release reproduce --work /dist
+        run: scripts/release reproduce arm-reproduce --work /dist
       - uses: actions/upload-artifact@v4
         with:
           name: smt-node-${{ github.ref_name }}

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
-TARGET = "x86_64-unknown-linux-gnu"
+TARGETS = ["x86_64-unknown-linux-gnu", "aarch64-unknown-linux-gnu"]
 # The program embeds these. sdk/typescript/notices.js has appended the licence of each package in
 # them.
 BUNDLES = ["node/explorer/dist/explorer.js", "sdk/typescript/dist/smt-client.js"]
@@ -61,7 +61,7 @@ def texts_of(crate):
     )
 
 
-def crates():
+def crates(target):
     """Those of the programs, and of the light client that smt-node embeds."""
     tree = cargo(
         "tree",
@@ -72,7 +72,7 @@ def crates():
         "-p",
         "smt-verify-wasm",
         "--target",
-        TARGET,
+        target,
         "--edges",
         "normal",
         "--prefix",
@@ -80,7 +80,7 @@ def crates():
     )
     used = set(re.findall(r"^(\S+) v(\S+)", tree, re.M))
     for crate in json.loads(
-        cargo("metadata", "--format-version", "1", "--filter-platform", TARGET)
+        cargo("metadata", "--format-version", "1", "--filter-platform", target)
     )["packages"]:
         if crate["source"] and (crate["name"], crate["version"]) in used:
             yield Library(
@@ -104,7 +104,7 @@ def main():
     argparse.ArgumentParser(prog="scripts/generate licences", description=__doc__).parse_args()
     print(HEAD)
     users = {}
-    for library in sorted({*crates(), *packages()}):
+    for library in sorted(set(packages()).union(*map(crates, TARGETS))):
         if not library.licence:
             sys.exit(f"error: {library.name} {library.version} names no licence")
         print(f"{library.registry:10} {library.name:32} {library.version:20} {library.licence}")

@@ -998,7 +998,15 @@ def prepare(work, program):
     (prefix / "bin").mkdir(parents=True)
     os.environ["SMT_NODE"] = str(prefix / "bin/smt-node")
     if program.is_dir():
-        run("tar", "-xzf", only(program, "*-linux.tar.gz"), "-C", prefix, "--strip-components", 1)
+        run(
+            "tar",
+            "-xzf",
+            only(program, "*-x86_64-linux.tar.gz"),
+            "-C",
+            prefix,
+            "--strip-components",
+            1,
+        )
         set_up_podman(work)
         run("podman", "tag", load_image(program), IMAGE)
     else:

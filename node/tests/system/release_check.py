@@ -6,10 +6,13 @@ have no network.
   FILES     the folder with the files, such as target/dist/files
   contents  every file is there and has its checksum, the program accepts its circuits, and
             --version names the commit (default: HEAD)
-  archive   from unpacking it: a payment and a shared object's call within one minute, and a
-            verified proof within ten
+  archive   a user who is not root unpacks it, and gets a payment and a shared object's call within
+            one minute, and a verified proof within ten
   old-cpu   payment, call and a restart on an emulated processor without AVX and SSE 4, which also
             verifies the proof of 'archive'
+  arm       the same with the archive for Arm, on an emulated Armv8.0 with pages of 64 KiB
+  mixed     two replicas on x86-64 and two on an emulated Arm server agree on their state, also
+            after each has continued with a store that the other kind has written
   bench     two of the archive's load generators measure a named network from one key, and their
             results are merged
   deb       installs the package, pays and calls, and purges it, which has to leave keys and stores
@@ -25,6 +28,7 @@ tries the client libraries.
 """
 
 import argparse
+import json
 import re
 import subprocess
 import sys
@@ -47,8 +51,10 @@ from .launcher import ROOT, Failed, exit_on_signals, run
 
 FIRST_STEPS_SECONDS_MAX = 60
 PROOF_SECONDS_MAX = 600
+USER = "900:900"
 FILES = [
-    "*-linux.tar.gz",
+    "*-x86_64-linux.tar.gz",
+    "*-aarch64-linux.tar.gz",
     "*.deb",
     "*-image.tar.gz",
     "*-book.tar.gz",
@@ -69,7 +75,13 @@ INSTALLED = [
     "share/doc/smt-node/deploy/compose.yml",
 ]
 CIRCUITS = ["step-3-3-2", "step-2-4-3", "step-2-9-7", "join", "transfer-16"]
-EMULATOR = "qemu-x86_64 -cpu qemu64"
+OLD_X86 = "qemu-x86_64 -cpu qemu64"
+ARM_LIBRARIES = "/usr/aarch64-linux-gnu"
+# Linux on Arm has pages of 4, 16 or 64 KiB. Of these two processors, only the server has the atomic
+# instructions of Armv8.1, which the program selects at run time.
+OLD_ARM = f"qemu-aarch64 -L {ARM_LIBRARIES} -cpu cortex-a53 -p 65536"
+ARM_SERVER = f"qemu-aarch64 -L {ARM_LIBRARIES} -cpu neoverse-n1"
+COMMITTEE = [f"http://127.0.0.1:{port}" for port in (9401, 9403, 9405, 9407)]
 
 
 class Machine:
@@ -100,7 +112,7 @@ class Machine:
             "infinity",
         )
 
-    def shell(self, script, expected="", user="900:900", seconds=PATIENCE):
+    def shell(self, script, expected="", user=USER, seconds=PATIENCE):
         output = run(
             "podman",
             "exec",
@@ -108,6 +120,8 @@ class Machine:
             user,
             "--env",
             "HOME=/user",
+            "--env",
+            "PATH=/user/smt/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
             self.name,
             "bash",
             "-eo",
@@ -122,8 +136,13 @@ class Machine:
     def as_root(self, script, expected=""):
         return self.shell(script, expected, user="0:0")
 
-    def unpack(self):
-        self.as_root(f"tar -xzf /files/*-linux.tar.gz -C {self.prefix} --strip-components 1")
+    def unpack(self, processor="x86_64", prefix=None, user="0:0"):
+        """Unpacks an archive, and makes it read-only, because the program must not write there."""
+        self.shell(
+            f"mkdir -p {prefix or self.prefix}; cd $_; "
+            f"tar -xzf /files/*-{processor}-linux.tar.gz --strip-components 1; chmod -R a-w .",
+            user=user,
+        )
 
     def start_network(self, flags=""):
         self.shell(
@@ -149,9 +168,9 @@ class Machine:
         send = f"smt-node wallet send --to {self.payee} --amount {amount} --passphrase-file pass --wait {stage} --timeout {seconds}"
         self.shell(send, rf"(?s)paid {amount} .*receipt verified", seconds=seconds + PATIENCE)
 
-    def first_steps(self):
+    def first_steps(self, seed=None):
         """Pays 250, publishes a counter and calls it, as the book's first pages do."""
-        seed = self.printed(r"dev0 .* seed (\w+)")
+        seed = seed or self.printed(r"dev0 .* seed (\w+)")
         self.shell("umask 077; echo correct horse battery staple >pass")
         self.shell(
             f"echo {seed} | smt-node wallet import --name alice --key-file - --passphrase-file pass"
@@ -188,15 +207,20 @@ def contents(options):
     )
     for name in CIRCUITS:
         machine.shell(f"smt-node zk circuit unpacked --name {name}; rm unpacked")
+    return version(machine, options)
+
+
+def version(machine, options):
     commit = run("git", "rev-parse", "--verify", f"{options.commit}^{{commit}}", cwd=ROOT)
     return machine.shell("smt-node --version", commit[:12])
 
 
 def archive(options):
-    machine = Machine(options, "archive")
+    machine = Machine(options, "archive", prefix="/user/smt")
     machine.shell("! command -v cargo cc node python3")
+    machine.shell("grep -e ^Uid -e ^CapEff /proc/self/status", r"^Uid:(\s900){4}\sCapEff:\s0+$")
     started = time.monotonic()
-    machine.unpack()
+    machine.unpack(user=USER)
     machine.start_network()
     machine.first_steps()
     called = time.monotonic() - started
@@ -222,15 +246,36 @@ def archive(options):
     return f"payment and call after {called:.0f} s, verified proof after {proven:.0f} s"
 
 
+def emulators():
+    """Builds an image with QEMU and Debian 12's libraries for Arm, and returns its name."""
+    build_stand_in("localhost/emulator", "qemu-user libstdc++6-arm64-cross curl", "")
+    return "localhost/emulator"
+
+
 def old_cpu(options):
-    build_stand_in("localhost/emulator", "qemu-user", "")
-    machine = Machine(options, "old-cpu", "localhost/emulator", prefix="/opt")
+    machine = Machine(options, "old-cpu", emulators(), prefix="/opt")
     # The loader appends "(supported)" to each level of instructions that the processor has.
-    machine.shell(f"{EMULATOR} /lib64/ld-linux-x86-64.so.2 --help", r"x86-64-v3\n *x86-64-v2\n")
+    machine.shell(f"{OLD_X86} /lib64/ld-linux-x86-64.so.2 --help", r"x86-64-v3\n *x86-64-v2\n")
     machine.unpack()
+    use_emulated(machine, OLD_X86, options)
+
+
+def arm(options):
+    machine = Machine(options, "arm", emulators(), prefix="/opt")
+    loader = f"{ARM_LIBRARIES}/lib/ld-linux-aarch64.so.1"
+    machine.shell(f"{OLD_ARM} {loader} --list-diagnostics", r"dl_pagesize=0x10000\n")
+    machine.unpack("aarch64")
+    machine.shell(f"{OLD_ARM} /opt/bin/smt-bench --version")
+    use_emulated(machine, OLD_ARM, options)
+    return version(machine, options)
+
+
+def use_emulated(machine, emulator, options):
+    """Pays, calls, restarts and verifies a proof, with both network and commands emulated."""
     machine.as_root(
-        f"""cd /usr/bin; printf '#!/bin/sh\\nexec {EMULATOR} /opt/bin/smt-node "$@"\\n' >smt-node; chmod +x smt-node"""
+        f"""cd /usr/bin; printf '#!/bin/sh\\nexec {emulator} /opt/bin/smt-node "$@"\\n' >smt-node; chmod +x smt-node"""
     )
+    # The prover is a second process, which the kernel would start without the emulator.
     flags = "--shards 1 --state net --prove=false"
     machine.start_network(flags)
     machine.first_steps()
@@ -244,6 +289,65 @@ def old_cpu(options):
     )
     run("cp", "--preserve", *proof, machine.home)
     machine.verify_proof()
+
+
+def mixed(options):
+    machine = Machine(options, "mixed", emulators())
+    machine.unpack()
+    machine.unpack("aarch64", "/opt")
+    machine.shell("umask 077; echo another passphrase >pass")
+    seeds = ["11" * 32, "22" * 32]
+    importing = "smt-node wallet import --wallet-dir founder --key-file - --passphrase-file pass"
+    payer, machine.payee = (
+        machine.shell(f"echo {seed} | {importing} --name k{seed[0]} | grep -o 'smtdev1\\w*'")
+        for seed in seeds
+    )
+    machine.shell(
+        f"smt-node genesis --out net --seed 1 --shards 1 --replicas 4 --account {payer}=1000000; "
+        "for seat in 0 1 2 3; do smt-node init --first-start --state state-$seat; done"
+    )
+    # A quorum is three of the four, so every certificate needs both kinds of processor.
+    programs = ["smt-node", f"{ARM_SERVER} /opt/bin/smt-node"] * 2
+    start_committee(machine, programs)
+    machine.first_steps(seeds[0])
+    agreed_header(machine)
+
+    machine.shell(
+        "for pid in $(cat pids); do kill -9 $pid; tail --pid $pid -f /dev/null; done; rm pids"
+    )
+    start_committee(machine, reversed(programs))
+    machine.shell(f"smt-node object call {machine.counter} add 3 --timeout 120", "^5$")
+    machine.pay(5, "snapshotted", 120)
+    header = agreed_header(machine)
+    return f"all have the state root {header['state_root'][:16]}… in epoch {header['epoch']}"
+
+
+def start_committee(machine, programs):
+    for seat, program in enumerate(programs):
+        machine.shell(
+            f"{program} run --genesis net/genesis.bin --address-book net/network.toml "
+            f"--keys net/keys/root-{seat}.key --state state-{seat} &>>{seat}.log & echo $! >>pids"
+        )
+    probes = "; ".join(f"curl -fsS {url}/readyz" for url in COMMITTEE)
+    until("all replicas are ready", lambda: [machine.shell(probes)])
+
+
+def agreed_header(machine):
+    """Returns the certified header of a future epoch, once all replicas have the same."""
+
+    def header(url, **params):
+        request = {"jsonrpc": "2.0", "id": 1, "method": "smt_getSnapshot"}
+        body = json.dumps(request | {"params": {"shard": "root", **params}})
+        return until(
+            f"{url} answers {body}",
+            lambda: json.loads(machine.shell(f"curl -sS {url} -d '{body}'", '"result"'))["result"],
+        )
+
+    # The epochs that are closing or open now may not cover the last call yet.
+    epoch = max(int(header(url)["epoch"]) for url in COMMITTEE) + 4
+    headers = [header(url, epoch=str(epoch)) for url in COMMITTEE]
+    check(len({each["header"] for each in headers}) == 1, f"the headers differ: {headers}")
+    return headers[0]
 
 
 def bench(options):
@@ -302,6 +406,8 @@ CHECKS = {
     "contents": contents,
     "archive": archive,
     "old-cpu": old_cpu,
+    "arm": arm,
+    "mixed": mixed,
     "bench": bench,
     "deb": deb,
     "image": image,
