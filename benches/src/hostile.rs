@@ -345,11 +345,7 @@ impl Bench<'_> {
         siege: Siege,
     ) -> Result<(Served, Attacked)> {
         let Siege { attacks, mut treasury, tally } = siege;
-        let (victim, is_over, [chat, _]) = (&self.victim, &AtomicBool::new(false), honest.chats);
-        let strangers = (1..)
-            .take(strangers::REQUESTS.len())
-            .map(|number| Ok((victim.stranger(0, number)?, number)));
-        let strangers = strangers.collect::<Result<Vec<_>>>()?;
+        let (victim, is_over) = (&self.victim, &AtomicBool::new(false));
         let (worth, before) = (treasury.worth()?, self.budget_use()?);
         std::thread::scope(|scope| {
             let attack = |(Armed { name, pause, mut round, .. }, index)| {
@@ -357,12 +353,7 @@ impl Bench<'_> {
                     round(&victim.stranger(index, number)?, number).context(name)
                 })
             };
-            let mut attackers: Vec<_> = attacks.into_iter().zip(0..).map(attack).collect();
-            for ((_, request), (stranger, number)) in strangers::REQUESTS.into_iter().zip(strangers)
-            {
-                let rounds = strangers::rounds(public, number, move || request(&stranger, chat));
-                attackers.push(every(scope, is_over, Duration::from_millis(500), rounds));
-            }
+            let attackers: Vec<_> = attacks.into_iter().zip(0..).map(attack).collect();
             let mut watch = || {
                 // A round of refills that fails counts as one in which all payers have waited.
                 let payers = treasury.payers.len();
@@ -418,16 +409,17 @@ impl Bench<'_> {
     }
 
     /// Prepares all attacks, and gives them their first gas.
-    fn arm(&self, honest: &Honest) -> Result<Siege> {
+    fn arm(&self, honest: &Honest, follower: SocketAddr) -> Result<Siege> {
         let (mut attacks, tally, [chat, _]) = (self.victim.arm()?, Tally::default(), honest.chats);
-        let crowds = crowds::arm(&self.victim, chat, &honest.forger, &tally)?;
+        let crowds = crowds::arm(&self.victim, chat, Some(&honest.forger), &tally)?;
+        let strangers = strangers::arm(&self.victim, follower, chat)?;
         let names = |attacks: &[Armed]| {
             attacks.iter().map(|attack| attack.name).collect::<Vec<_>>().join(", ")
         };
         println!("attacks on the shard: {}", names(&attacks));
         println!("attacks on honest objects: {}", names(&crowds));
-        println!("attacks on a follower: {}", strangers::REQUESTS.map(|(name, _)| name).join(", "));
-        attacks.extend(crowds);
+        println!("attacks on a follower: {}", names(&strangers));
+        attacks.extend(crowds.into_iter().chain(strangers));
         Ok(Siege { treasury: self.victim.fund(&attacks)?, attacks, tally })
     }
 }
@@ -655,7 +647,7 @@ pub fn run(options: &Options) -> Result<()> {
     let (mut follower, public) = bench.follower("public", FOLLOWER_START)?;
     probe::wait_ready(&public, FOLLOWER_START)?;
     let public = public.trim_start_matches("http://").parse()?;
-    let siege = (!options.steady).then(|| bench.arm(&honest)).transpose()?;
+    let siege = (!options.steady).then(|| bench.arm(&honest, public)).transpose()?;
     let flags = format!("--live-signed --rate {rate} --duration {}", seconds.min(CALM_SECONDS));
     let calm = (!options.steady && !options.short).then(|| bench.pay(&flags)).transpose()?;
     println!("{rate:.0} payments a second for {seconds} s");

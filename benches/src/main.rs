@@ -57,7 +57,7 @@ enum Command {
     /// Payments, a chat, a shielded pool and a new replica in a shard with public limits, while
     /// attackers spend their money on it.
     Hostile(smt_bench::hostile::Options),
-    /// The attacks of `hostile` on a shard's resources, against a running shard, for scripts/test
+    /// The attacks of `hostile` against a running shard, chat and follower, for scripts/test
     /// rehearsal.
     Attack(smt_bench::hostile::victim::Options),
     /// Print the addresses that a test network has to fund for `tps --endpoints` and `attack`.
@@ -79,6 +79,8 @@ enum Command {
     Yardsticks(smt_bench::proofs::yardsticks::Options),
     /// Flood every replica of a network as a hostile peer, until Ctrl-C.
     Flood(smt_bench::network::hostile::Options),
+    /// Take a replica's seat and lie to its peers until Ctrl-C, for scripts/test rehearsal.
+    Lie(smt_bench::network::liar::Options),
     /// Carry packets between network namespaces, for benches/shaper.
     Route(smt_bench::network::router::Options),
     /// The names of the circuits that a key is built in for.
@@ -124,6 +126,7 @@ fn main() -> ExitCode {
             smt_bench::proofs::yardsticks::write(&options).map(|()| ExitCode::SUCCESS)
         }
         Command::Flood(options) => flood(&options),
+        Command::Lie(options) => lie(&options),
         Command::Route(options) => route(&options),
         Command::Circuits => circuits(),
         Command::Compare { files } => compare(&files),
@@ -194,6 +197,11 @@ fn accounts(level: u8, count: u32) -> ExitCode {
 
 fn flood(options: &smt_bench::network::hostile::Options) -> Result<ExitCode> {
     println!("{}", serde_json::to_string(&smt_bench::network::hostile::run(options)?)?);
+    Ok(ExitCode::SUCCESS)
+}
+
+fn lie(options: &smt_bench::network::liar::Options) -> Result<ExitCode> {
+    println!("{}", serde_json::to_string(&smt_bench::network::liar::run(options)?)?);
     Ok(ExitCode::SUCCESS)
 }
 

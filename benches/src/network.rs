@@ -5,6 +5,7 @@
 //! | [`processes`] | a network in a directory of its own: one process, or one per replica on loopback or in namespaces |
 //! | [`namespaces`] | delay and loss between replicas, by `benches/shaper` |
 //! | [`hostile`] | a peer that floods the replicas |
+//! | [`liar`] | a replica that lies to its committee |
 //! | [`prover`] | a prover that runs beside them |
 //! | [`router`] | the packets between them |
 //! | [`access`] | the flags that name a running network and a key |
@@ -12,6 +13,7 @@
 
 pub mod access;
 pub mod hostile;
+pub mod liar;
 pub mod namespaces;
 pub mod processes;
 pub mod prover;

@@ -89,17 +89,19 @@ fn origin(number: u32) -> Ipv4Addr {
     Ipv4Addr::new(192, 0, 2, last)
 }
 
-/// Prepares the attacks on `chat` and on the forger's pool.
+/// Prepares the attacks on `chat` and on the forger's pool, if there is one.
 pub(super) fn arm(
     victim: &Victim,
     chat: Address,
-    forger: &Forger,
+    forger: Option<&Forger>,
     tally: &Tally,
 ) -> Result<Vec<Armed>> {
     let prices = victim.prices()?;
     let rename: Invocation = (chat, SET_NAME, vec!["Mallory".into()]);
-    let cheat: Invocation =
-        (forger.pool.address, smt_pool::TRANSFER, pool::arguments(&forger.falsify())?);
+    let cheat = |forger: &Forger| -> Result<Invocation> {
+        Ok((forger.pool.address, smt_pool::TRANSFER, pool::arguments(&forger.falsify())?))
+    };
+    let cheat = forger.map(cheat).transpose()?;
     let funded = |name, number: u32, prepare: &(dyn Fn(User) -> Result<_> + Sync)| {
         let attacker = victim.user(CROWDS.saturating_add(number))?.patient();
         anyhow::Ok(Armed::new(
@@ -122,15 +124,17 @@ pub(super) fn arm(
         Armed::new(name, PAUSE, (tally.flood(name, call.clone(), caller), Vec::new()))
     };
     std::thread::scope(|scope| {
-        let threads = [
+        let mut threads = vec![
             scope.spawn(|| pay("a paying caller at the chat")),
             scope.spawn(|| mail("messages to the chat", 0, &rename, NAME_GAS)),
-            scope.spawn(|| mail("false proofs in messages", 1, &cheat, PROOF_GAS)),
         ];
-        let guests = [
-            free("guests at the chat", &rename, |user, round| user.located(origin(round % 4))),
-            free("false proofs of guests", &cheat, |user, _| user.located(origin(101))),
-        ];
+        let mut guests = vec![free("guests at the chat", &rename, |user, round| {
+            user.located(origin(round % 4))
+        })];
+        if let Some(cheat) = &cheat {
+            threads.push(scope.spawn(|| mail("false proofs in messages", 1, cheat, PROOF_GAS)));
+            guests.push(free("false proofs of guests", cheat, |user, _| user.located(origin(101))));
+        }
         guests.into_iter().map(Ok).chain(threads.into_iter().map(join)).collect()
     })
 }

@@ -7,9 +7,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use smt_genesis::load_account;
-use smt_types::{Genesis, Prices, ShardAddress};
+use smt_types::{Address, Genesis, Prices, ShardAddress};
 
 use super::attacks::{ATTACKS, Armed, Attack};
+use super::crowds::{self, Tally};
+use super::strangers;
 use super::treasury::{self, Treasury};
 use super::user::{User, join};
 use crate::network::target::Target;
@@ -27,6 +29,12 @@ pub struct Options {
     /// The replicas of one shard of your own network, which has prices.
     #[arg(long, value_name = "HOST:PORT,…", value_delimiter = ',', required = true)]
     endpoints: Vec<SocketAddr>,
+    /// The address of an example chat in that shard.
+    #[arg(long, value_name = "ADDRESS")]
+    chat: String,
+    /// The endpoint of a follower, which takes this machine for a proxy.
+    #[arg(long, value_name = "HOST:PORT")]
+    follower: SocketAddr,
     /// The attackers use the 32 load accounts from this one on. Each needs 2^44 base units, and
     /// must not have paid yet.
     #[arg(long, value_name = "N")]
@@ -151,7 +159,10 @@ pub fn run(options: &Options) -> Result<()> {
         endpoints: options.endpoints.clone(),
         first_account: options.first_account,
     };
+    let (_, chat) = Address::parse(&options.chat).context("--chat")?;
     let mut armed = victim.arm()?;
+    armed.extend(crowds::arm(victim, chat, None, &Tally::default())?);
+    armed.extend(strangers::arm(victim, options.follower, chat)?);
     armed.push(victim.refills(victim.fund(&armed)?));
     println!("armed");
     let rounds = std::thread::scope(|scope| {

@@ -288,7 +288,10 @@ pub(crate) fn forward(rpc: SocketAddr, address: Ipv4Addr, request: &str) -> Resu
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
     let stream = runtime.block_on(async {
         let socket = tokio::net::TcpSocket::new_v4()?;
-        socket.bind((PROXY, 0).into())?;
+        // For a node on another machine, this whole machine is the proxy.
+        if rpc.ip().is_loopback() {
+            socket.bind((PROXY, 0).into())?;
+        }
         socket.connect(rpc).await?.into_std()
     })?;
     stream.set_nonblocking(false)?;

@@ -10,15 +10,16 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from ..launcher import run
-from . import health, plan
+from . import archives, health, plan
 from .actor import same
 from .applications import Arena, Cards, Chat, History, Probe, Queue, publish
 from .crowd import Crowd
 from .faults import Faults
 from .machines import wait_until_ready
-from .money import PREFIX, Auditor, Customers, key_in
+from .money import Auditor, Customers, key_in
 from .monitor import Monitor
 from .report import Report
+from .rivals import Rivals
 from .testnet import Testnet
 
 
@@ -31,41 +32,70 @@ def developer(net, shard):
     key, file = key_in(shard), net.users.home / f"developer-{shard}.key"
     file.touch(0o600)
     file.write_text(key.export())
-    return key.address(PREFIX)
+    return key.address(plan.PREFIX)
 
 
 def prepare_users(net):
-    """Returns those who wait for answers, and those who only observe."""
+    """Returns the customers, the rivals, the chat, the history and the other applications."""
     with ThreadPoolExecutor() as pool:
-        customers = pool.submit(Customers, net)
+        payers = pool.submit(lambda: [Customers(net), Rivals(net)])
         shards = [(Chat, History), (Arena,), (Cards, Queue)]
-        (chat, history), *others = pool.map(
+        applications = pool.map(
             lambda shard: [kind(net, shard) for kind in shards[shard]], plan.SHARDS
         )
-    return [customers.result(), chat, *sum(others, [])], [history, Auditor(net, customers.result())]
+        return sum(applications, payers.result())
 
 
 def prepare_probes(net):
     cells = [publish(net, shard, net.options.cells) for shard in plan.SHARDS]
-    return [Probe(net, node, cells[shard]) for shard in plan.SHARDS for node in net.shards[shard]]
+    probes = [Probe(net, node, cells[shard]) for shard in plan.SHARDS for node in net.shards[shard]]
+    return [*probes, Probe(net, net.follower, cells[plan.ATTACKED_SHARD])]
+
+
+def probe_verdict(probes, calm_since):
+    """`calm_since` is the time at which the network had recovered from the last fault."""
+    failed = [probe.name for probe in probes if any(at > calm_since for at in probe.failures)]
+    fewest = min(sum(at > calm_since for at in probe.answers) for probe in probes)
+    return (
+        "after the faults, each replica and the attacked follower answer every probe",
+        fewest > 0 and not failed,
+        ", ".join(failed) or f"at least {fewest:,} each",
+    )
+
+
+def waits_of(users, started):
+    """Returns the users' calls since `started`, with times that count from then."""
+    return [
+        (f"{user.name}: {what}", began - started, ended - started)
+        for user in users
+        for what, began, ended in user.waits
+        if began >= started
+    ]
+
+
+def finish(actors):
+    for actor in actors:
+        actor.finish()
+    errors = [f"{actor.name}: {actor.error}" for actor in actors if actor.error]
+    return "no user has got an error", not errors, "; ".join(errors)
 
 
 def inject(net, faults, clock, report):
     seconds = net.options.seconds
     for share, name, fault in faults.schedule():
         time.sleep(max(0, share * seconds - clock()))
-        wait_until_ready(net.nodes)
+        wait_until_ready(net.running())
         began = clock()
         say(f"second {began:.0f} of {seconds}: {name}")
         fault()
-        wait_until_ready(net.nodes)
+        wait_until_ready(net.running())
         report.faults.append((round(began), name, round(clock() - began)))
     yield (
         "the network has recovered from all faults under load",
         clock() < seconds,
         f"from the last in second {clock():.0f}",
     )
-    time.sleep(max(0, seconds - clock()))
+    yield from faults.verdicts()
 
 
 def check_stores(net):
@@ -81,42 +111,71 @@ def check_stores(net):
     yield same("`db check` finds no damage", [node.name for node in net.nodes], sound, "stores")
 
 
+def restart(net, users):
+    """Restarts the stopped network with nine shards, and lets the same users go on in it."""
+    supply, stopped = net.supply, time.monotonic()
+    net.restart()
+    started = time.monotonic()
+    yield same(
+        "the supply is unchanged",
+        supply,
+        net.supply,
+        f"base units in {len(net.shards)} shards, which were ready after {started - stopped:.0f} s",
+    )
+    for user in users:
+        user.connect()
+        user.start()
+    time.sleep(plan.RESTARTED_SECONDS)
+    yield finish(users)
+    yield health.wait_verdict(waits_of(users, started), [])
+    for user in users:
+        yield from user.verdicts()
+
+
 def rehearse(stack, options, report):
     say("founding the network" + ("" if options.keys else "; its key for proofs takes minutes"))
     net = Testnet(stack, options)
     crowd = Crowd(net)
     net.found(crowd.accounts + [developer(net, shard) for shard in plan.SHARDS])
     say("publishing the applications")
-    users, observers = prepare_users(net)
-    probes = prepare_probes(net)
+    customers, rivals, chat, history, *others = prepare_users(net)
+    users, auditor, probes = (
+        [customers, chat, *others],
+        Auditor(net, customers),
+        prepare_probes(net),
+    )
     say("starting the attackers and the load generator")
-    crowd.start()
+    crowd.start(chat.address)
     started = time.monotonic()
 
     def clock():
         return time.monotonic() - started
 
     faults, monitors = Faults(net, clock), [Monitor(node, clock) for node in net.nodes]
-    actors = users + observers + probes + monitors
+    actors = [*users, history, rivals, auditor, *probes, *monitors]
     for actor in actors:
         actor.start()
     report.collect("faults", inject(net, faults, clock, report))
+    calm_since = time.monotonic()
+    time.sleep(max(0, options.seconds - clock()))
     say("waiting for the last answers")
-    for actor in actors:
-        actor.finish()
-    errors = [f"{actor.name}: {actor.error}" for actor in actors if actor.error]
-    yield "no user has got an error", not errors, "; ".join(errors)
-    answered = min(probe.answers / max(1, len(probe.step_seconds)) for probe in probes)
-    yield "each replica has answered most of its probes", answered > 0.5, f"at least {answered:.0%}"
+    yield finish(actors)
+    yield probe_verdict(probes, calm_since)
+    waits = waits_of([*users, history], started)
+    yield health.wait_verdict(waits, faults.outages)
     samples = {monitor.name: monitor.samples for monitor in monitors}
     report.collect(
         "health", health.verdicts(samples, options.seconds, faults.outages, net.bounds, net.supply)
     )
-    report.add_waits(users)
+    report.add_waits(waits)
     report.add_usage(samples, options.seconds)
-    for part in [*users, crowd, *observers]:
+    for part in [*users, rivals, crowd, history, auditor]:
         report.collect(part.name, part.verdicts())
+    report.collect("archives", archives.verdicts(net, customers))
     yield from check_stores(net)
+    say("restarting the network with nine shards")
+    for promise, holds, seen in restart(net, users):
+        yield f"after the restart, {promise}", holds, seen
 
 
 def version(program):
@@ -125,7 +184,7 @@ def version(program):
 
 def main():
     parser = argparse.ArgumentParser()
-    for name in ("release", "bench", "checker", "cells", "work", "report"):
+    for name in ("release", "checker", "cells", "work", "report"):
         parser.add_argument(f"--{name}", type=Path, required=True)
     parser.add_argument("--seconds", type=int, required=True)
     parser.add_argument("--previous", type=Path)

@@ -1,5 +1,6 @@
 """What all parts of the traffic have in common."""
 
+import contextlib
 import threading
 import time
 import traceback
@@ -11,20 +12,32 @@ class Actor:
     """Repeats its `step` on a thread of its own. The first error ends it, and fails the rehearsal.
 
     Once all actors have stopped, `verdicts` yields a promise, whether it holds, and what was seen,
-    for each of its checks.
+    for each of its checks. An actor that goes on after the network's restart has a method
+    `connect`, and can be started again.
     """
 
     pause_seconds = 2
 
     def __init__(self, name):
-        self.name, self.error, self.step_seconds = name, None, []
+        self.name, self.error = name, None
+        #: What it has waited for, with the times at which each wait began and ended.
+        self.waits = []
+
+    def start(self):
         self.stops, self._thread = (
             threading.Event(),
             threading.Thread(target=self._repeat, daemon=True),
         )
-
-    def start(self):
         self._thread.start()
+
+    @contextlib.contextmanager
+    def waiting(self, what):
+        """Records how long one call of a client library takes."""
+        began = time.monotonic()
+        try:
+            yield
+        finally:
+            self.waits.append((what, began, time.monotonic()))
 
     def finish(self):
         self.stops.set()
@@ -35,9 +48,7 @@ class Actor:
     def _repeat(self):
         try:
             while not self.stops.wait(self.pause_seconds):
-                began = time.monotonic()
                 self.step()
-                self.step_seconds.append(time.monotonic() - began)
         except Exception as error:
             traceback.print_exc()
             self.error = str(error) or repr(error)

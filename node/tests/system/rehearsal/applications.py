@@ -1,13 +1,13 @@
 """Users of the release's example applications, with the clients that the release generates, and the
 clients of the history test."""
 
-import contextlib
 import hashlib
 import importlib
 import json
 import random
 import shlex
 import sys
+import time
 
 from smt_client import Connection, Key, SharedObject, SmtError, rows, t
 
@@ -47,30 +47,51 @@ class Application(Actor):
         )
         sys.path.append(str(net.users.home / name))
         self.module = importlib.import_module(f"{name}_client")
-        self._users = [(net.connect(shard, first), Key.make()) for first in (1, 2)]
+        self._net, self.keys = net, [Key.make(), Key.make()]
+        self.connect()
+
+    def connect(self):
+        """Connects two users, who begin at different replicas."""
+        self._connections = [self._net.connect(self.address, first) for first in (1, 2)]
+        self.users = self.clients(self.address)
 
     def clients(self, address):
-        """Two users, who begin at different replicas."""
+        """Returns a client of this object for each of the two users."""
         return [
             getattr(self.module, self.name.title())(connection, address, key)
-            for connection, key in self._users
+            for connection, key in zip(self._connections, self.keys)
         ]
 
 
 class Chat(Application):
+    """Two members post in turn, while attackers crowd the chat. The second one begins at the
+    attacked follower."""
+
+    pause_seconds = 1
+
     def __init__(self, net, shard):
         super().__init__("chat", net, shard)
-        self._posted, (self._writer, self._reader) = [], self.clients(self.address)
+        self._posted = []
+        as_developer(net, shard, f"sponsor {self.address} --guests {plan.GUESTS_RATE}")
+        for key in self.keys:
+            as_developer(net, shard, f"call {self.address} sponsor {key.address(plan.PREFIX)}")
+
+    def connect(self):
+        net = self._net
+        self._connections = [net.connect(self.address), net.connect(self.address, via=net.follower)]
+        self.users = self.clients(self.address)
 
     def step(self):
-        text = f"message {len(self._posted)}"
-        self._posted.append((self._writer.post("general", text), text))
+        text, user = f"message {len(self._posted)}", self.users[len(self._posted) % 2]
+        with self.waiting("post"):
+            self._posted.append((user.post("general", text), text))
 
     def verdicts(self):
-        self._reader.me().confirmed()
+        reader = self.users[0]
+        reader.me().confirmed()
         found = [
             (message.id, message.text)
-            for message in rows(lambda page: self._reader.messages("general", page))
+            for message in rows(lambda page: reader.messages("general", page))
         ]
         yield same(
             "the chat has each message once, in order", self._posted, found[::-1], "messages"
@@ -80,16 +101,20 @@ class Chat(Application):
 class Queue(Application):
     def __init__(self, net, shard):
         super().__init__("queue", net, shard)
-        self._jobs, (self._producer, self._worker) = 0, self.clients(self.address)
+        self._jobs = 0
 
     def step(self):
-        self._producer.submit(random.randbytes(1000), 0)
-        lease = self._worker.take(600_000)
-        self._worker.complete(lease.job, lease.token, hashlib.sha256(lease.payload).digest())
+        producer, worker = self.users
+        with self.waiting("submit"):
+            producer.submit(random.randbytes(1000), 0)
+        with self.waiting("take"):
+            lease = worker.take(600_000)
+        with self.waiting("complete"):
+            worker.complete(lease.job, lease.token, hashlib.sha256(lease.payload).digest())
         self._jobs += 1
 
     def verdicts(self):
-        counts = self._producer.counts().confirmed()
+        counts = self.users[0].counts().confirmed()
         holds = counts.done == counts.leases == self._jobs > 0 and counts.open == counts.dead == 0
         seen = f"{self._jobs} submitted, {counts.leases} leased, {counts.done} done, {counts.open + counts.dead} left"
         yield "the queue has run each job once", holds, seen
@@ -102,16 +127,20 @@ class Cards(Application):
 
     def __init__(self, net, shard):
         super().__init__("cards", net, shard)
-        self._hands, (self._lobby, _) = [], self.clients(self.address)
+        self._hands = []
 
     def step(self):
-        host, guest = self.clients(self._lobby.open_table("host", 2))
-        guest.sit("guest")
-        host.play(self.module.MoveDraw())
-        self._hands.append(
-            [seat.cards for seat in guest.view().confirmed(timeout=LONG_SECONDS).seats]
-        )
-        host.close()
+        with self.waiting("open a table"):
+            host, guest = self.clients(self.users[0].open_table("host", 2))
+        with self.waiting("sit"):
+            guest.sit("guest")
+        with self.waiting("play"):
+            host.play(self.module.MoveDraw())
+        with self.waiting("confirmed read"):
+            view = guest.view().confirmed(timeout=LONG_SECONDS)
+        self._hands.append([seat.cards for seat in view.seats])
+        with self.waiting("close"):
+            host.close()
 
     def verdicts(self):
         yield same(
@@ -127,29 +156,38 @@ class Arena(Application):
 
     def __init__(self, net, shard):
         super().__init__("arena", net, shard)
-        self._ticks, self._session, (self._player, _) = [], None, self.clients(self.address)
+        self._ticks = []
+
+    def connect(self):
+        super().connect()
+        self._session, self._player = None, self.users[0]
 
     def step(self):
         try:
-            self._player.steer((random.randrange(3000), random.randrange(3000)), False)
+            with self.waiting("steer"):
+                self._player.steer((random.randrange(3000), random.randrange(3000)), False)
         except SmtError as error:
             # A player who loses the connection has left the game.
             if error.kind != "not_playing":
                 raise
             self._enter()
-        self._ticks.append(self._player.near((0, 0)).get(timeout=LONG_SECONDS).tick)
+        with self.waiting("read"):
+            self._ticks.append(self._player.near((0, 0)).get(timeout=LONG_SECONDS).tick)
 
     def _enter(self):
-        self._session = self._session or self._player.online.join(None)
+        with self.waiting("join"):
+            self._session = self._session or self._player.online.join(None)
         try:
-            self._player.spawn("blob")
+            with self.waiting("spawn"):
+                self._player.spawn("blob")
         except SmtError as error:
             # The session comes back by itself.
             if error.kind != "not_online":
                 raise
 
     def verdicts(self):
-        self._session.leave()
+        if self._session:
+            self._session.leave()
         ticks = self._ticks
         yield (
             "the arena still ticks, and has never gone back",
@@ -159,21 +197,22 @@ class Arena(Application):
 
 
 class Probe(Actor):
-    """Offers operations to one replica only. Without probes, a shard would seem to rest while its
+    """Offers operations to one node only. Without probes, a shard would seem to rest while its
     few users wait for a replica that is behind."""
 
     def __init__(self, net, node, cells):
         super().__init__(f"the probe of {node.name}")
-        self._cells, self.answers = (
-            SharedObject(Connection([node.url], net.genesis), cells, Key.make()),
-            0,
-        )
+        self._cells = SharedObject(Connection([node.url], net.genesis), cells, Key.make())
+        #: The times at which its calls have succeeded, and at which they have failed.
+        self.answers, self.failures = [], []
 
     def step(self):
-        # Its replica may be down or cut off.
-        with contextlib.suppress(SmtError):
-            self._cells.change(*MUTATORS["swap"], [0, self.answers], t.list(t.u64))
-            self.answers += 1
+        try:
+            self._cells.change(*MUTATORS["swap"], [0, len(self.answers)], t.list(t.u64))
+            self.answers.append(time.monotonic())
+        except SmtError:
+            # Its node may be down or cut off.
+            self.failures.append(time.monotonic())
 
 
 class History(Actor):
@@ -202,6 +241,10 @@ class History(Actor):
 
     def finish(self):
         self._work.stop()
+        self.waits = [
+            (call["method"], call["start"] / 1e9, call["end"] / 1e9)
+            for call in self._work.operations
+        ]
         super().finish()
 
     def step(self):

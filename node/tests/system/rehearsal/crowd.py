@@ -21,10 +21,11 @@ class Crowd:
         self._net, self.accounts = net, lines.split()
         self._payers = [line.split() for line in lines.splitlines()[: plan.PAYERS]]
 
-    def start(self):
-        """Returns when both are at work."""
+    def start(self, chat):
+        """Returns when both are at work. `chat` is the address of the chat to attack."""
         net, duration = self._net, f"--duration {self._net.options.seconds}"
         flags = f"--endpoints {_endpoints(net.shards[plan.ATTACKED_SHARD])} --first-account {plan.PAYERS} --slower {plan.ATTACKS_SLOWER}"
+        flags += f" --chat {chat} --follower {net.follower.endpoint}"
         self._attackers = net.attackers.spawn(
             "attack", f"{net.bench} attack {flags} {duration}", ready="armed"
         )

@@ -1,14 +1,19 @@
 """What goes wrong, and when. A fault that does not have its effect, or from which the network does
 not recover, raises an error."""
 
+import json
 import shutil
+import signal
 import subprocess
 import time
 
-from ..launcher import ROOT, until
+from ..launcher import LONG_SECONDS, ROOT, until
 from . import plan
 from .machines import wait_until_ready
 from .testnet import find
+
+#: The port of a replica with new keys. A thief may still be listening at the old one.
+NEW_PORT = 9450
 
 
 class Faults:
@@ -18,38 +23,37 @@ class Faults:
         self.outages = []
 
     def schedule(self):
-        """The share of the run after which each begins.
+        """Returns each fault with the share of the run after which it begins at the earliest.
 
-        The second half has none, so that only traffic can make a node grow in it. A restart is
-        followed by 15 minutes in which a node collects recent cuts again, so all restarts are in
-        the first quarter. The disk is lost after pruning has begun.
+        The second half has none, so that only traffic can make a node grow in it. Faults that start
+        a process come first, because a new process has to fill its caches again.
         """
-        ada, bob, eve = self._net.operators
+        net = self._net
+        ada, bob, eve, joe = net.operators
         return [
-            (0.03, "the operators upgrade in two rounds, and approve new rules", self.upgrade),
-            (0.06, "each shard's sequencer is killed", lambda: self.kill(self.sequencers())),
-            (0.09, "the link between Ada and Bob is cut", lambda: self.cut(ada, [bob])),
-            (0.12, "Eve's clock is an hour ahead", lambda: self.set_clock(eve, 3600)),
-            (
-                0.17,
-                "Bob loses his disk of the attacked shard, and the seat gets new keys",
-                lambda: self.replace(self.attacked(bob)),
-            ),
+            (0.01, "the archivist is killed", self.kill_archivist),
+            (0.02, "the operators upgrade in two rounds, and approve new rules", self.upgrade),
+            (0.05, "each shard's sequencer is killed", lambda: self.kill(self.sequencers())),
+            (0.07, "Eve's clock is an hour ahead", lambda: self.set_clock(eve, 3600)),
+            (0.09, "Ada's machine reboots without its volume", lambda: self.unmount(ada)),
+            (0.11, "Joe's replica lies, and its seat gets new keys", lambda: self.lie(joe)),
             (
                 0.18,
-                "Ada's replica there is killed, so that the new keys are needed",
-                lambda: self.kill([self.attacked(ada)]),
+                "Bob loses a disk after pruning has begun, and the seat gets new keys",
+                lambda: self.lose_disk(net.seats_of(bob)[-1]),
             ),
-            (0.20, "Eve's replicas are killed", lambda: self.kill(self._net.nodes_of(eve))),
-            (0.22, "all replicas are killed at once, and restarted", self.kill_all),
-            (0.35, "Ada is cut off from the other operators", lambda: self.cut(ada, [bob, eve])),
-            (0.42, "Bob is cut off from the other operators", lambda: self.cut(bob, [ada, eve])),
+            (
+                0.20,
+                "Eve's replicas are killed, so that both new keys are needed",
+                lambda: self.kill(net.nodes_of(eve)),
+            ),
+            (0.22, "the archivist returns after its epochs were pruned", self.start_archivist),
+            (0.24, "all replicas are killed at once, and started again", self.kill_all),
+            (0.28, "each shard's sequencer hangs", lambda: self.hang(self.sequencers())),
+            (0.32, "the link between Ada and Bob is cut", lambda: self.cut(ada, [bob])),
+            (0.36, "Ada is cut off from the others", lambda: self.cut(ada, [bob, eve, joe])),
+            (0.40, "Bob is cut off from the others", lambda: self.cut(bob, [ada, eve, joe])),
         ]
-
-    def attacked(self, operator):
-        return next(
-            node for node in self._net.shards[plan.ATTACKED_SHARD] if node.machine is operator
-        )
 
     def sequencers(self):
         return [shard[int(shard[0].metric("smt_log_sequencer"))] for shard in self._net.shards]
@@ -61,6 +65,78 @@ class Faults:
         for node in nodes:
             node.start()
 
+    def hang(self, nodes):
+        for node in nodes:
+            node.signal(signal.SIGSTOP)
+        self._hold()
+        for node in nodes:
+            node.signal(signal.SIGCONT)
+
+    def kill_archivist(self):
+        self._archivists_epoch = self._net.archivist.metric("smt_epoch")
+        self._net.archivist.kill()
+
+    def start_archivist(self):
+        """Waits until only Ada's archive has the first epochs that the archivist has missed."""
+        net = self._net
+        retained = plan.retained_epochs(net.options.seconds)
+        replica = net.shards[plan.ARCHIVED_SHARD][0]
+        until(
+            "the retention has passed",
+            lambda: replica.metric("smt_epoch") > self._archivists_epoch + 1.1 * retained,
+            1,
+            seconds=net.options.seconds,
+        )
+        net.archivist.start()
+
+    def unmount(self, operator):
+        """The operator's replicas find empty state directories, and have to refuse to start."""
+        nodes, home = self._net.nodes_of(operator), operator.home
+        for node in nodes:
+            node.kill()
+        (home / "state").rename(home / "volume")
+        for node in self._net.seats_of(operator):
+            (home / node.state).mkdir(parents=True)
+            node.start()
+            code, log = node.process.wait(LONG_SECONDS), node.process.log.read_text()
+            if code == 0 or "mount its volume" not in log[-2000:]:
+                raise RuntimeError(f"node {node.name} has not asked for its volume: {log[-2000:]}")
+        self._hold()
+        shutil.rmtree(home / "state")
+        (home / "volume").rename(home / "state")
+        for node in nodes:
+            node.start()
+
+    def lie(self, operator):
+        """A thief runs `smt-bench lie` with a replica's keys, until the seat has new ones."""
+        node = self._net.seats_of(operator)[plan.LIARS_SHARD]
+        node.kill()
+        liar = operator.spawn("liar", f"{self._net.bench} lie net --keys {_key_file(node)}")
+        for _ in range(3):
+            self._hold()
+        liar.check_running()
+        self._liar, self._accused = node, [_accused(peer) for peer in self._peers_of(node)]
+        self._replace(node)
+        liar.terminate()
+        liar.wait(LONG_SECONDS)
+        self._lies = json.loads(liar.log.read_text().splitlines()[-1])
+
+    def lose_disk(self, node):
+        node.kill()
+        self._replace(node)
+
+    def verdicts(self):
+        liar = {self._liar.name}
+        yield (
+            "each honest member of its committee has convicted the liar",
+            all(accused == liar for accused in self._accused),
+            "{pairs:,} pairs of conflicting records, {answers:,} false answers".format(
+                **self._lies
+            ),
+        )
+        others = set().union(*map(_accused, self._net.replicas)) - liar
+        yield "nobody else is accused", not others, ", ".join(others)
+
     def kill_all(self):
         began = self._clock()
         for node in self._net.replicas:
@@ -68,9 +144,10 @@ class Faults:
         for node in self._net.replicas:
             node.start()
         until(
-            "each shard has two replicas",
+            "each shard has a quorum",
             lambda: all(
-                sum(bool(node.metrics()) for node in shard) >= 2 for shard in self._net.shards
+                sum(bool(node.metrics()) for node in shard) >= plan.QUORUM
+                for shard in self._net.shards
             ),
             0.2,
         )
@@ -85,7 +162,7 @@ class Faults:
         if len(others) > 1:
             until(
                 f"{operator.name} notices the cut",
-                lambda: not self.attacked(operator).is_ready(),
+                lambda: not self._net.seats_of(operator)[0].is_ready(),
                 0.2,
             )
         for other in others:
@@ -101,7 +178,7 @@ class Faults:
         )
         self._restart(operator, LD_PRELOAD=f"./{library.name}", WRONGCLOCK_S=str(ahead_seconds))
         self._hold()
-        for node in self._net.nodes_of(operator):
+        for node in self._net.seats_of(operator):
             until(
                 f"node {node.name} reports its clock",
                 lambda: "clock" in str(node.insist("smt_nodeInfo")["readiness_reasons"]),
@@ -109,27 +186,25 @@ class Faults:
             )
         self._restart(operator)
 
-    def replace(self, node):
+    def _replace(self, node):
         """Follows "A lost disk" in docs/operate/seats.md."""
-        machine, others = (
-            node.machine,
-            [other for other in self._net.shards[plan.ATTACKED_SHARD] if other is not node],
-        )
-        node.kill()
+        machine, others = node.machine, self._peers_of(node)
         shutil.rmtree(machine.home / node.state)
-        (machine.home / find(r"--keys (\S+)", node.command)).unlink()
+        (machine.home / _key_file(node)).unlink()
         fingerprint = find(
             r"^fingerprint +(\S+)",
             machine.run(
-                f"smt-node seat request --genesis net/genesis.bin --seat {node.name} --out new.key"
+                f"smt-node seat request --genesis net/genesis.bin --seat {node.name} --out {node.name}b.key"
             ),
         )
-        addresses = f"--bootnode {self._net.bootnodes[others[0].name]} --listen /ip4/{machine.host}/tcp/{node.port - 1}"
-        node.command = f"smt-node run --genesis net/genesis.bin --keys new.key {addresses}"
+        addresses = f"--bootnode {self._net.bootnodes[others[0].name]} --listen /ip4/{machine.host}/tcp/{NEW_PORT}"
+        node.command = f"smt-node run --genesis net/genesis.bin --keys {node.name}b.key {addresses}"
         node.start()
-        self._net.send(machine, "new.request")
+        self._net.send(machine, f"{node.name}b.request")
         for other in others:
-            other.admin(f"seat approve new.request --although-it-votes --confirm {fingerprint}")
+            other.admin(
+                f"seat approve {node.name}b.request --although-it-votes --confirm {fingerprint}"
+            )
         until("the new keys vote", lambda: node.metrics().get("smt_voting"), 0.5, seconds=600)
 
     def upgrade(self):
@@ -147,7 +222,7 @@ class Faults:
                 wait_until_ready(net.replicas)
         rules = net.replicas[0].insist("smt_getSeats")["rules_known"]
         for shard in net.shards:
-            for node in shard[:2]:
+            for node in shard[: plan.QUORUM]:
                 node.admin(f"rules approve {rules} --confirm")
         for node in net.replicas:
             until(
@@ -161,5 +236,19 @@ class Faults:
             node.stop()
             node.start(**settings)
 
+    def _peers_of(self, node):
+        committee = next(shard for shard in self._net.shards if node in shard)
+        return [other for other in committee if other is not node]
+
     def _hold(self):
         time.sleep(plan.fault_seconds(self._net.options.seconds))
+
+
+def _key_file(node):
+    return find(r"--keys (\S+)", node.command)
+
+
+def _accused(node):
+    """Returns the names of the seats against which a replica holds evidence."""
+    shard, _ = node.name.split("-")
+    return {f"{shard}-{record['replica']}" for record in node.insist("smt_getEvidence")["records"]}

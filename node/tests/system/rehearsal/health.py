@@ -6,6 +6,9 @@ from statistics import mean
 
 from . import plan
 
+#: The longest call of a client that has several endpoints.
+WAIT_SECONDS_MAX = 5
+#: The longest time in which a shard makes no progress.
 REST_SECONDS_MAX = 10
 #: The mean of the last quarter over that of the third. What grows with traffic from the start has
 #: 1.4.
@@ -55,12 +58,26 @@ def progress(replicas, kind):
         highest, newest_cut = max(highest, now[kind]), max(newest_cut, now["cuts"])
 
 
+def with_quorum(start, end, outages):
+    """Returns the seconds between two times, without those in which all replicas were down."""
+    return end - start - sum(max(0, min(end, up) - max(start, down)) for down, up in outages)
+
+
 def longest_rest(times, seconds, outages):
-    """Its length without the time in which there was no quorum, and its beginning."""
+    """Returns its length and its beginning."""
     spans = pairwise([0, *(time for time in times if time < seconds), seconds])
-    return max(
-        (end - start - sum(max(0, min(end, up) - max(start, down)) for down, up in outages), start)
-        for start, end in spans
+    return max((with_quorum(start, end, outages), start) for start, end in spans)
+
+
+def wait_verdict(waits, outages):
+    """`waits` has a name, a beginning and an end for each call of the users."""
+    longest, name, start = max(
+        (with_quorum(start, end, outages), name, start) for name, start, end in waits
+    )
+    return (
+        f"no client with several endpoints waits longer than {WAIT_SECONDS_MAX} s",
+        longest <= WAIT_SECONDS_MAX,
+        f"at most {longest:.1f} s in {len(waits):,} calls ({name}, from second {start:.0f})",
     )
 
 
@@ -69,10 +86,8 @@ def growth(samples, seconds):
     *_, third, last = quarters(samples, seconds)
     if not (third and last) or third[0]["process"] != last[-1]["process"]:
         return None
-    # The store's cache has a limit of its own, which takes hours to reach at a low rate.
-    cached = max(0, max(values(last, "cache")) - max(values(third, "cache")))
     return {
-        "memory": (mean(values(last, "memory")) - cached) / mean(values(third, "memory")),
+        "memory": mean(values(last, "memory")) / mean(values(third, "memory")),
         # A peak would only tell whether a sample has met the moment in which a compaction has both
         # its old and its new files.
         "disk": mean(values(last, "disk")) / mean(values(third, "disk")),
@@ -128,8 +143,14 @@ def ledger_verdicts(nodes, seconds, supply):
         f"{money.count(supply):,} of {len(money):,} samples",
     )
     yield (
-        "no replica has signed conflicting records",
-        set(values(samples, "convictions")) == {0},
+        "no replica outside the liar's shard has signed conflicting records",
+        {
+            count
+            for shard in set(plan.SHARDS) - {plan.LIARS_SHARD}
+            for samples in replicas_of(nodes, shard)
+            for count in values(samples, "convictions")
+        }
+        == {0},
         "",
     )
     attacked = [

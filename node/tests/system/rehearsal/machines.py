@@ -25,12 +25,17 @@ class Machine:
         link.unlink(missing_ok=True)
         link.symlink_to(program)
 
+    def enter(self, folder):
+        """Runs all later commands in this new subfolder."""
+        self.home /= folder
+        self.home.mkdir()
+
     def attempt(self, command):
         done = launcher.attempt(
             *self._enter, "sh", "-c", command, cwd=self.home, env=self.env, input=""
         )
         with open(self.home / "commands.log", "a") as log:
-            print(f"$ {command}\n{done.stdout}{done.stderr}", file=log)
+            print(f"$ {command}\n{done.stdout[:10_000]}{done.stderr}", file=log)
         return done
 
     def run(self, command):
@@ -61,7 +66,7 @@ class Machine:
 
 
 class Node:
-    """A replica, whose name is its seat, or the follower."""
+    """A replica, whose name is its seat, or a follower."""
 
     def __init__(self, name, machine, command, state, port):
         self.name, self.machine, self.command, self.state, self.port = (
@@ -73,17 +78,24 @@ class Node:
         )
         self.endpoint = f"{machine.host}:{port}"
         self.url = f"http://{self.endpoint}"
+        #: Its variables, beside those of its machine.
+        self.settings = {}
         #: None while it is meant to be down.
         self.process = None
 
     def start(self, **settings):
         self.process = self.machine.spawn(
-            self.name, f"{self.command} --state {self.state} --rpc 0.0.0.0:{self.port}", **settings
+            self.name,
+            f"{self.command} --state {self.state} --rpc 0.0.0.0:{self.port}",
+            **self.settings | settings,
         )
 
     def kill(self):
         process, self.process = self.process, None
         launcher.kill(process)
+
+    def signal(self, number):
+        self.process.send_signal(number)
 
     def stop(self):
         process, self.process = self.process, None

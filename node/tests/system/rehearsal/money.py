@@ -5,13 +5,13 @@ import json
 import random
 
 from smt_client import Key, SmtError, Wallet
-from smt_client.key import account_of
 
 from ..launcher import LONG_SECONDS, until
 from . import plan
 from .actor import Actor, same
+from .plan import PREFIX
+from .testnet import shard_of
 
-PREFIX = "smttest"
 #: What each customer takes from the faucet.
 GRANT = 500_000
 #: The prover has the lowest priority.
@@ -19,10 +19,7 @@ PROOF_SECONDS = 600
 
 
 def key_in(shard):
-    while (
-        int.from_bytes(account_of((key := Key.make()).public_key)) * len(plan.SHARDS) >> 256
-        != shard
-    ):
+    while shard_of((key := Key.make()).address(PREFIX), len(plan.SHARDS)) != shard:
         pass
     return key
 
@@ -39,22 +36,27 @@ class Customers(Actor):
 
     def __init__(self, net):
         super().__init__("wallets")
-        keys = [key_in(shard) for shard in plan.SHARDS]
-        self._net, self.addresses, self.payments = net, [key.address(PREFIX) for key in keys], []
-        self._wallets = [
-            Wallet(net.connect(shard), key, net.users.home / "journal")
-            for shard, key in enumerate(keys)
-        ]
-        self.balances = [GRANT for _ in keys]
+        self._net, self._keys = net, [key_in(shard) for shard in plan.SHARDS]
+        self.addresses = [key.address(PREFIX) for key in self._keys]
+        self.balances = [GRANT for _ in self._keys]
+        self.connect()
         for address in self.addresses:
             net.users.run(f"smt-node wallet faucet {address} --amount {GRANT}")
 
+    def connect(self):
+        net = self._net
+        #: The payments in the current network.
+        self.payments = []
+        self._wallets = [
+            Wallet(net.connect(address), key, net.users.home / "journal")
+            for address, key in zip(self.addresses, self._keys)
+        ]
+
     def step(self):
         payer, payee = ((len(self.payments) + ahead) % len(self._wallets) for ahead in (0, 1))
-        amount = random.randint(1, 100)
-        self.payments.append(
-            self._wallets[payer].pay(self.addresses[payee], amount, timeout=LONG_SECONDS)
-        )
+        wallet, amount = self._wallets[payer], random.randint(1, 100)
+        with self.waiting("payment"):
+            self.payments.append(wallet.pay(self.addresses[payee], amount, timeout=LONG_SECONDS))
         self.balances[payer] -= amount + plan.LIMITS["fee"]
         self.balances[payee] += amount
 
@@ -63,30 +65,16 @@ class Customers(Actor):
             self._wallets[self.addresses.index(payment.payer)].reach(
                 payment, "credited", timeout=LONG_SECONDS
             )
-        #: The cuts that hold the last balances.
-        self.last_epochs = [
-            max(node.metric("smt_epoch") for node in shard) for shard in self._net.shards
-        ]
-        places = [(shard, node) for shard in plan.SHARDS for node in self._net.shards[shard]]
-        until(
-            "all replicas have those cuts",
-            lambda: all(
-                node.metric("smt_epoch") >= self.last_epochs[shard] for shard, node in places
-            ),
-            0.2,
-        )
-        found = [
-            int(node.insist("smt_getAccount", {"address": self.addresses[shard]})["balance"])
-            for shard, node in places
-        ]
+        #: For each customer, a cut that holds the last balance.
+        self.last_epochs = [self._net.settle(address) for address in self.addresses]
         yield same(
-            "each wallet has what its receipts add up to",
-            [self.balances[shard] for shard, _ in places],
-            found,
-            "replicas",
+            "each wallet has what its receipts add up to, at every replica",
+            [{balance} for balance in self.balances],
+            [self._net.balances(address) for address in self.addresses],
+            "wallets",
         )
         # It knows only the genesis, and no change of keys.
-        stranger = self._net.connect(0)
+        stranger = self._net.connect(self.addresses[0])
         proven = [_proven(stranger, payment.receipt) for payment in self.payments]
         yield same(
             "a stranger accepts every receipt",

@@ -12,12 +12,13 @@ METRICS = {
     "operations": "smt_log_position",
     "payments": 'smt_payments_total{stage="final"}',
     "memory": "process_resident_memory_bytes",
-    "cache": 'smt_store_cache_bytes{of="used"}',
     "cpu": "process_cpu_seconds_total",
     "convictions": "smt_convictions",
     "fuel": 'smt_budget_used_total{of="fuel"}',
     "bytes": 'smt_budget_used_total{of="bytes"}',
 }
+#: The sizes of the caches are not judged, but they explain the memory in the files of samples.
+CACHES = "smt_cache_bytes{"
 
 
 class Monitor(Actor):
@@ -39,6 +40,7 @@ class Monitor(Actor):
             "disk": _disk_bytes(node.machine.home / node.state),
         }
         sample |= {name: metrics[metric] for name, metric in METRICS.items() if metric in metrics}
+        sample |= {name: value for name, value in metrics.items() if name.startswith(CACHES)}
         if len(self.samples) % 5 == 0 and (cut := node.call("smt_getGlobalCut")):
             sample["money"] = int(cut["supply"]) + int(cut["in_flight"]) - int(cut["early"])
         self.samples.append(sample)

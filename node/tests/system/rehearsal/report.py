@@ -32,17 +32,25 @@ class Report:
             traceback.print_exc()
             self.check(f"{name}: all checks are made", False, repr(error))
 
-    def add_waits(self, actors):
-        steps = {actor.name: actor.step_seconds for actor in actors if actor.step_seconds}
-        rows = [
+    def add_waits(self, waits):
+        """`waits` has a name, a beginning and an end for each call of the users."""
+        seconds = {}
+        for name, start, end in waits:
+            seconds.setdefault(name, []).append(end - start)
+        kinds = [
             (name, len(times), f"{statistics.median(times):.2f}", f"{max(times):.1f}")
-            for name, times in steps.items()
+            for name, times in seconds.items()
         ]
-        text = "A step is one payment, message, job, game or move. Its time includes the client's search for a replica that works."
+        longest = sorted(waits, key=lambda wait: wait[1] - wait[2])[:20]
         self._sections += [
             "## What users waited",
-            text,
-            _table(("user", "steps", "median, s", "longest, s"), rows),
+            "A wait includes the client's search for a node that works, and any time in which all "
+            "replicas were down.",
+            _table(("call", "count", "median, s", "longest, s"), kinds),
+            _table(
+                ("longest waits", "from second", "seconds"),
+                [(name, round(start), f"{end - start:.1f}") for name, start, end in longest],
+            ),
         ]
 
     def add_usage(self, nodes, seconds):
@@ -80,7 +88,7 @@ class Report:
             ),
             (
                 "network",
-                f"3 shards of 3 replicas; epochs of {plan.EPOCH_MS} ms, of which {plan.retained_epochs(seconds)} are kept",
+                f"3 shards of 4 replicas; epochs of {plan.EPOCH_MS} ms, of which {plan.retained_epochs(seconds)} are kept",
             ),
             ("delay", f"{plan.DELAY_MS} to {plan.DELAY_MS + plan.JITTER_MS} ms each way"),
             ("limits", ", ".join(f"`{name}` {value:,}" for name, value in plan.LIMITS.items())),

@@ -22,7 +22,6 @@ def healthy(at):
         "at": at,
         "process": 1,
         "memory": 1000,
-        "cache": 0,
         "disk": 1000 + at % 400,
         "money": SUPPLY,
         "convictions": 0,
@@ -66,11 +65,14 @@ class Checks(unittest.TestCase):
             with self.subTest(words):
                 self.assertEqual([words in promise for promise in failures(seats, flaw)], [True])
 
-    def test_one_replica_may_rest_and_the_cache_may_fill(self):
+    def test_one_replica_may_rest(self):
         self.assertEqual(failures("0-0", resting("cuts", 300, 400)), [])
-        self.assertEqual(
-            failures("0-0", lambda at: {"memory": 1000 + at / 10, "cache": at / 10}), []
-        )
+
+    def test_one_long_wait_fails_unless_an_outage_explains_it(self):
+        waits = [("post", 10, 15), ("payment", 100, 107)]
+        self.assertTrue(health.wait_verdict(waits[:1], [])[1])
+        self.assertFalse(health.wait_verdict(waits, [(106, 120)])[1])
+        self.assertTrue(health.wait_verdict(waits, [(101, 104)])[1])
 
     def test_a_compaction_is_no_growth_and_hides_none(self):
         self.assertEqual(failures("1-0", lambda at: {"disk": 2000} if at == 3000 else {}), [])

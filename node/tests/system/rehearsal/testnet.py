@@ -1,9 +1,5 @@
-"""Founds the network with the commands and the description that the page "Found a testnet" has
-today.
-
-The page has four operators. The rehearsal leaves out the last one and founds triads, because its
-faults and its load are planned for those.
-"""
+"""Founds the network and restarts it, with the commands and the descriptions that the book has
+today."""
 
 import re
 import shlex
@@ -11,12 +7,15 @@ import shutil
 import tomllib
 
 from smt_client import Connection
+from smt_client.key import address_bytes
 
-from ..launcher import ROOT
+from ..launcher import ROOT, until
 from . import plan
 from .machines import Machine, Node, wait_until_ready
 
-PAGE = ROOT / "docs/operate/found-a-testnet.md"
+FOUNDING, RESTART = (
+    (ROOT / f"docs/operate/{page}.md").read_text() for page in ("found-a-testnet", "restart")
+)
 
 
 def find(pattern, text):
@@ -25,45 +24,138 @@ def find(pattern, text):
     return found[1]
 
 
-def from_the_book(pattern):
-    page = PAGE.read_text().replace(', "joe.operator"', "")
-    return find(pattern, re.sub(r"(--replicas|replicas =) 4", r"\1 3", page))
+def book_command(page, words):
+    return find(rf"\$ (smt-node {words} .*)", page)
 
 
-def book_command(words):
-    return from_the_book(rf"\$ (smt-node {words} .*)")
+def shard_of(address, shards):
+    """Returns the index of an address's shard in a network of so many shards."""
+    return int.from_bytes(address_bytes(address, plan.PREFIX)) * shards >> 256
 
 
 class Testnet:
+    """The machines and their nodes. Ada coordinates, keeps the archives and runs the public
+    follower. Joe runs the archivist, a follower with a second archive of one shard."""
+
     def __init__(self, stack, options):
-        self.options, self.program, self.bench = (
-            options,
-            options.release / "bin/smt-node",
-            shlex.quote(str(options.bench)),
-        )
+        self.options, self.program = options, options.release / "bin/smt-node"
+        self.bench = shlex.quote(str(options.release / "bin/smt-bench"))
         names = [*plan.OPERATORS, "attackers"]
         *self.operators, self.attackers = (
             Machine(stack, options.work / name, number) for number, name in enumerate(names)
         )
         self.users = Machine(stack, options.work / "users")
         self.users.install(self.program)
-        links = f"--nodes {len(names)} --delay-ms {plan.DELAY_MS} --jitter-ms {plan.JITTER_MS} --mtu 9000"
-        self.users.spawn(
-            "shaper",
-            f"{shlex.quote(str(ROOT / 'benches/shaper'))} {links} --router {self.bench}",
-            ready="ready",
-        )
+        self._connections = []
+        delay = f"--delay-ms {plan.DELAY_MS} --jitter-ms {plan.JITTER_MS}"
+        shaper = f"{shlex.quote(str(ROOT / 'benches/shaper'))} --nodes {len(names)} --mtu 9000"
+        self.users.spawn("shaper", f"{shaper} {delay} --router {self.bench}", ready="ready")
 
     def found(self, accounts):
         """Funds the accounts, and starts all nodes."""
         for operator in self.operators:
             operator.install(self.options.previous or self.program)
-            operator.run(
-                f"name={operator.name} address={operator.host}:9400; {book_command('genesis operator')}"
-            )
+            operator.env |= plan.settings(self.options.seconds)
+        ada, *_, joe = self.operators
+        self._faucet = find(r"^address +(\w+)", ada.run(book_command(FOUNDING, "faucet new")))
+        if self.options.keys:
+            self._reuse_proof_keys(self.options.keys)
+        else:
+            ada.run(book_command(FOUNDING, "zk setup"))
+        balances = "".join(f"{account} = {plan.BALANCE}\n" for account in accounts)
+        self._build(FOUNDING, f"{self._description(FOUNDING)}[accounts]\n{balances}")
+        self._start(FOUNDING)
+        command = f"{_run(FOUNDING)} --follow {plan.ARCHIVED_SHARD} --archive archive"
+        self.archivist = Node("archivist", joe, command, "state/archivist", 9500)
+        self.archivist.start()
+        self.nodes.append(self.archivist)
+
+    def restart(self):
+        """Continues the stopped network with nine shards."""
+        for connection in self._connections:
+            connection.close()
+        for operator in self.operators:
+            operator.run(book_command(RESTART, "genesis export"))
+        for sender, file in [
+            (operator, f"exports/{file.name}")
+            for operator in self.operators
+            for file in (operator.home / "exports").iterdir()
+        ]:
+            self.send(sender, file)
+        old_home = self.operators[0].home
+        for operator in self.operators:
+            operator.enter("second")
+        # The size of the committees stays, so the key for proofs still fits.
+        self._reuse_proof_keys(old_home)
+        description = self._description(RESTART).replace("OLD-HASH", self.genesis)
+        self._build(RESTART, f"epoch_ms = {plan.RESTARTED_EPOCH_MS}\n{description}")
+        self._start(RESTART)
+
+    def send(self, sender, file):
+        for other in set(self.operators) - {sender}:
+            shutil.copy(sender.home / file, other.home / file)
+
+    def replicas_of(self, address):
+        return self.shards[shard_of(address, len(self.shards))]
+
+    def nodes_of(self, operator):
+        """Returns the operator's nodes that are meant to be running."""
+        return [node for node in self.running() if node.machine is operator]
+
+    def seats_of(self, operator):
+        """Returns the operator's replica of each shard."""
+        return [node for node in self.replicas if node.machine is operator]
+
+    def running(self):
+        return [node for node in self.nodes if node.process]
+
+    def connect(self, address, first=0, via=None):
+        """Connects to the replicas of an address's shard. The client begins at the node `via`, or
+        else at the replica with the index `first`."""
+        nodes = self.replicas_of(address)
+        urls = [node.url for node in [via, *nodes[first:], *nodes[:first]] if node]
+        self._connections.append(Connection(urls, self.genesis))
+        return self._connections[-1]
+
+    def settle(self, address):
+        """Waits until all replicas of an address's shard have a cut with everything that is final
+        now, and returns its epoch. The next cut may have been proposed already."""
+        nodes = self.replicas_of(address)
+        epoch = max(node.metric("smt_epoch") for node in nodes) + 2
+        until(
+            f"all replicas have epoch {epoch}",
+            lambda: all(node.metric("smt_epoch") >= epoch for node in nodes),
+            0.2,
+        )
+        return epoch
+
+    def balances(self, address):
+        """Returns the set of balances that the replicas report for an address."""
+        return {
+            int(node.insist("smt_getAccount", {"address": address})["balance"])
+            for node in self.replicas_of(address)
+        }
+
+    def _reuse_proof_keys(self, folder):
+        for name in ("proof.vk", "proving-keys"):
+            (self.operators[0].home / name).symlink_to((folder / name).resolve(strict=True))
+
+    def _description(self, page):
+        text = find(r"```toml\n([^`]*)", page).replace("smttest1…", self._faucet)
+        limits = "".join(f"{name} = {value}\n" for name, value in plan.LIMITS.items())
+        return f"{text}[limits]\n{limits}"
+
+    def _build(self, page, description):
+        """Each operator makes keys, and then builds the genesis."""
+        for operator in self.operators:
+            variables = f"name={operator.name} address={operator.host}:9400"
+            operator.run(f"{variables}; {book_command(page, 'genesis operator')}")
             self.send(operator, f"{operator.name}.operator")
-        self._describe(self.operators[0], accounts)
-        summaries = [operator.run(book_command("genesis build")) for operator in self.operators]
+        ada = self.operators[0]
+        (ada.home / "aurora.toml").write_text(description)
+        self.send(ada, "aurora.toml")
+        self.send(ada, "proof.vk")
+        summaries = [each.run(book_command(page, "genesis build")) for each in self.operators]
         self.genesis, *others = {find(r"^genesis +(\w+)", summary) for summary in summaries}
         if others:
             raise RuntimeError("the operators have built different genesis files")
@@ -72,74 +164,37 @@ class Testnet:
             what: _bytes(find(rf"(\d+ [MG])iB of {what}", summaries[0]))
             for what in ("memory", "disk")
         }
-        self._start()
+
+    def _start(self, page):
+        ada, shards, self.bootnodes = self.operators[0], {}, {}
+        for seat in tomllib.loads((ada.home / "net/network.toml").read_text())["replica"]:
+            name = f"{seat['shard']}-{seat['replica']}"
+            machine = self.operators[plan.OPERATORS.index(seat["operator"])]
+            archive = "--archive archive" if machine is ada else ""
+            command = f"{_run(page)} --keys keys/{seat['keys']} {archive}"
+            node = Node(name, machine, command, f"state/{name}", int(find(r":(\d+)", seat["rpc"])))
+            node.settings = plan.REPLICA_SETTINGS
+            node.admin(find(r"smt-node (init --first-start) --state", page))
+            shards.setdefault(seat["shard"], []).append(node)
+            self.bootnodes[name] = f"{seat['multiaddr']}/p2p/{seat['peer_id']}"
+        flags = find(r"\$ run (--faucet-key .*) --state", page)
+        self.follower = Node("faucet", ada, f"{_run(page)} {flags}", "state/faucet", 9500)
+        # So each stranger has an address of their own at the follower, with the usual limits.
+        self.follower.settings = {"SMT_RPC_PROXIES": self.attackers.host}
+        self.shards = list(shards.values())
+        self.replicas = [node for shard in self.shards for node in shard]
+        self.nodes = [*self.replicas, self.follower]
+        for node in self.nodes:
+            node.start()
+        wait_until_ready(self.nodes)
         self.users.run(
             f"smt-node network add aurora {self.follower.url} --genesis-hash {self.genesis}"
         )
 
-    def send(self, sender, file):
-        for other in set(self.operators) - {sender}:
-            shutil.copy(sender.home / file, other.home)
 
-    def connect(self, shard, first=0):
-        urls = [node.url for node in self.shards[shard]]
-        return Connection(urls[first:] + urls[:first], self.genesis)
-
-    def nodes_of(self, operator):
-        return [node for node in self.nodes if node.machine is operator]
-
-    def _describe(self, coordinator, accounts):
-        faucet = find(r"^address +(\w+)", coordinator.run(book_command("faucet new")))
-        if self.options.keys:
-            for name in ("proof.vk", "proving-keys"):
-                (coordinator.home / name).symlink_to(
-                    (self.options.keys / name).resolve(strict=True)
-                )
-        else:
-            coordinator.run(book_command("zk setup"))
-        lines = [from_the_book(r"```toml\n([^`]*)").replace("smttest1…", faucet)]
-        lines += ["[limits]", *(f"{name} = {value}" for name, value in plan.LIMITS.items())]
-        lines += ["[accounts]", *(f"{account} = {plan.BALANCE}" for account in accounts)]
-        (coordinator.home / "aurora.toml").write_text("\n".join(lines))
-        self.send(coordinator, "aurora.toml")
-        self.send(coordinator, "proof.vk")
-
-    def _start(self):
-        coordinator, run = self.operators[0], from_the_book(r'run\(\) \{ (.*) "\$@"')
-        self.shards, self.bootnodes = [[] for _ in plan.SHARDS], {}
-        for seat in tomllib.loads((coordinator.home / "net/network.toml").read_text())["replica"]:
-            name, machine = (
-                f"{seat['shard']}-{seat['replica']}",
-                self.operators[plan.OPERATORS.index(seat["operator"])],
-            )
-            port = int(find(r":(\d+)", seat["rpc"]))
-            self.shards[int(seat["shard"])].append(
-                Node(name, machine, f"{run} --keys keys/{seat['keys']}", f"state/{name}", port)
-            )
-            self.bootnodes[name] = f"{seat['multiaddr']}/p2p/{seat['peer_id']}"
-        flags = from_the_book(r"\$ run (--faucet-key .*) --state")
-        self.follower = Node("faucet", coordinator, f"{run} {flags}", "state/faucet", 9500)
-        self.replicas = [node for shard in self.shards for node in shard]
-        self.nodes = [*self.replicas, self.follower]
-        # All users share one address, and all attackers another. With a rate limit, the attack on
-        # getters would silence the others.
-        settings = {
-            "SMT_RPC_CONNECTIONS_PER_ADDRESS_MAX": "256",
-            "SMT_RPC_RATE_PER_S": "0",
-            "SMT_LOG": "info",
-        }
-        # The kernel fills up the huge pages of one process after another, for hours. That would
-        # look like growth with traffic.
-        settings["MIMALLOC_ALLOW_THP"] = "0"
-        for operator in self.operators:
-            operator.env |= settings | {
-                "SMT_RETAIN_EPOCHS": str(plan.retained_epochs(self.options.seconds))
-            }
-        for node in self.replicas:
-            node.admin(from_the_book(r"smt-node (init --first-start) --state"))
-        for node in self.nodes:
-            node.start()
-        wait_until_ready(self.nodes)
+def _run(page):
+    """Returns the command with which a page starts a node."""
+    return find(r'run\(\) \{ (.*) "\$@"', page)
 
 
 def _bytes(size):
