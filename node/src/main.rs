@@ -158,7 +158,7 @@ fn main() -> ExitCode {
         }
         Command::Db(db) => with_logging(log, || exit_code(db.run())),
         Command::LogLevel(level) => with_logging(log, || exit_code(level.run())),
-        Command::Prove(prove) => with_logging(log, || exit_code(prove.run())),
+        Command::Prove(prove) => with_logging(log, || without_blocking_log(|| prove.run())),
         Command::Light(light) => with_logging(log, || light.run()),
         Command::Zk(zk) => with_logging(log, || zk.run()),
         Command::Object(object) => with_logging(log, || object.run()),
@@ -222,18 +222,21 @@ fn with_settings<S: Settings>(
     match logging::set_up(&filter) {
         Ok(()) => {
             warn_of_unknown_variables(layered.ignored());
-            // `detach` moves writes to standard error to another thread, so that a full pipe cannot
-            // stall the node.
-            let code = exit_code(
-                smt_base::stderr::detach().map_err(anyhow::Error::new).and_then(|()| run(&layered)),
-            );
-            smt_base::stderr::flush();
-            code
+            without_blocking_log(|| run(&layered))
         }
         Err(error) => {
             usage_error(&format!("log is {filter:?} in {}: {error}", layered.origin("log")))
         }
     }
+}
+
+/// Runs a service while another thread writes to standard error, so that a full pipe cannot stall
+/// the service.
+fn without_blocking_log(run: impl FnOnce() -> anyhow::Result<ExitCode>) -> ExitCode {
+    let code =
+        exit_code(smt_base::stderr::detach().map_err(anyhow::Error::new).and_then(|()| run()));
+    smt_base::stderr::flush();
+    code
 }
 
 /// Warns about environment variables that are probably mistakes. `ignored` lists the `SMT_*`

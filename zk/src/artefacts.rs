@@ -193,7 +193,9 @@ fn network_key_file(folder: &Path, name: &str, vk_hash: &Field) -> PathBuf {
 /// genesis. Returns the path of the verifying key.
 ///
 /// # Errors
-/// [`ArtefactError::File`].
+/// [`ArtefactError::File`], also if the folder already has a different, undamaged proving key under
+/// that name. Anybody can make a useless proving key with the right verifying key, and the existing
+/// file may be the only copy of the real one.
 pub fn keep(
     folder: &Path,
     name: &str,
@@ -206,6 +208,10 @@ pub fn keep(
     };
     let [proving, verifying] =
         ["key", "vk"].map(|kind| network_key_file(folder, name, vk_hash).with_extension(kind));
+    if read_key(&proving).is_some_and(|existing| existing != *key) {
+        let text = "it holds a different proving key, which is not overwritten; move it away first";
+        return Err(failed(&proving)(io::Error::new(io::ErrorKind::AlreadyExists, text)));
+    }
     write_key(&proving, key).map_err(failed(&proving))?;
     fs::write(&verifying, compressed(&key.vk)).map_err(failed(&verifying))?;
     Ok(verifying)
@@ -364,6 +370,23 @@ mod tests {
             assert!(matches!(r1cs_file(&folder, "join"), Err(ArtefactError::Other { .. })));
         }
         fs::remove_dir_all(folder).unwrap();
+    }
+
+    #[test]
+    fn a_kept_key_is_not_replaced_by_another_with_the_same_verifying_key() {
+        let rows = R1cs::read(include_bytes!("../../circuits/vectors/triangle-4.r1cs")).unwrap();
+        let key = insecure_key(&rows).unwrap();
+        let mut other = key.clone();
+        other.h_query.swap(0, 1);
+        let folder = std::env::temp_dir().join(format!("smt-kept-{}", std::process::id()));
+        let save = |key: &ProvingKey<Bn254>| keep(&folder, "some", key, &Field::default());
+        let file = save(&key).unwrap().with_extension("key");
+        save(&key).unwrap();
+        save(&other).unwrap_err();
+        assert_eq!(read_key(&file), Some(key));
+        fs::write(&file, "damaged").unwrap();
+        save(&other).unwrap();
+        fs::remove_dir_all(&folder).unwrap();
     }
 
     #[test]

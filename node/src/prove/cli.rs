@@ -14,6 +14,7 @@ use anyhow::{Context, ensure};
 use clap::Args;
 use serde_json::{Value, json};
 use smt_base::output;
+use smt_base::process::Interrupts;
 use smt_base::usage::Usage;
 use smt_genesis::CircuitKey;
 use smt_proofs::{Action, Job, Settings, Worker};
@@ -128,6 +129,8 @@ impl ProveCommand {
     /// # Errors
     /// The threads cannot be started.
     pub fn run(&self) -> anyhow::Result<ExitCode> {
+        // A signal is the regular end of a prover, unless it was to make a number of proofs.
+        exit_on_interrupt(i32::from(self.count.is_some()))?;
         if self.child {
             std::thread::spawn(|| {
                 // Both end of file and a read error mean that the parent is gone.
@@ -332,6 +335,19 @@ impl Session<'_> {
         self.status.clear();
         Ok(proof.claim.balanced)
     }
+}
+
+/// Makes the signals that stop a node end this process with `code`, and ignores the signals of log
+/// rotation as a node does. A prover keeps no state, so it does not finish its proof first.
+fn exit_on_interrupt(code: i32) -> anyhow::Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
+    let mut interrupts = runtime.block_on(async { Interrupts::of_service() })?;
+    std::thread::spawn(move || {
+        runtime.block_on(interrupts.next());
+        smt_base::stderr::flush();
+        std::process::exit(code);
+    });
+    Ok(())
 }
 
 /// Prints `error`, and returns the exit code that tells a parent node not to restart the prover.

@@ -6,7 +6,10 @@ use super::{Context, account_or_only_key, balance_of};
 use crate::wallet::cli::Faucet;
 use serde_json::json;
 use smt_api::error::ErrorKind;
-use smt_api::schema::{self, TIMEOUT_MS_MAX, WaitFor};
+use smt_api::methods::GetAccountHistory;
+use smt_api::schema::{
+    self, AccountHistory, Direction, FaucetInfo, HistoryEntry, TIMEOUT_MS_MAX, WaitFor,
+};
 use smt_api::wire::Decimal;
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_types::{Digest, NetworkKind, PaymentId};
@@ -16,40 +19,65 @@ use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::time::{Duration, Instant};
 
-/// The interval at which the balance is polled.
+/// The interval at which the account is polled.
 const POLL: Duration = Duration::from_millis(200);
 
 /// The error kinds after which the faucet may still have paid.
 const MAY_HAVE_PAID: [&str; 2] = [ErrorKind::Timeout.word(), "unreachable"];
 
-/// Runs `wallet faucet`. Sends one request to the faucet, and then waits until the account's
-/// balance has grown or, if the account is an object, until the object has replied.
+/// Runs `wallet faucet`. Sends one request to the faucet, and then waits until the faucet's
+/// payment has arrived or, if the account is an object, until the object has replied.
 pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failure> {
     // `None` means that the user has given no genesis hash to check.
     let network = context.network(None)?;
     let payee = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
     let address = network.show(&payee);
     let faucet = find_faucet(&context.remote, &network)?;
-    let before = balance_of(&context.remote, &address)?;
+    let FaucetInfo { address: payer, amount_default, .. } =
+        faucet.node_info()?.faucet.ok_or_else(|| no_faucet("the advertised URL has no faucet"))?;
+    let amount = flags.amount.map_or(amount_default.0, |amount| amount.0);
+    // This lists the faucet's latest payments of that amount to the account. It returns `None` if
+    // the node cannot tell, for example because it keeps no histories.
+    let grants = || {
+        let query = AccountHistory {
+            address: address.clone().into(),
+            before: None,
+            after: None,
+            limit: None,
+        };
+        let entries = context.remote.call::<GetAccountHistory>(&query).ok()?.entries;
+        let is_grant = |entry: &HistoryEntry| {
+            entry.direction == Direction::In
+                && entry.counterparty == payer
+                && entry.amount.0 == amount
+        };
+        Some(Vec::from_iter(entries.into_iter().filter(is_grant).map(|entry| entry.id)))
+    };
+    let (before, earlier) = (balance_of(&context.remote, &address)?, grants());
     let timeout = Duration::from_secs(flags.timeout.into());
     let started = Instant::now();
     say(&format!("asking the faucet at {}", faucet.url()?));
     let request = schema::Faucet {
         address: address.clone().into(),
-        amount: flags.amount.map(|amount| Decimal(amount.0)),
+        amount: Some(Decimal(amount)),
         wait: Some(WaitFor::Credited),
         timeout_ms: Some(flags.timeout.saturating_mul(1_000).min(TIMEOUT_MS_MAX)),
     };
     let id = match faucet.call_faucet(&request) {
-        Ok(paid) => Some(paid.id),
-        // The payment may still go through, so watch the balance. A second request would count
-        // against the faucet's daily limit.
-        Err(failure) if MAY_HAVE_PAID.contains(&failure.kind.as_str()) => None,
+        Ok(paid) => paid.id,
+        // The payment may still go through, so watch for it. A second request would count against
+        // the faucet's daily limit. A higher balance is not enough, because anybody may have paid.
+        Err(failure) if MAY_HAVE_PAID.contains(&failure.kind.as_str()) => {
+            poll(started, timeout, || {
+                let earlier = earlier.as_ref()?;
+                grants()?.into_iter().find(|id| !earlier.contains(id))
+            })?
+        }
         Err(failure) => return Err(failure),
     };
     // An object may refuse the money or pass it on, so wait for its reply instead of watching its
     // balance.
-    if let Some(id) = id.filter(|_| payee.is_object()) {
+    if payee.is_object() {
         let left = timeout.saturating_sub(started.elapsed());
         let reply = context.remote.reply(&network, PaymentId(Digest(id.0)), payee, left)?;
         let json = json!({ "address": address, "id": id });
@@ -58,20 +86,32 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
     }
     // Wait until the node that the wallet is connected to reports the money. Later commands use
     // that node, and it may lag behind the faucet's node.
+    let balance = poll(started, timeout, || {
+        let is_listed = grants().is_some_and(|ids| ids.contains(&id));
+        let balance = balance_of(&context.remote, &address).ok()?;
+        (is_listed || balance >= before.saturating_add(amount)).then_some(balance)
+    });
+    let balance = balance.map_err(|failure| failure.with("id", json!(id)))?;
+    let json = json!({
+        "address": address, "id": id, "amount": amount.to_string(), "balance": balance.to_string()
+    });
+    Ok(Report::new(format!("received {amount}\n{address} has {balance}"), json))
+}
+
+/// Repeats `look` until it finds something. Fails once `timeout` has passed since `started`.
+fn poll<T>(
+    started: Instant,
+    timeout: Duration,
+    look: impl Fn() -> Option<T>,
+) -> Result<T, Failure> {
     loop {
-        let balance = balance_of(&context.remote, &address).unwrap_or(before);
-        if let Some(received) = balance.checked_sub(before).filter(|received| *received > 0) {
-            let json = json!({
-                "address": address, "id": id, "amount": received.to_string(),
-                "balance": balance.to_string()
-            });
-            return Ok(Report::new(format!("received {received}\n{address} has {balance}"), json));
+        if let Some(found) = look() {
+            return Ok(found);
         }
         if started.elapsed() >= timeout {
-            let text = "the faucet may have taken the request, but the balance has not grown yet. \
-                        Check it with: smt-node wallet balance";
-            return Err(Failure::text(Exit::Unfinished, ErrorKind::Timeout.word(), text)
-                .with("id", json!(id)));
+            let text = "the faucet may have taken the request, but this node does not show its \
+                        payment yet. Check the account with: smt-node wallet balance";
+            return Err(Failure::text(Exit::Unfinished, ErrorKind::Timeout.word(), text));
         }
         std::thread::sleep(POLL);
     }
@@ -81,7 +121,6 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
 /// or else a faucet whose URL one of those endpoints advertises. An advertised URL is used only for
 /// this request, and is not saved in the wallet.
 fn find_faucet(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
-    let no_faucet = |text: &str| Failure::text(Exit::Failed, ErrorKind::NotAvailable.word(), text);
     if network.genesis().kind() == NetworkKind::Value {
         return Err(no_faucet("this network's money has value, so it has no faucet"));
     }
@@ -108,4 +147,8 @@ fn find_faucet(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
         return Err(Failure::text(Exit::Unfinished, "unreachable", text));
     }
     Err(no_faucet("no endpoint has a faucet. If you know one that has, name it with --rpc URL"))
+}
+
+fn no_faucet(text: &str) -> Failure {
+    Failure::text(Exit::Failed, ErrorKind::NotAvailable.word(), text)
 }

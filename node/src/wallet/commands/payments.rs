@@ -68,12 +68,6 @@ fn announce_fee(network: &Network) {
     }
 }
 
-/// Returns the largest amount that an account can pay after the fee.
-fn max_payable(context: &Context, network: &Network, payer: &Address) -> Result<Amount, Failure> {
-    let balance = Amount(context.remote.account(&network.show(payer))?.balance.0);
-    Ok(balance.checked_sub(network.fee()).unwrap_or_default())
-}
-
 /// Returns the amount of the open payment that `--amount all` continues if the account is already
 /// empty. That is the newest payment with the same payee and memo, and without an idempotency key.
 fn open_amount(
@@ -148,12 +142,15 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let keyed =
         flags.once.idempotency_key.as_deref().map(|key| sender.journal.by_key(key)).transpose();
     let earlier = keyed.map_err(IntoFailure::into_failure)?.flatten();
+    let patience = patience(&flags.until, &payee);
+    let payable =
+        || sender.payable(&key.public().address(), patience).map_err(IntoFailure::into_failure);
     let amount = match (flags.what.amount, &earlier) {
         (Sum::Of(amount), _) => amount,
         // Reuse the amount of the first command with this idempotency key, because the balance has
         // changed since.
         (Sum::All, Some(first)) => first.signed.payment.amount,
-        (Sum::All, None) => match max_payable(context, &network, &key.public().address())? {
+        (Sum::All, None) => match payable()? {
             // An interrupted run of this command may have emptied the account. If there was none,
             // try to pay 1, so that the user gets the usual error about insufficient funds.
             Amount::ZERO => {
@@ -169,7 +166,6 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
         idempotency_period,
         ..request
     };
-    let patience = patience(&flags.until, &payee);
     // Public and private payments have separate journals. Reserve a new idempotency key while
     // sending, so that it cannot be used for a private payment as well.
     let reserve = |name| smt_private::reserve_key(&network, &seed, name, patience.left());

@@ -6,7 +6,7 @@
 //! secrets, its `Seeds`: one signs public payments, and the other spends the notes. The *viewing
 //! key* is derived from the second secret. It can read the private payments, but cannot spend.
 
-use super::{Context, bad_address, check_prefix, hrp, network_of, only_key, payee_of};
+use super::{Context, bad_address, check_prefix, hrp, network_of, only_key, payee_of, silence};
 use crate::wallet::cli::private::{Account, Owner, Pool, Shield, Timeout, Unshield, View};
 use crate::wallet::cli::{Once, Payer, Send, Wait, What};
 use serde_json::json;
@@ -60,7 +60,10 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
 /// Runs `wallet unshield`: pays a public address from the private balance.
 pub(super) fn unshield(context: &Context, flags: &Unshield) -> Result<Report, Failure> {
     let node = node(context, flags.timeout)?;
-    let payee = node.network().show(&payee_of(&context.dir, node.network().hrp(), &flags.what.to)?);
+    let payee = payee_of(&context.dir, node.network().hrp(), &flags.what.to)?;
+    // The pool makes the public payment, so the money leaves from the pool's shard.
+    silence::warn(node.network(), &context.remote, &NetworkPool::of(&node)?.address, &payee);
+    let payee = node.network().show(&payee);
     pay(context, &node, &flags.payer, request(payee, &flags.what, &flags.once), flags.once.again)
 }
 
