@@ -17,7 +17,7 @@ use smt_hostile::Tally;
 use crate::load::parts::Part;
 
 /// The version of this layout; readers refuse another one.
-pub const FORMAT: u32 = 2;
+pub const FORMAT: u32 = 1;
 
 /// One run.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

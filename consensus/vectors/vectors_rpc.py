@@ -196,10 +196,18 @@ def quorum(replicas):
     return 2 if replicas == 3 else 2 * replicas // 3 + 1
 
 
+def content(data, mark):
+    """Checks the mark and the version of a receipt or a genesis file, and returns what follows."""
+    need(data[:4] == mark, "another mark")
+    need(data[4:5] <= b"\1", "a later version: install a newer release")
+    need(data[4:5] == b"\1", "no version")
+    return data[5:]
+
+
 def verify_receipt(H, data, committee, shard, network, keys):
     """The steps of "Receipt": returns the id of the payment and the epoch it is final in."""
     need(len(data) <= 65536, "too long")
-    r = Reader(data)
+    r = Reader(content(data, b"rcpt"))
     need(
         r.number(4) == network and r.take(5) == shard and r.take(32) == committee,
         "another committee",
@@ -478,6 +486,7 @@ def header_digest(H, data):
 
 def genesis_hash(H, file, headers, key_hash):
     """The genesis hash, from what `smt_getGenesis` and `smt_getSnapshot` answer."""
+    file = content(file, b"gens")
     r = Reader(file)
     network, purpose, level, _ = r.take(4), r.number(1), r.number(1), r.number(4)
     need(purpose < 2, "a key follows")
@@ -606,7 +615,7 @@ def check_example(text):
     digest = H("BatchHeader", header)
     same("batch header digest", digest)
     bits = le(2, 2) + b"\x03"
-    receipt = header + signed + le(0, 2) + le(1, 4) + other + le(2, 4)
+    receipt = b"rcpt\1" + header + signed + le(0, 2) + le(1, 4) + other + le(2, 4)
     for replica, epoch in ((0, 4), (2, 5)):
         replica_seed = bytes([16 + replica]) * 32
         part = le(replica, 1) + bits + le(epoch, 8)

@@ -643,7 +643,14 @@ def records_file():
     receipts = []
     for index, siblings in ((1, [leaves[0], leaves[2]]), (2, [pair])):
         path = u16(index) + many(siblings)
-        data = header + signed[index] + path + many(part for _, part, _ in parts) + many([])
+        data = (
+            b"rcpt\1"
+            + header
+            + signed[index]
+            + path
+            + many(part for _, part, _ in parts)
+            + many([])
+        )
         receipts.append(
             {"index": index, "epoch": 6, "payment": rows[index]["id"], "bytes": data.hex()}
         )
@@ -708,7 +715,15 @@ def seat_records(home, signed):
             part = u8(seat) + bitmap([1]) + u64(epoch)
             applied = digest("Applied", name + digest("BatchHeader", header) + part)
             parts.append(part + ed_sign(bytes([0x10 + holders[seat]]) * 32, applied))
-        data = header + signed + u16(0) + many([]) + many(parts) + many(hand_overs[: number + 1])
+        data = (
+            b"rcpt\1"
+            + header
+            + signed
+            + u16(0)
+            + many([])
+            + many(parts)
+            + many(hand_overs[: number + 1])
+        )
         until = terms[number + 1][0] - 1 if number < 2 else None
         receipts.append(
             {

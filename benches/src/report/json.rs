@@ -96,7 +96,7 @@ mod tests {
         let mut outcome = sample::one_shard();
         outcome.format = FORMAT + 1;
         let text = serde_json::to_string(&outcome).unwrap();
-        assert!(format!("{:#}", read(&text).unwrap_err()).contains("format 3"));
+        assert!(format!("{:#}", read(&text).unwrap_err()).contains("format 2"));
         assert!(read("{}").is_err());
         assert!(read("").is_err());
     }

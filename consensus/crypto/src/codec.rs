@@ -28,6 +28,52 @@ pub enum DecodeError {
     /// A key of small order: anyone could sign for it.
     #[error("weak key: a public key of small order")]
     WeakKey,
+    /// The value's [`Label`] states a later version than this release reads.
+    #[error(transparent)]
+    Newer(Newer),
+}
+
+/// A later release has written the value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "it has format version {found}, but this release reads version {known}: install a newer \
+     release"
+)]
+pub struct Newer {
+    /// The version that the value states.
+    pub found: u8,
+    /// The version that this release reads.
+    pub known: u8,
+}
+
+/// The first bytes of a value that users keep as a file. They let a decoder tell a later format
+/// from damage.
+#[derive(Debug, Clone, Copy, BorshSerialize)]
+pub struct Label {
+    /// Four letters that identify the kind of value.
+    pub mark: [u8; 4],
+    /// The version of the format that follows.
+    pub version: u8,
+}
+
+impl Label {
+    /// The size of an encoded label, in bytes.
+    pub const BYTES: usize = 5;
+
+    /// Reads a label, which must equal this one.
+    ///
+    /// # Errors
+    /// The label differs. `from_bytes` reports a later version as [`DecodeError::Newer`].
+    pub fn check(self, reader: &mut impl Read) -> std::io::Result<()> {
+        let (mark, found) = <([u8; 4], u8)>::deserialize_reader(reader)?;
+        if mark != self.mark || found < self.version {
+            return Err(invalid("wrong first bytes"));
+        }
+        if found > self.version {
+            return Err(Error::new(ErrorKind::InvalidData, Newer { found, known: self.version }));
+        }
+        Ok(())
+    }
 }
 
 /// The error text with which a decoder reports a key of small order. `from_bytes` turns it into
@@ -51,6 +97,9 @@ pub trait Canonical: BorshSerialize + BorshDeserialize {
             return Err(DecodeError::TooLong { got: bytes.len(), max });
         }
         borsh::from_slice(bytes).map_err(|e| {
+            if let Some(newer) = e.get_ref().and_then(|cause| cause.downcast_ref::<Newer>()) {
+                return DecodeError::Newer(*newer);
+            }
             let text = e.to_string();
             if text.contains(WEAK_KEY) {
                 DecodeError::WeakKey

@@ -196,6 +196,14 @@ impl<'a> StoredHistory<'a> {
         StoredHistory { reader, epoch }
     }
 
+    /// Turns a proof against an earlier history into one against this history. Returns `None` if
+    /// the store lacks a node of the new path.
+    #[must_use]
+    pub fn extend(&self, proof: &SlotProof) -> Option<SlotProof> {
+        let path = InclusionProof::new(self, proof.epoch.0.checked_sub(1)?, self.size()).ok()?;
+        Some(SlotProof { history: Bounded::truncated(path.encode()), ..proof.clone() })
+    }
+
     /// Returns the size and the peaks (the roots of the largest complete subtrees) of the history,
     /// which are enough to append to it. Returns `None` unless this replica has executed or fetched
     /// the cut.
@@ -301,6 +309,28 @@ mod tests {
         // The order of the list does not matter: slots do.
         assert_eq!(after(1, &[paid(1), paid(0)]), after(1, &[paid(0), paid(1)]));
         assert!(Transactions::new(Epoch(1), &[paid(0), paid(0)]).is_none());
+    }
+
+    #[test]
+    fn the_stored_nodes_extend_an_old_proof_to_a_later_history() {
+        struct Written(Vec<Write>);
+        impl Reader for Written {
+            fn get(&self, _: Column, key: &[u8]) -> Option<Vec<u8>> {
+                self.0.iter().find(|write| write.key == key)?.value.clone()
+            }
+            fn range(&self, _: Column, _: &[u8], _: &[u8], _: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
+                Vec::new()
+            }
+        }
+        let (mut history, mut store) = (History::new(), Written(Vec::new()));
+        let cut = |epoch| Transactions::new(Epoch(epoch), &[paid(epoch)]).unwrap();
+        for epoch in 1..=9 {
+            extend(&mut history, &cut(epoch), &mut store.0);
+        }
+        let old = cut(2).prove(&slot(2), &StoredHistory::new(&store, Epoch(3))).unwrap();
+        let new = StoredHistory::new(&store, Epoch(9)).extend(&old).unwrap();
+        let fates = [old, new].map(|proof| proof.verify(&commitment(&history), Epoch(9), &slot(2)));
+        assert_eq!(fates, [Err(SlotProofError::History), Ok(paid(2).fate)]);
     }
 
     #[test]

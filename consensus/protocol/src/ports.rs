@@ -98,7 +98,7 @@ pub enum Column {
     Retired = 19,
     /// replica → its newest cut vote in a decided cut. This replica's own row holds the newest cut
     /// vote that it has cast.
-    Seen = 23,
+    Seen = 20,
     /// Records of what this store has kept:
     ///
     /// - `pruned` → the first epoch that is not deleted;
@@ -108,84 +108,84 @@ pub enum Column {
     /// - (`held`, a replica's key) → when this store first ran with that key;
     /// - `histories` → the epoch after the newest cut whose rows of `History` were left out;
     /// - `written` → the bytes written in each span of epochs.
-    Kept = 24,
+    Kept = 21,
     /// The batches that have been evicted from memory. There are two kinds of rows:
     ///
     /// - (epoch big endian, header digest) → (gateway, number), where the epoch is that of the
     ///   newest cut at the time of the eviction;
     /// - (the highest possible epoch, header digest) → the epoch of the batch's last eviction. This
     ///   is needed because a batch can be loaded and evicted again.
-    Forgotten = 25,
+    Forgotten = 22,
     /// (shard level, shard index, closing epoch) big endian → hand-over. Never deleted.
-    HandOver = 26,
+    HandOver = 23,
     /// (epoch big endian, payment id) → (). This lists the rows of `Void` by epoch, so that pruning
     /// can find them.
-    Voided = 27,
+    Voided = 24,
     /// (payer, seq big endian) → a payment that this replica has voted for, whose batch has been
     /// evicted from memory and whose slot no cut has decided.
-    Lock = 28,
+    Lock = 25,
     /// The ledger: sequence number big endian → a group of accounts. Each cut appends a row, and an
     /// account's newest value counts.
-    Account = 32,
+    Account = 26,
     /// The ledger: (destination, number of the parcel's last credit) big endian → an outgoing
     /// parcel.
-    Outbox = 33,
+    Outbox = 27,
     /// The ledger: peer shard → (outbox, cursor) channels at the newest cut.
-    Link = 34,
+    Link = 28,
     /// The ledger: fixed keys → history root and other scalars of the newest cut.
-    LedgerMeta = 35,
+    LedgerMeta = 29,
     /// payment id → (header digest, index, epoch of its cut).
-    Payment = 36,
+    Payment = 30,
     /// The account histories: (address, epoch, whether paid or received, number) → a payment's
     /// batch and index, or a credit.
-    History = 37,
+    History = 31,
     /// The id of a credit → the epoch of the cut that has recorded it.
-    Credited = 38,
+    Credited = 32,
     /// epoch big endian → the payments of that cut, while their rows in `Payment`, `History` and
     /// `Credited` are not all written.
-    Unindexed = 40,
+    Unindexed = 33,
     /// payment id → (header digest, index, epoch): payments known at a slot that the cut of that
     /// epoch voided.
-    Void = 41,
+    Void = 34,
     /// epoch big endian → the cut's row from `Unindexed`, which moves here once all its index rows
     /// are written, so that pruning can find them.
-    Indexed = 42,
+    Indexed = 35,
     /// The ledger: (height, index) big endian → hash of that complete subtree of the shard's
     /// history.
-    HistoryNode = 43,
+    HistoryNode = 36,
     /// (position, term) big endian → entry of the log.
-    Entry = 44,
+    Entry = 37,
     /// (position, term, phase) big endian → our vote for an entry. The empty key holds the newest
     /// prepare quorum that one of our votes relies on.
-    LogVote = 45,
+    LogVote = 38,
     /// operation id → (ordinal, outcome). operation id ‖ 1 → further details for clients, such as
     /// the operation's events, if there are any.
-    Outcome = 46,
+    Outcome = 39,
     /// The cuts that have new log entries: the cut's last position, big endian → (epoch, first
     /// position, term).
-    LogCut = 47,
+    LogCut = 40,
     /// The ledger: object ‖ key → value at the newest cut.
-    Object = 48,
+    Object = 41,
     /// (object, position big endian) → the ordinals of the operations in that log entry that have
     /// called the object.
-    ObjectLog = 49,
+    ObjectLog = 42,
     /// The ledger: epoch big endian → the components of the state hash after that cut, and the root
     /// and size of the cut's transaction trie. The row of genesis or of a fetched state has only
     /// the components.
-    Parts = 50,
+    Parts = 43,
     /// The ledger: the second copy of `Account`. A fetched state is written to whichever of the two
     /// is not in use.
-    SecondAccount = 56,
+    SecondAccount = 44,
     /// The ledger: the second copy of `Object`, which is in use together with `SecondAccount`.
-    SecondObject = 57,
+    SecondObject = 45,
     /// Values of the node that identify what its data directory is for.
-    Meta = 64,
+    Meta = 46,
     /// The state of the node's components other than this protocol.
-    Node = 65,
+    Node = 47,
     /// The index of the archive: (8 bytes of an id or of an address's hash, epoch big endian) → ().
     /// A row means that the id or address occurs in that archived epoch. Empty key → the epochs
     /// that have been indexed.
-    Archived = 66,
+    Archived = 48,
 }
 }
 

@@ -303,6 +303,7 @@ impl CommitteeGate<'_> {
     /// Verifies the form and the signatures of a message from our own shard. Returns the ids and
     /// slots of its payments if it is a batch, and an empty value otherwise.
     fn message(&self, message: &Message) -> Result<BatchPayments, Refused> {
+        self.check_network_of_payments(message)?;
         match message {
             // These messages have no signatures, or `Gate::message` verifies them itself.
             Message::Header(_)
@@ -318,7 +319,6 @@ impl CommitteeGate<'_> {
                 // conflicting payment, the payer must really have signed that payment.
                 for (_, refusal) in advice.iter() {
                     let VoteRefusal::Locked(other) = refusal else { continue };
-                    self.check_network(other)?;
                     if !self.checker.check(
                         &other.payment.payer,
                         &other.payment.id().0,
@@ -346,8 +346,6 @@ impl CommitteeGate<'_> {
             Message::HeaderSignature(signed) => self.signed_header(signed)?,
             Message::Contested(pair) => {
                 let [a, b] = pair.as_ref();
-                self.check_network(a)?;
-                self.check_network(b)?;
                 if a.payment.slot() != b.payment.slot() || a.payment.id() == b.payment.id() {
                     return Err(Refused::Malformed("contested pair"));
                 }
@@ -422,11 +420,21 @@ impl CommitteeGate<'_> {
         if *committee == self.committee.digest() { Ok(()) } else { Err(Refused::Foreign(what)) }
     }
 
-    /// Checks that a payment from a peer is for this network. A payer may have used the same seq on
-    /// another network. That payment would look like a conflict here, and a cut would void the seq.
-    fn check_network(&self, signed: &SignedPayment) -> Result<(), Refused> {
-        let is_ours = signed.payment.network == self.network.id;
-        if is_ours { Ok(()) } else { Err(Refused::Foreign("payment")) }
+    /// Checks that the payments in a message are for this network. A payer may have used the same
+    /// seq on another network. That payment would look like a conflict, and a cut would void the
+    /// seq.
+    fn check_network_of_payments(&self, message: &Message) -> Result<(), Refused> {
+        let is_ours = |signed: &SignedPayment| signed.payment.network == self.network.id;
+        let are_ours = match message {
+            Message::Batch(batch, _) => batch.payments.iter().all(is_ours),
+            Message::Contested(pair) => pair.iter().all(is_ours),
+            Message::Vote(_, advice) => advice.iter().all(|(_, refusal)| match refusal {
+                VoteRefusal::Locked(other) => is_ours(other),
+                _ => true,
+            }),
+            _ => true,
+        };
+        if are_ours { Ok(()) } else { Err(Refused::Foreign("payment")) }
     }
 
     /// Returns the gateway's signatures of a batch and of its vote, to be verified. Returns `None`
@@ -466,7 +474,6 @@ impl CommitteeGate<'_> {
         if !batch.is_consistent() {
             return Err(Refused::Malformed("batch"));
         }
-        batch.payments.iter().try_for_each(|signed| self.check_network(signed))?;
         let digest = header.digest();
         if vote.is_some_and(|vote| (vote.replica, vote.header) != (header.gateway, digest)) {
             return Err(Refused::Malformed("vote of a gateway"));

@@ -13,7 +13,7 @@ mod predecessor;
 pub use predecessor::{Ancestor, LastHeader, MAX_ANCESTORS, PoolOrigin, Predecessor, StartState};
 
 use crate::address::Hrp;
-use crate::codec::{Bounded, DecodeError};
+use crate::codec::{Bounded, DecodeError, Label};
 use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
 use crate::crypto::{Field, poseidon};
 use crate::hash::{self, Digest, Domain};
@@ -24,6 +24,10 @@ use crate::{
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
+
+/// The first bytes of a genesis file. The file's digest leaves them out, so a later version needs a
+/// hash domain of its own.
+const LABEL: Label = Label { mark: *b"gens", version: 1 };
 
 /// The maximum depth of the shard hierarchy, which gives 3^9 = 19,683 shards.
 pub const MAX_LEVEL: u8 = 9;
@@ -141,7 +145,8 @@ impl BorshSerialize for Access {
 /// The content of a genesis file. The file is the canonical encoding of this struct.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
 pub struct Genesis {
-    /// The network's number.
+    /// The network's number. In the file, it follows the mark `gens` and the format's version.
+    #[borsh(serialize_with = "write_label_and_network")]
     pub network: NetworkId,
     /// What the network is for.
     pub purpose: Purpose,
@@ -179,6 +184,11 @@ pub struct Genesis {
     pub predecessor: Option<Box<Predecessor>>,
 }
 
+/// Writes the beginning of a genesis file.
+fn write_label_and_network<W: io::Write>(network: &NetworkId, writer: &mut W) -> io::Result<()> {
+    (LABEL, network).serialize(writer)
+}
+
 /// Writes the tag byte 2 and the currency, or nothing if there is no currency.
 fn write_currency<W: io::Write>(currency: &Option<Currency>, writer: &mut W) -> io::Result<()> {
     currency.map_or(Ok(()), |currency| (2u8, currency).serialize(writer))
@@ -208,6 +218,7 @@ impl BorshDeserialize for Genesis {
     /// Decodes the mandatory fields, and then the optional parts. Each optional part can appear at
     /// most once, in the order of the tags, so a genesis has exactly one encoding.
     fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Genesis> {
+        LABEL.check(reader)?;
         let (
             network,
             purpose,
@@ -264,7 +275,7 @@ impl BorshDeserialize for Genesis {
 #[non_exhaustive]
 pub enum GenesisError {
     /// The bytes are not a genesis file.
-    #[error("not a genesis file, or one that needs a newer release: {0}")]
+    #[error("cannot read the genesis file: {0}")]
     Decode(#[from] DecodeError),
     /// A test network has a number outside the range for test networks, or another kind of network
     /// has a number inside it.
@@ -523,10 +534,12 @@ impl Genesis {
         })
     }
 
-    /// Returns the BLAKE3 digest of the file's bytes.
+    /// Returns the BLAKE3 digest of the file's bytes after the mark and the version.
     #[must_use]
     pub fn file_digest(&self) -> Digest {
-        hash::hash_of(Domain::GenesisFile, self)
+        let file = self.to_bytes();
+        let (_, content) = file.split_at(Label::BYTES);
+        hash::hash(Domain::GenesisFile, content)
     }
 
     /// Computes the genesis hash. `root` is the Merkle root over the headers of epoch 0, `supply`

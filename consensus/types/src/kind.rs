@@ -135,7 +135,7 @@ mod tests {
         let with = |network, purpose| Genesis { network, purpose, ..base.clone() };
         let good = with(test, Purpose::Test(None));
         assert_eq!((good.check_shape(), good.hrp()), (Ok(()), Hrp::Test));
-        assert_eq!(good.to_bytes().get(4..6), Some([3, 0].as_slice()));
+        assert_eq!(good.to_bytes().get(9..11), Some([3, 0].as_slice()));
         for bad in [
             with(NetworkId(7), Purpose::Test(None)),
             with(NetworkId(u32::MAX), Purpose::Test(None)),

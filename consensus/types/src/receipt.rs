@@ -4,13 +4,14 @@
 //! signer also states its *open epoch*, the first epoch for which it had not yet signed a report.
 //! *Hand-overs* prove the changes of committee since genesis.
 //!
-//! Byte layout: batch header · signed payment · batch path · count u32 and that many applied parts
-//! {replica u8, bits, open epoch u64, signature 64 B} · count u32 and that many hand-overs. There
-//! must be exactly q parts, in ascending order of replica, each with the payment's bit set. Every
-//! byte is hashed, signed or fixed by a rule, so flipping any bit makes verification fail.
+//! Byte layout: `rcpt` · version u8 · batch header · signed payment · batch path · count u32 and
+//! that many applied parts {replica u8, bits, open epoch u64, signature 64 B} · count u32 and that
+//! many hand-overs. There must be exactly q parts, in ascending order of replica, each with the
+//! payment's bit set. Every byte is hashed, signed or fixed by a rule, so flipping any bit makes
+//! verification fail.
 
 use crate::batch::{BatchHeader, BatchPath};
-use crate::codec::{Bounded, ascends};
+use crate::codec::{Bounded, Label, ascends};
 use crate::committee::{Committee, MAX_REPLICAS};
 use crate::payment::SignedPayment;
 use crate::seat::{HandOver, MAX_HAND_OVER_BYTES, MAX_HAND_OVERS, SeatError, Succession};
@@ -18,7 +19,11 @@ use crate::signer::Checker;
 use crate::vote::Applied;
 use crate::{Bitmap, Epoch, PaymentId, ReplicaIndex, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
+use std::io;
 use std::sync::Arc;
+
+/// The first bytes of a receipt.
+const LABEL: Label = Label { mark: *b"rcpt", version: 1 };
 
 /// The maximum size of a receipt, in bytes.
 pub const MAX_RECEIPT_BYTES: usize = 8 * 1024 + MAX_HAND_OVERS * MAX_HAND_OVER_BYTES;
@@ -37,7 +42,7 @@ pub struct AppliedPart {
 }
 
 /// Proof that a payment is final.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Receipt {
     /// The header of the batch that contains the payment.
     pub header: BatchHeader,
@@ -51,6 +56,22 @@ pub struct Receipt {
     /// known to have closed since, the list also has the hand-over that closed it. So the signers
     /// are always one of the last two committees.
     pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
+}
+
+impl BorshSerialize for Receipt {
+    fn serialize<W: io::Write>(&self, writer: &mut W) -> io::Result<()> {
+        let Receipt { header, payment, path, applied, hand_overs } = self;
+        (LABEL, header, payment, path, applied, hand_overs).serialize(writer)
+    }
+}
+
+impl BorshDeserialize for Receipt {
+    fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Receipt> {
+        LABEL.check(reader)?;
+        let (header, payment, path, applied, hand_overs) =
+            BorshDeserialize::deserialize_reader(reader)?;
+        Ok(Receipt { header, payment, path, applied, hand_overs })
+    }
 }
 
 /// A payment that is proven to be final. It can only be obtained from [`Receipt::verify`], or by

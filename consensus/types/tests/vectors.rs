@@ -384,3 +384,18 @@ fn accepted_records_have_one_form() {
     one_form::<SignedOperation>(&data(&rows(&file["log"], "operations")[0], "bytes"));
     one_form::<LogVote>(&data(&file["log"]["vote"], "bytes"));
 }
+
+#[test]
+fn a_later_version_of_a_genesis_or_receipt_is_told_from_damage() {
+    fn check<T: smt_types::Canonical>(mark: &[u8]) {
+        let is_newer = |mark: &[u8], version: u8| {
+            let error = T::from_bytes(&[mark, &[version]].concat(), 5).err().unwrap();
+            matches!(error, smt_types::DecodeError::Newer(_))
+        };
+        assert_eq!([0, 1, 2].map(|version| is_newer(mark, version)), [false, false, true]);
+        assert!(!is_newer(b"junk", 2));
+    }
+    check::<smt_types::Genesis>(b"gens");
+    check::<Receipt>(b"rcpt");
+    check::<smt_types::proof::HistoryReceipt>(b"hist");
+}

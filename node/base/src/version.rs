@@ -2,7 +2,7 @@
 //! before it parses the rest, because a file from a later release can have different fields and
 //! must not be reported as damaged.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 
 /// A file has a version that this release cannot read.
@@ -30,6 +30,16 @@ impl Unsupported {
 
     fn advice(&self) -> &'static str {
         if self.found > self.known { ": install a newer release" } else { "" }
+    }
+}
+
+/// The `version` field of a file that a program creates with `Default`. A new file has version `N`.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Version<const N: u32>(u32);
+
+impl<const N: u32> Default for Version<N> {
+    fn default() -> Self {
+        Version(N)
     }
 }
 

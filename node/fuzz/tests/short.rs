@@ -59,6 +59,23 @@ fn mutations_find_a_planted_panic_and_a_trusted_length() {
 }
 
 #[test]
+fn the_messages_of_every_release_keep_their_encoding() {
+    fn check<T: smt_types::Canonical>(file: &std::path::Path) {
+        let text = std::fs::read_to_string(file).unwrap();
+        assert!(!text.is_empty());
+        for bytes in text.lines().map(|line| hex::decode(line).unwrap()) {
+            let again = T::from_bytes(&bytes, bytes.len()).map(|message| message.to_bytes());
+            assert_eq!(again, Ok(bytes), "{}", file.display());
+        }
+    }
+    let releases = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/system/releases/messages");
+    for release in std::fs::read_dir(releases).unwrap().map(|entry| entry.unwrap().path()) {
+        check::<smt_types::message::Message>(&release.join("message"));
+        check::<smt_hierarchy::Message>(&release.join("hierarchy"));
+    }
+}
+
+#[test]
 fn every_corpus_has_its_target() {
     let mut names: Vec<String> = TARGETS.iter().map(|target| target.name.to_owned()).collect();
     names.sort();

@@ -20,7 +20,7 @@ use smt_ledger::{Contents, LedgerError, ShardLedger};
 use smt_restart::{Choices, Export, Inputs, LastCut, RestartError};
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::receipt::MAX_RECEIPT_BYTES;
-use smt_types::{Canonical, Digest, Genesis, RealChecker, Receipt, ShardAddress};
+use smt_types::{Canonical, DecodeError, Digest, Genesis, RealChecker, Receipt, ShardAddress};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -189,6 +189,9 @@ impl Remains {
             let Some((genesis, export)) = unpack::<(Vec<u8>, Export)>(EXPORT, &path, &bytes)?
             else {
                 let receipt = Receipt::from_bytes(&bytes, MAX_RECEIPT_BYTES);
+                if let Err(DecodeError::Newer(newer)) = &receipt {
+                    return Err(invalid(format!("cannot be read: {newer}")));
+                }
                 let neither = "is neither an export of `smt-node genesis export` nor the receipt \
                                of a recent payment";
                 receipts.push((name, receipt.map_err(|_| invalid(neither.to_owned()))?));

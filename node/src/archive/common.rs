@@ -13,7 +13,7 @@ use smt_archive::{ArchiveError, Folder, Span, Trust};
 use smt_base::output::{self, say};
 use smt_consensus::Network;
 use smt_types::genesis::MAX_GENESIS_BYTES;
-use smt_types::{Canonical as _, Digest, Genesis, ShardAddress};
+use smt_types::{Canonical as _, DecodeError, Digest, Genesis, ShardAddress};
 use std::cell::Cell;
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
@@ -53,7 +53,10 @@ impl Pinned {
                  archive"
             )
         };
-        let genesis = Genesis::from_bytes(bytes, MAX_GENESIS_BYTES).with_context(invalid)?;
+        let genesis = match Genesis::from_bytes(bytes, MAX_GENESIS_BYTES) {
+            Err(DecodeError::Newer(newer)) => bail!("cannot read the genesis in {origin}: {newer}"),
+            other => other.with_context(invalid)?,
+        };
         let (network, found) = smt_genesis::network_of(&genesis).with_context(invalid)?;
         ensure!(
             found == self.genesis_hash,

@@ -37,7 +37,7 @@ impl Verified {
     /// Decodes a genesis file. Fails unless its genesis hash equals `hash`.
     pub(super) fn new(file: Vec<u8>, hash: Digest) -> anyhow::Result<Verified> {
         let genesis = Genesis::from_bytes(&file, MAX_GENESIS_BYTES)
-            .context("it is no genesis file, or one that needs a newer release")?;
+            .context("it is no genesis file that this release can read")?;
         let (network, found) = network_of(&genesis)?;
         ensure!(found == hash, "its hash is {found}, but --genesis-hash is {hash}");
         Ok(Verified { file, genesis, network, hash })

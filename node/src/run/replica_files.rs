@@ -37,7 +37,7 @@ pub enum FilesError {
         source: io::Error,
     },
     /// The file cannot be decoded as a genesis.
-    #[error("{} is no genesis file, or one that needs a newer release", file.display())]
+    #[error("{} is no genesis file that this release can read", file.display())]
     Decode {
         /// The file.
         file: PathBuf,

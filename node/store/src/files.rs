@@ -19,7 +19,7 @@ use smt_base::durable;
 use smt_base::version::Unsupported;
 
 /// The version of the store's format that this program writes and reads.
-pub const FORMAT_VERSION: u32 = 15;
+pub const FORMAT_VERSION: u32 = 1;
 
 const IDENTITY_BYTES_MAX: usize = 256;
 /// The maximum number of bytes that are read from `VERSION`.

@@ -2,8 +2,8 @@
 //! lost data.
 
 use crate::support::net::{
-    Endpoint, LONG, LONG_MS, Local, Net, Person, Process, Rng, copy, node, reserve_ports, seed,
-    turn,
+    Endpoint, LONG, LONG_MS, Local, Net, Person, Process, Rng, copy, eventually, node,
+    reserve_ports, seed, smt, turn,
 };
 use serde_json::{Value, json};
 use smt_api::schema::WaitFor;
@@ -658,4 +658,20 @@ fn matching(store: &Path, name: &str) -> Vec<PathBuf> {
         .collect();
     found.sort_by_key(|path| std::cmp::Reverse(fs::metadata(path).unwrap().len()));
     found
+}
+
+#[test]
+fn a_prover_survives_the_signals_of_log_rotation() {
+    let mut prover =
+        Process::spawn(smt(&["prove", "--log", "debug", "--rpc", "http://127.0.0.1:1"]));
+    prover.wait_error("no node yet");
+    for signal in [Signal::HUP, Signal::USR1, Signal::USR2] {
+        prover.signal(signal);
+    }
+    let attempts = || prover.errors().matches("no node yet").count();
+    let before = attempts();
+    eventually("the prover tries again", LONG, || {
+        if attempts() > before { Ok(()) } else { Err(prover.errors()) }
+    });
+    prover.stop(Signal::TERM);
 }

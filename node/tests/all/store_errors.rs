@@ -158,9 +158,9 @@ fn a_newer_format_is_refused_with_both_numbers() {
         "version 999, but this release reads version {FORMAT_VERSION}: install a newer release"
     );
     assert!(error.to_string().contains(&named), "{error}");
-    fs::write(&path, text.replace(&format!("version {FORMAT_VERSION}"), "version 1")).unwrap();
+    fs::write(&path, text.replace(&format!("version {FORMAT_VERSION}"), "version 0")).unwrap();
     let error = open(dir.path()).unwrap_err();
-    assert!(matches!(&error, StoreError::Version(version) if version.found == 1), "{error}");
+    assert!(matches!(&error, StoreError::Version(version) if version.found == 0), "{error}");
     fs::write(&path, text).unwrap();
     open(dir.path()).unwrap();
 }

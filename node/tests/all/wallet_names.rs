@@ -1,8 +1,8 @@
 //! Named networks, recovery phrases, the faucet and completions, through the program itself.
 
 use crate::support::net::PROGRAM;
-use crate::support::paynode::{Fault, PayNode, payer};
-use crate::support::serve::serve;
+use crate::support::paynode::{CallError, Fault, PayNode, payer};
+use crate::support::serve::{serve, serve_with};
 use serde_json::{Value, json};
 use smt_api::schema::NodeInfo;
 use smt_api::{ErrorKind, RpcError};
@@ -307,6 +307,33 @@ fn faucet_pays_the_only_key_which_then_pays() {
     user.done(&format!("network add real {url} --genesis-hash {hash} --default"));
     assert!(user.done("wallet list")["keys"][0]["address"].as_str().unwrap().starts_with("smt1"));
     user.fails("wallet faucet", "not_available", "has value");
+}
+
+#[test]
+fn the_faucet_command_does_not_take_a_strangers_payment_for_its_own() {
+    let (user, (node, _, hash)) = (User::new(), served(PayNode::new(7, 0)));
+    let payee = Address([9; 32]);
+    node.open_faucet(1_000);
+    // A stranger pays 500 during each request, and the faucet never pays a request for 15.
+    let url = serve_with(move |request| {
+        let (method, params) = (request["method"].as_str()?, &request["params"]);
+        if method == "smt_faucet" {
+            node.credit(payee, 500);
+            if params["amount"] == "15" {
+                let error = RpcError::new(ErrorKind::Timeout, "still under way");
+                return Some(json!({ "jsonrpc": "2.0", "error": error }));
+            }
+        }
+        match node.call(method, params) {
+            Ok(result) => Some(json!({ "jsonrpc": "2.0", "result": result })),
+            Err(CallError::Rpc(error)) => Some(json!({ "jsonrpc": "2.0", "error": error })),
+            Err(CallError::Lost) => None,
+        }
+    });
+    user.done(&format!("network add one {url} --genesis-hash {hash}"));
+    let command = format!("wallet faucet {}", payee.to_bech32(Hrp::Dev));
+    assert_eq!(user.done(&command)["amount"], "100");
+    user.fails(&format!("{command} --amount 15 --timeout 1"), "timeout", "does not show");
 }
 
 #[test]

@@ -27,7 +27,7 @@ pub const OPENING_BYTES: usize = 4 + 32 + 32 + 1;
 /// The size of a proof file, in bytes.
 pub const PROOF_FILE_BYTES: usize = 1 + STATE_BYTES + PROOF_BYTES + OPENING_BYTES;
 /// The format's version, which is the first byte of a proof file.
-pub const PROOF_FILE_VERSION: u8 = 3;
+pub const PROOF_FILE_VERSION: u8 = 1;
 
 /// The state of a network that a proof is about. The fields are encoded in this order. The 32-byte
 /// ones are field elements and big endian, and numbers are little endian.
@@ -144,7 +144,7 @@ impl Opening {
 }
 
 /// A network's state, its proof, and the opening of its genesis hash. The encoding is the version
-/// (3), the state, the proof and the opening. It has 326 bytes, regardless of the network's age and
+/// (1), the state, the proof and the opening. It has 326 bytes, regardless of the network's age and
 /// size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProofFile {
@@ -161,7 +161,7 @@ impl ProofFile {
     /// as the Merkle proof of an account, stay in `rest`.
     pub(crate) fn read(rest: &mut Rest<'_>) -> Result<ProofFile, Malformed> {
         if rest.array()? != [PROOF_FILE_VERSION] {
-            return Err(Malformed("another version"));
+            return Err(Malformed("not version 1; for a later version, install a newer release"));
         }
         Ok(ProofFile {
             state: State::read(rest)?,

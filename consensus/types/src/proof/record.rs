@@ -8,6 +8,7 @@
 
 use super::seq::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key};
 use super::state::StateParts;
+use crate::codec::Label;
 use crate::committee::MAX_REPLICAS;
 use crate::credit::Credit;
 use crate::header::{HeaderError, HeaderSignature};
@@ -21,7 +22,11 @@ use crate::{
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie_proof::Key;
+use std::io;
 use std::sync::Arc;
+
+/// The first bytes of a history receipt.
+const LABEL: Label = Label { mark: *b"hist", version: 1 };
 
 /// The value in the leaf of a credit or an outcome. It differs from the leaves of payment slots,
 /// whose values begin with 0 or 1.
@@ -117,10 +122,8 @@ impl Record {
 
 /// Proves a record to anybody who has the genesis: a certified header, and the path from it to the
 /// record.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HistoryReceipt {
-    /// Always [`HistoryReceipt::MARK`].
-    pub mark: [u8; 4],
     /// A header of the record's epoch, or of a later one.
     pub header: SnapshotHeader,
     /// The signatures of a quorum over the header.
@@ -133,13 +136,28 @@ pub struct HistoryReceipt {
     pub record: Record,
 }
 
+impl BorshSerialize for HistoryReceipt {
+    fn serialize<W: io::Write>(&self, writer: &mut W) -> io::Result<()> {
+        let HistoryReceipt { header, signatures, hand_overs, proof, record } = self;
+        (LABEL, header, signatures, hand_overs, proof, record).serialize(writer)
+    }
+}
+
+impl BorshDeserialize for HistoryReceipt {
+    fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<HistoryReceipt> {
+        LABEL.check(reader)?;
+        let (header, signatures, hand_overs, proof, record) =
+            BorshDeserialize::deserialize_reader(reader)?;
+        Ok(HistoryReceipt { header, signatures, hand_overs, proof, record })
+    }
+}
+
 /// Why a history receipt proves nothing.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum HistoryReceiptError {
-    /// The receipt does not begin with the mark, or its payment or credit does not belong to the
-    /// header's shard.
-    #[error("the receipt is malformed, or its record belongs to other shards")]
+    /// The receipt has a payment or credit that does not belong to the header's shard.
+    #[error("the receipt's record belongs to other shards")]
     Foreign,
     /// The payer's signature does not verify.
     #[error("payer's signature does not verify")]
@@ -156,13 +174,10 @@ pub enum HistoryReceiptError {
 }
 
 impl HistoryReceipt {
-    /// The first bytes of a history receipt, which distinguish it from an ordinary payment receipt.
-    pub const MARK: [u8; 4] = *b"hist";
-
     /// Returns whether `bytes` begin with the mark of a history receipt. Nothing else is checked.
     #[must_use]
     pub fn is_one(bytes: &[u8]) -> bool {
-        bytes.starts_with(&Self::MARK)
+        bytes.starts_with(&LABEL.mark)
     }
 
     /// Verifies the whole receipt and returns its record. `genesis` is the genesis committee of the
@@ -178,7 +193,7 @@ impl HistoryReceipt {
         genesis: &Committee,
         checker: &dyn Checker,
     ) -> Result<&Record, HistoryReceiptError> {
-        let HistoryReceipt { mark, header, signatures, hand_overs, record, .. } = self;
+        let HistoryReceipt { header, signatures, hand_overs, record, .. } = self;
         let is_foreign = match record {
             Record::Credit(credit) => {
                 !header.shard.contains(&credit.payer) && !header.shard.contains(&credit.payee)
@@ -189,7 +204,7 @@ impl HistoryReceipt {
             }
             Record::Operation(_) => false,
         };
-        if *mark != Self::MARK || is_foreign {
+        if is_foreign {
             return Err(HistoryReceiptError::Foreign);
         }
         if let Record::Payment(SignedPayment { payment, signature }) = record

@@ -27,7 +27,7 @@ import {
   provenConsumer,
   provenEntry,
 } from "../../../../sdk/typescript/src/proof.js";
-import { bytesOf, need, Reader } from "../../../../sdk/typescript/src/reader.js";
+import { bytesOf, contentOf, need, Reader } from "../../../../sdk/typescript/src/reader.js";
 import { connection } from "../net.js";
 import { isWord, tritsOf } from "../overview/hierarchy.js";
 
@@ -235,9 +235,10 @@ export async function checkReceipt(
   const receipt = await fetchReceipt("smt_getReceipt", { id });
   // Peek at the receipt's shard, which follows the network's number (4 bytes) and level (1 byte).
   // In an ordinary receipt, the committee's digest comes next. An archived payment has a history
-  // receipt instead, which begins with an extra 4-byte tag.
-  const [head, isArchived] = [new Reader(bytesOf(receipt)), isHistoryReceipt(bytesOf(receipt))];
-  head.take((isArchived ? 4 : 0) + 4 + 1);
+  // receipt instead.
+  const isArchived = isHistoryReceipt(bytesOf(receipt));
+  const head = new Reader(contentOf(bytesOf(receipt), isArchived ? "hist" : "rcpt"));
+  head.take(4 + 1);
   const [shard, committee] = [head.number(4), head.take(32)];
   need(shard < 3 ** network.level, "it is of another network");
   // A receipt contains hand-overs too, which could be forged with leaked keys. If two hand-overs
@@ -246,7 +247,7 @@ export async function checkReceipt(
   // `undefined` names no account whose shard must have signed, and `true` accepts only a payment
   // that its payer has signed, not a credit.
   const paid = isArchived
-    ? readHistoryReceipt(bytesOf(receipt), network, undefined, true)
+    ? readHistoryReceipt(bytesOf(receipt), network, undefined, { mustBeSigned: true })
     : network.verifyReceipt(receipt);
   need(paid.id === id, "it is of another payment");
   const isOfNewest = isArchived

@@ -133,7 +133,7 @@ fn receipt_tables_are_the_encoding() {
         whole.extend(bytes);
     }
     whole.extend(0u32.to_le_bytes());
-    assert_eq!(whole, receipt.to_bytes());
+    assert_eq!([b"rcpt\x01".to_vec(), whole].concat(), receipt.to_bytes());
     let committee = example::committee();
     let keys = committee.keys(ReplicaIndex(0)).unwrap().to_bytes();
     assert_eq!(cut("*Committee digest*", &keys, &[])["ed25519"], keys[..32]);

@@ -74,7 +74,7 @@ class Recording:
         other = json.loads((ROOT / "node/explorer/test/own-key.json").read_text())[
             "smt_getGenesis"
         ]["result"]
-        (home / "proof.vk").write_bytes(bytes.fromhex(other["file"])[6:302])
+        (home / "proof.vk").write_bytes(bytes.fromhex(other["file"])[11:307])
         description = [
             'name = "aurora"\nkind = "test"\nshards = 1\nreplicas = 3\nverifying_key = "proof.vk"',
             f"operators = {json.dumps([f'{name}.operator' for name in OPERATORS])}",
@@ -206,7 +206,8 @@ class Recording:
         )
         pinned = f"--genesis-hash {self.facts['genesis']}"
         home.run(f"archive statement archive {self.facts['alice']} --out statement {pinned}")
-        self.note(f"archive verify-statement statement {pinned}")
+        home.run(f"archive receipt archive {self.facts['payment']} --out history-receipt {pinned}")
+        self.note(f"archive verify-statement statement {pinned}", "receipt verify history-receipt")
         home.write("facts.json", json.dumps(self.facts, indent=1))
 
     STEPS = [
@@ -231,10 +232,19 @@ def kept(entry):
     return entry
 
 
+def keep_messages(folder):
+    """Copies the fuzzer's valid messages between nodes, for `node/fuzz/tests/short.rs`."""
+    folder.mkdir(parents=True, exist_ok=True)
+    for name in ["message", "hierarchy"]:
+        seeds, _ = (ROOT / "node/fuzz/corpus" / name).read_text().split("# found")
+        (folder / name).write_text(seeds)
+
+
 def main(programs, circuits):
     with tempfile.TemporaryDirectory() as folder:
         home = Home(folder)
-        archive = HERE / f"{home.run('--version').split()[1]}.tar.xz"
+        version = home.run("--version").split()[1]
+        archive = HERE / f"{version}.tar.xz"
         if archive.exists():
             sys.exit(
                 f"{archive} exists, and a release's data never changes. Raise the version in Cargo.toml first."
@@ -248,6 +258,7 @@ def main(programs, circuits):
             home.kill_all()
         with tarfile.open(archive, "x:xz") as tar:
             tar.add(folder, ".", filter=kept)
+    keep_messages(HERE / "messages" / version)
     print(f"{archive} has {archive.stat().st_size:,} bytes")
 
 

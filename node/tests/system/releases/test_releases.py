@@ -19,6 +19,8 @@ from .home import HERE, Home
 
 #: Fields of answers that depend on when they are given, and wordings.
 PASSING = {"old", "text", "warning"}
+#: Gives a genesis file or a receipt version 99, in the byte after its mark.
+LATER_LABEL = rb"(?<=\A....)\x01", bytes([99])
 
 
 class Release:
@@ -203,20 +205,28 @@ class Release:
             ("spare.request", toml, "seat approve spare.request --state state/0-0"),
             ("wallet/**/alice.json", numbered, "wallet list"),
             ("wallet/networks/*/pin.json", numbered, "wallet balance"),
-            ("wallet/networks.json", (rb".*", b'{"version": 99}'), "network list"),
+            ("wallet/networks.json", numbered, "network list"),
+            ("net/genesis.bin", LATER_LABEL, "genesis show net"),
+            ("net/genesis.bin", LATER_LABEL, "receipt verify receipt --genesis net/genesis.bin"),
+            ("receipt", LATER_LABEL, "receipt verify receipt"),
+            ("history-receipt", LATER_LABEL, "receipt verify history-receipt"),
         ]:
             with self.subTest(pattern), self.changed(pattern, *change):
                 self.assertRaisesRegex(Failed, "version 99.*newer release", self.home.run, line)
+
+    def test_damaged_files_are_not_taken_for_newer_ones(self):
         for file, line in [
             ("net/genesis.bin", "genesis show net"),
             ("receipt", "receipt verify receipt"),
         ]:
             with self.subTest(file), self.changed(file, rb"\Z", b"novel"):
-                self.assertRaisesRegex(Failed, "newer release", self.home.run, line)
+                with self.assertRaisesRegex(Failed, "not a canonical encoding") as caught:
+                    self.home.run(line)
+                self.assertNotIn("newer release", str(caught.exception))
 
     def test_newer_journals_are_refused_as_such(self):
-        for entry in self.home.folder.glob("journals/typescript/**/payment-0"):
-            entry.with_name("version").write_text("99")
+        for entry in self.home.folder.glob("journals/typescript/**/version"):
+            entry.write_text("99")
         for file in self.home.folder.glob("journals/python/**/*.sqlite3"):
             with contextlib.closing(sqlite3.connect(file)) as database:
                 database.execute("PRAGMA user_version = 99")
