@@ -18,9 +18,11 @@
 //! | [`link`] | carries calls to one replica, and their answers back |
 //! | [`preference`] | chooses the replica that is asked first |
 //! | [`hedged`] | starts attempts one after another, without waiting long for any |
+//! | [`failures`] | keeps one replica's final error from reaching the client |
 //! | [`quorum_read`] | combines the answers of several replicas |
 //! | [`homes`] | knows which shards to ask for the id of a payment or operation |
 
+mod failures;
 mod hedged;
 mod homes;
 mod link;
@@ -32,6 +34,7 @@ pub(crate) use quorum_read::Enough;
 use crate::context::{self, after};
 use crate::lock;
 use crate::node::Node;
+use failures::Failures;
 use futures::future::{BoxFuture, join_all};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
@@ -179,15 +182,30 @@ impl Forwarder {
         self.ask_shard(shard, &Request::of::<M>(params)).await
     }
 
-    /// Returns the first well-formed answer from a replica of `shard`. Several replicas may receive
-    /// the call, so it must be idempotent.
+    /// Returns the first well-formed answer from a replica of `shard`. A final error counts only
+    /// once an honest replica has reported it. Several replicas may receive the call, so it must be
+    /// idempotent.
     pub(crate) async fn ask_shard<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
         request: &Request,
     ) -> Result<R, RpcError> {
-        self.ask_replicas(shard, request, |answer| serde_json::from_slice(&answer.outcome).ok())
-            .await?
+        self.ask_for_batch(shard, request, |_| Vec::new()).await
+    }
+
+    /// Does the same as `ask_shard` for a batch. `errors` lists the error of each item of a reply.
+    pub(crate) async fn ask_for_batch<R: DeserializeOwned>(
+        &self,
+        shard: ShardAddress,
+        request: &Request,
+        errors: fn(&R) -> Vec<Option<&RpcError>>,
+    ) -> Result<R, RpcError> {
+        let mut failures = Failures::new(self.liars(shard));
+        let accept = |answer: &Answer| {
+            failures.believe(serde_json::from_slice(&answer.outcome).ok()?, errors)
+        };
+        let believed = self.ask_replicas(shard, request, accept).await;
+        believed.or_else(|unanswered| failures.mildest().ok_or(unanswered))?
     }
 
     /// Forwards a query about history. Replicas may have pruned different numbers of old epochs, so
@@ -206,7 +224,7 @@ impl Forwarder {
                 if error.kind == ErrorKind::NotAvailable)
         };
         // The lowest rank is best. A reply beats the error `pruned`, which beats `not_available`
-        // (the replica keeps no such history). Any other error ends the search.
+        // (the replica keeps no such history). Any other error that is believed ends the search.
         let rank = |outcome: &Result<R, RpcError>| match outcome {
             Ok(reply) => (missed(reply), false),
             Err(error) if error.kind == ErrorKind::Pruned || is_not_kept(outcome) => {
@@ -214,9 +232,13 @@ impl Forwarder {
             }
             Err(_) => (0, false),
         };
-        let mut outcomes = Vec::new();
+        let (mut outcomes, mut failures) = (Vec::new(), Failures::new(self.liars(shard)));
         let accept = |answer: &Answer| {
-            outcomes.push(serde_json::from_slice(&answer.outcome).ok()?);
+            let mut outcome = serde_json::from_slice(&answer.outcome).ok()?;
+            if rank(&outcome).0 == 0 {
+                outcome = failures.believe(outcome, |_| Vec::new())?;
+            }
+            outcomes.push(outcome);
             outcomes.last().filter(|outcome| rank(outcome).0 == 0).map(drop)
         };
         let unanswered = self.ask_replicas(shard, request, accept).await.err();
@@ -241,6 +263,7 @@ impl Forwarder {
         is_refusal: impl Fn(&RpcError) -> bool,
     ) -> Result<R, RpcError> {
         let (mut refusals_needed, refused) = (self.committee(shard)?.1, Notify::new());
+        let mut failures = Failures::new(self.liars(shard));
         let accept = |answer: &Answer| {
             let outcome: Result<R, RpcError> = serde_json::from_slice(&answer.outcome).ok()?;
             let has_other_holders = outcome.as_ref().is_err_and(&is_refusal)
@@ -249,7 +272,7 @@ impl Forwarder {
             if refusals_needed == 0 {
                 refused.notify_one();
             }
-            (!has_other_holders).then_some(outcome)
+            failures.believe(outcome, |_| Vec::new()).filter(|_| !has_other_holders)
         };
         let given_up = async {
             refused.notified().await;
@@ -530,7 +553,12 @@ impl Forwarder {
 
     /// Returns whether the committee of `shard` may have Byzantine replicas.
     pub(crate) fn may_lie(&self, shard: ShardAddress) -> bool {
-        self.node.view.network.committee(shard).is_some_and(|committee| committee.liars() > 0)
+        self.liars(shard) > 0
+    }
+
+    /// Returns how many replicas of `shard` may be Byzantine.
+    fn liars(&self, shard: ShardAddress) -> usize {
+        self.node.view.network.committee(shard).map_or(0, |committee| committee.liars())
     }
 
     /// Returns how long to wait for an answer before also asking the next replica or shard.

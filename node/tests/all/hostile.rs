@@ -260,6 +260,13 @@ fn one_replica_of_four_neither_silences_subscriptions_nor_delays_each_call() {
     assert_eq!(answer(&mut list), json!([["key", "value"]]));
     drop((account, operations, list));
 
+    // The replica rejects every payment. Repeating one moves the preference on, so it gets a turn.
+    let rejection = json!({ "error": RpcError::new(ErrorKind::UnknownAccount, "a lie") });
+    attacker.lies.lock().unwrap().insert(forwarded::SUBMIT, json!({ "outcomes": [rejection] }));
+    for _ in 0..8 {
+        at.pay(&net.sign(&bob, 0, &alice, 1), WaitFor::Final);
+    }
+
     // The replica claims that the payment makes no progress.
     let id = net.sign(&alice, 0, &bob, 1).payment.id();
     let mut stuck = json!(honest.transaction(id).unwrap());
