@@ -164,11 +164,19 @@ impl Shares {
 
     /// Returns a share's rank, where the lowest goes first. New shares and deliveries rank after
     /// shares that are known to be cheap, and before those that are known to be expensive.
+    ///
+    /// While the items of new shares are expensive, all new shares rank alike, just before the
+    /// expensive ones. Otherwise a crowd of them would go before every share whose items have a
+    /// moderate cost. To a replica that has just started, all shares are new.
     pub(super) fn rank(&self, share: &Share) -> u64 {
-        let known = self.known(share).filter(|_| *share != Share::Deliveries);
-        let next_ns = known.map_or(NEWCOMER_NS, |known| {
+        let usual_ns = |known: Known| {
             known.estimate_ns.saturating_add(known.newcomer_penalty_ns).min(QUANTUM_NS)
-        });
+        };
+        let next_ns = match self.known(share) {
+            _ if *share == Share::Deliveries => NEWCOMER_NS,
+            Some(known) if !known.is_new() => usual_ns(known),
+            new => new.map_or(NEWCOMER_NS, usual_ns).max(self.new_ns.min(QUANTUM_NS - 1)),
+        };
         let own = self.debt_ns(share).saturating_add(next_ns);
         self.promoted
             .filter(|(promoted, _)| promoted == share)
@@ -395,6 +403,21 @@ mod tests {
             serve(&mut shares, &[cheap]);
         }
         assert_eq!(serve(&mut shares, &strangers(100 * MS).chain([known]).collect::<Vec<_>>()), 50);
+    }
+
+    #[test]
+    fn a_crowd_of_expensive_newcomers_does_not_go_before_a_share_with_moderate_costs() {
+        for has_made_a_cheap_call in [false, true] {
+            let (mut shares, honest) = (Shares::default(), (quota(99, 99), 6 * MS));
+            let strangers = |cost| (0..50).map(move |number| (quota(1, number), cost));
+            let cheap_calls = strangers(MS / 4).filter(|_| has_made_a_cheap_call);
+            for call in [honest; 2].into_iter().chain(cheap_calls) {
+                serve(&mut shares, &[call]);
+            }
+            let all: Vec<_> = strangers(100 * MS).chain([honest]).collect();
+            let passed = (0..50).position(|_| serve(&mut shares, &all) == 50);
+            assert!(passed.is_some_and(|count| count <= 1), "{passed:?}");
+        }
     }
 
     #[test]
