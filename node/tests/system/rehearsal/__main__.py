@@ -83,7 +83,8 @@ def finish(actors):
 def inject(net, faults, clock, report):
     seconds = net.options.seconds
     for share, name, fault in faults.schedule():
-        time.sleep(max(0, share * seconds - clock()))
+        # In a short run, one call could otherwise meet two faults in a row.
+        time.sleep(max(health.WAIT_SECONDS_MAX, share * seconds - clock()))
         wait_until_ready(net.running())
         began = clock()
         say(f"second {began:.0f} of {seconds}: {name}")
@@ -138,12 +139,10 @@ def rehearse(stack, options, report):
     crowd = Crowd(net)
     net.found(crowd.accounts + [developer(net, shard) for shard in plan.SHARDS])
     say("publishing the applications")
+    # Publishing passes the developer's gas on, so it has to end before the history buys its own.
+    probes = prepare_probes(net)
     customers, rivals, chat, history, *others = prepare_users(net)
-    users, auditor, probes = (
-        [customers, chat, *others],
-        Auditor(net, customers),
-        prepare_probes(net),
-    )
+    users, auditor = [customers, chat, *others], Auditor(net, customers)
     say("starting the attackers and the load generator")
     crowd.start(chat.address)
     started = time.monotonic()

@@ -229,7 +229,8 @@ class History(Actor):
         self.urls, self._log, self._next = [node.url for node in self._nodes], [], "0"
         # The history needs the ordinals of refused calls. Those of a guest would fail their trial,
         # and never reach the log.
-        as_developer(net, shard, f"fund --gas {plan.GAS_AMOUNT}")
+        # The key's storage is the weight of its calls while the attackers keep the shard busy.
+        as_developer(net, shard, f"fund --units 256 --gas {plan.GAS_AMOUNT}")
         self._payer = Key((net.users.home / f"developer-{shard}.key").read_text())
 
     def call(self, node, method, params):

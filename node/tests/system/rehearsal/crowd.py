@@ -44,6 +44,7 @@ class Crowd:
         outcome = json.loads((net.users.home / "payments.json").read_text())
         final, latency = outcome["counts"]["final"], outcome["latency_ms"]["final"]
         unit = f"payments, median {latency['p50']:,.0f} ms, p99 {latency['p99']:,.0f} ms"
+        unit += f", longest {latency['max']:,.0f} ms"
         yield same(
             "every payment of the generator is final", outcome["counts"]["offered"], final, unit
         )

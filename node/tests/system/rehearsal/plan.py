@@ -14,7 +14,7 @@ RESTARTED_SECONDS = 60
 #: One way between two machines.
 DELAY_MS, JITTER_MS = 20, 5
 LIMITS = {
-    "units": 8192,
+    "units": 11_776,
     "unit_price": 1000,
     "fee": 10,
     "fuel_per_second": 30_000_000,
