@@ -36,6 +36,7 @@ mod freshness;
 mod getters;
 pub mod http;
 mod live;
+mod majority;
 pub mod member;
 pub mod metrics;
 mod node;

@@ -9,12 +9,12 @@
 
 mod answers;
 mod epochs;
-pub(crate) mod majority;
 
 use crate::clients::Budget;
 use crate::context::{self, Context};
 use crate::forwarder::Request;
 use crate::live::Query;
+use crate::majority;
 use crate::node::Node;
 use crate::payments::lookup::Search;
 use crate::router::access::check_owner;

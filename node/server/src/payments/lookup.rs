@@ -12,11 +12,11 @@
 use super::accounts::Accounts;
 use crate::convert::{self, hex32};
 use crate::forwarder::{Forwarder, Request};
+use crate::majority::median;
 use crate::node::{self, Node};
 use crate::payments::batches::Batches;
 use crate::proofs::paths::Paths;
 use crate::proofs::store::ProofStore;
-use crate::subscriptions::majority::median;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::GetTransaction;
 use smt_api::schema;

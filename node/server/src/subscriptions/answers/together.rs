@@ -19,7 +19,7 @@ use crate::forwarder::Request;
 use crate::live::Query;
 use crate::live::groups::Run;
 use crate::live::groups::{Group, Member};
-use crate::subscriptions::majority;
+use crate::majority;
 use crate::{context, lock};
 use smt_api::error::RpcError;
 use smt_api::subscription::Version;

@@ -8,7 +8,7 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{OperationRecord, Operations};
 
 /// Returns the error for replies among which none can be chosen.
-pub(super) fn missing() -> RpcError {
+pub(crate) fn missing() -> RpcError {
     RpcError::new(ErrorKind::ShardUnavailable, "too few replicas agree")
 }
 
@@ -25,7 +25,7 @@ pub(crate) fn median<T, K: Ord>(mut replies: Vec<T>, key: impl Fn(&T) -> K) -> R
 ///
 /// Also returns whether the result is *confirmed*: an honest replica has it in that state or a
 /// later one. If it is not, the caller must ask again even if it learns of no change.
-pub(super) fn choose<T>(
+pub(crate) fn choose<T>(
     mut replies: Vec<T>,
     after: u64,
     ordinal: impl Fn(&T) -> u64,
@@ -56,7 +56,7 @@ fn agreed_part(operation: &OperationRecord) -> (OperationRecord, bool) {
 
 /// Returns the page that reaches furthest among those whose operations most pages confirm. So no
 /// operation or event is left out.
-pub(super) fn confirmed_page(mut pages: Vec<Operations>) -> Option<Operations> {
+pub(crate) fn confirmed_page(mut pages: Vec<Operations>) -> Option<Operations> {
     let confirms = |other: &Operations, page: &Operations| {
         let covered = other.operations.iter().filter(|operation| operation.ordinal < page.next);
         other.next >= page.next
