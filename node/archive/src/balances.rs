@@ -36,6 +36,8 @@ pub enum Reason {
     Paid,
     /// The account was paid.
     Received,
+    /// An object's reply has brought money back to the account.
+    Returned,
     /// The account has paid the fee of a payment.
     Fee,
     /// The shard's registry object, which holds prepaid gas, has paid for the gas that a cut's
@@ -69,21 +71,23 @@ pub fn postings(decided: &Decided, fee: Amount) -> Vec<Posting> {
         }
     };
     let signed = decided.body.payments.iter().map(|signed| &signed.payment);
-    let signed = signed
-        .map(|payment| (payment.id(), payment.payer.address(), payment.payee, payment.amount, fee));
+    let signed = signed.map(|payment| {
+        (payment.id(), payment.payer.address(), payment.payee, payment.amount, fee, false)
+    });
     // A cut records the total that the shard's fee account has collected as a special credit.
     // Separate that credit from the ordinary ones.
     let (fees, credits): (Vec<&Credit>, Vec<&Credit>) =
         decided.body.credits.iter().partition(|credit| credit.is_fees_of(shard));
     // `Credit::fee` is 0 for a reply or a message without money, and `fee` for any other credit.
-    let credits = credits
-        .into_iter()
-        .map(|credit| (credit.payment, credit.payer, credit.payee, credit.amount, credit.fee(fee)));
+    let credits = credits.into_iter().map(|credit| {
+        let Credit { payment, payer, payee, amount, .. } = *credit;
+        (payment, payer, payee, amount, credit.fee(fee), credit.is_reply())
+    });
     let mut payment_fees = 0i128;
-    for (id, payer, payee, Amount(amount), Amount(fee)) in signed.chain(credits) {
+    for (id, payer, payee, Amount(amount), Amount(fee), is_reply) in signed.chain(credits) {
         post(payer, i128::from(amount).saturating_neg(), Reason::Paid, id);
         post(payer, i128::from(fee).saturating_neg(), Reason::Fee, id);
-        post(payee, amount.into(), Reason::Received, id);
+        post(payee, amount.into(), if is_reply { Reason::Returned } else { Reason::Received }, id);
         payment_fees =
             payment_fees.saturating_add(if shard.contains(&payer) { fee.into() } else { 0 });
     }

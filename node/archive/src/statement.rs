@@ -164,14 +164,29 @@ pub struct Boundary {
 
 impl Boundary {
     /// Builds the proof of `account` at the cut to which `balances` belong, and takes the head that
-    /// certifies this cut from the archive.
+    /// certifies this cut from the archive. If the archive has the next cut, the head includes
+    /// it, which [`Boundary::is_last_before`] needs.
     fn of(
         folder: &Folder,
         balances: &Balances,
         account: &Address,
     ) -> Result<Boundary, ArchiveError> {
         let (epoch, trie) = (balances.cut().epoch(), balances.trie().map_err(folder.invalid())?);
-        Ok(Boundary { epoch, head: folder.head_around(epoch)?, proof: trie.account_proof(account) })
+        let head = match folder.segment_of(epoch.saturating_add(1)) {
+            Err(ArchiveError::Missing(_)) => folder.head_around(epoch)?,
+            next => next?.head().clone(),
+        };
+        Ok(Boundary { epoch, head, proof: trie.account_proof(account) })
+    }
+
+    /// Returns whether the head proves that this cut is the last one before `time_us`. That takes
+    /// the next cut's header too. The statement must have passed [`Statement::verify`].
+    #[must_use]
+    pub fn is_last_before(&self, time_us: u64) -> bool {
+        let own = self.head.cut(self.epoch);
+        let next = self.head.cut(self.epoch.saturating_add(1));
+        own.is_some_and(|cut| cut.epoch() == 0 || cut.time_us() < time_us)
+            && next.is_some_and(|cut| cut.time_us() >= time_us)
     }
 
     /// Verifies the head and the account proof. Returns the cut and the account's state after it.

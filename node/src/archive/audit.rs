@@ -8,7 +8,9 @@
 //! An archive has one *folder* of history files per shard. Each file, a *segment*, covers a range
 //! (`Span`) of epochs.
 
-use super::common::{Dates, Local, Pinned, Progress, check_new, digest, explain, print};
+use super::common::{
+    Dates, Local, Moment, Pinned, Progress, check_new, digest, explain, moment, print,
+};
 use crate::admin::table::columns;
 use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::Args;
@@ -16,9 +18,11 @@ use serde_json::{Value, json};
 use smt_archive::rows::time_text;
 use smt_archive::statement::{Movement, ProvenLine, Statement};
 use smt_archive::{ArchiveError, Cut, Folder, Span, receipt};
+use smt_base::output::say;
 use smt_types::credit::Credit;
 use smt_types::proof::{Account, HistoryReceipt, Record};
 use smt_types::{Canonical as _, Digest};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// Write the receipt of an archived payment or operation.
@@ -125,9 +129,19 @@ pub(super) struct MakeStatement {
     /// The file to write. An existing file is not overwritten
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
+    #[command(flatten)]
+    format: Format,
+}
+
+/// How to print a statement. The default is a table.
+#[derive(Clone, Copy, Debug, Args)]
+struct Format {
     /// Print one line of JSON
     #[arg(long)]
     json: bool,
+    /// Print CSV, with the opening and the closing balance as the first and the last row
+    #[arg(long, conflicts_with = "json")]
+    csv: bool,
 }
 
 impl MakeStatement {
@@ -157,7 +171,7 @@ impl MakeStatement {
         let statement = Statement::make(&folder, account, span, &|epoch| progress.reach(epoch))
             .map_err(|error| explain(&folder, error))?;
         drop(progress);
-        let report = report(&statement, &self.pinned, &self.dir, self.json)?;
+        let report = report(&statement, &self.pinned, &self.dir, self.format)?;
         write(&self.out, &statement.to_file())?;
         print(&report)
     }
@@ -165,17 +179,25 @@ impl MakeStatement {
 
 /// Verify a statement offline, and print it.
 ///
-/// The exit code is 1 unless every line is proven and none is left out. Check that the times of the
-/// opening and the closing balance match the dates that you asked for.
+/// The exit code is 1 unless every line is proven and none is left out. Give --account, --from and
+/// --to, because a statement of another account or of a shorter period is valid too.
 #[derive(Debug, Args)]
 pub(super) struct VerifyStatement {
     /// The statement
     file: PathBuf,
     #[command(flatten)]
     pinned: Pinned,
-    /// Print one line of JSON
-    #[arg(long)]
-    json: bool,
+    /// Fail unless the statement is of this account
+    #[arg(long, value_name = "ADDRESS")]
+    account: Option<String>,
+    /// Fail unless it begins exactly with this day, such as 2026-03-01, or at this time in UTC
+    #[arg(long, value_name = "DATE", value_parser = moment)]
+    from: Option<Moment>,
+    /// Fail unless it ends exactly with this day, which is included, or at this time in UTC
+    #[arg(long, value_name = "DATE", value_parser = moment)]
+    to: Option<Moment>,
+    #[command(flatten)]
+    format: Format,
 }
 
 impl VerifyStatement {
@@ -183,23 +205,56 @@ impl VerifyStatement {
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let read = std::fs::File::open(&self.file).and_then(|mut file| Statement::read(&mut file));
         let statement = read.map_err(ArchiveError::file(&self.file))?;
-        print(&report(&statement, &self.pinned, &self.file, self.json)?)
+        let report = report(&statement, &self.pinned, &self.file, self.format)?;
+        self.check_scope(&statement)?;
+        print(&report)
+    }
+
+    /// Checks that a verified statement has the account and the period that the user expects.
+    fn check_scope(&self, statement: &Statement) -> anyhow::Result<()> {
+        if let Some(text) = &self.account {
+            let hrp = self.pinned.check(&statement.genesis, &self.file.display())?.genesis.hrp();
+            let wanted = smt_api::convert::address(&text.clone().into(), hrp)
+                .map_err(|error| anyhow!("--account: {}", error.message))?;
+            ensure!(
+                statement.account == wanted,
+                "the statement is of {}, not of --account {text}",
+                statement.account.to_bech32(hrp)
+            );
+        }
+        for (flag, verb, boundary, time_us) in [
+            ("--from", "opens", &statement.opening, self.from.map(|from| from.begins_us)),
+            ("--to", "closes", &statement.closing, self.to.map(|to| to.ends_us)),
+        ] {
+            let Some(time_us) = time_us else { continue };
+            ensure!(
+                boundary.is_last_before(time_us),
+                "the statement does not match {flag}: it {verb} at {}, and does not prove that \
+                 this is the last cut before {}. Ask for a statement with the same {flag}",
+                time_text(boundary.head.cut(boundary.epoch).map_or(0, Cut::time_us)),
+                time_text(time_us)
+            );
+        }
+        if self.account.is_none() || self.from.is_none() || self.to.is_none() {
+            say("note: give --account, --from and --to to check the account and the period");
+        }
+        Ok(())
     }
 }
 
 /// Verifies a statement against the trusted genesis hash in `pinned`, and formats what it proves as
-/// a table or as JSON. `origin` is the path to name in errors.
+/// a table, JSON or CSV. `origin` is the path to name in errors.
 fn report(
     statement: &Statement,
     pinned: &Pinned,
     origin: &Path,
-    as_json: bool,
+    format: Format,
 ) -> anyhow::Result<String> {
     let known = pinned.check(&statement.genesis, &origin.display())?;
     let (hrp, shard) = (known.genesis.hrp(), statement.account.shard(known.genesis.level));
     // `trust` has the shard's genesis header and first committee, from which verification starts.
-    let proven =
-        statement.verify(&known.trust(shard)?).map_err(ArchiveError::invalid(origin.display()))?;
+    let trust = known.trust(shard)?;
+    let proven = statement.verify(&trust).map_err(ArchiveError::invalid(origin.display()))?;
     let end = |(cut, account): (&Cut, Account)| {
         let time = (cut.epoch() > 0).then(|| time_text(cut.time_us()));
         json!({
@@ -209,6 +264,16 @@ fn report(
             "header": cut.header.digest().to_hex()
         })
     };
+    // The id of a reply is derived from the id of the payment that it answers.
+    let by_reply: BTreeMap<_, _> = proven
+        .lines
+        .iter()
+        .filter_map(|line| match line.movement {
+            Movement::Payment(signed) => Some(signed.payment.id()),
+            Movement::Credit(_) | Movement::Void(_) => None,
+        })
+        .map(|id| (id.reply(), id))
+        .collect();
     let line = |line: &ProvenLine<'_>| {
         let (kind, credit) = match line.movement {
             // The account has made this payment, or received it from a key of the same shard.
@@ -231,12 +296,22 @@ fn report(
         let other = credit
             .as_ref()
             .map(|credit| if line.change < 0 { credit.payee } else { credit.payer }.to_bech32(hrp));
+        let seq = match line.movement {
+            Movement::Payment(signed) => signed.payment.seq,
+            Movement::Credit(credit) => credit.seq,
+            Movement::Void(seq) => *seq,
+        };
+        let fee = if line.change < 0 { trust.fee.0 } else { 0 };
+        let returns = credit.as_ref().and_then(|credit| by_reply.get(&credit.payment));
         json!({
             "date": time_text(line.day_us).get(..10),
             "epoch": line.epoch.to_string(),
             "kind": kind,
             "counterparty": other,
             "amount": credit.as_ref().map(|credit| credit.amount.to_string()),
+            "fee": fee.to_string(),
+            "seq": seq.to_string(),
+            "returns": returns.map(ToString::to_string),
             "change": line.change.to_string(),
             "balance": line.balance.to_string(),
             "id": credit.as_ref().map(|credit| credit.payment.to_string()),
@@ -246,7 +321,7 @@ fn report(
     let (account, opening, closing) =
         (statement.account.to_bech32(hrp), end(proven.opening), end(proven.closing));
     let lines: Vec<Value> = proven.lines.iter().map(line).collect();
-    if as_json {
+    if format.json {
         return Ok(json!({
             "ok": true,
             "account": account,
@@ -259,6 +334,24 @@ fn report(
     let text = |value: &Value, field: &str| {
         value.get(field).and_then(Value::as_str).unwrap_or_default().to_owned()
     };
+    if format.csv {
+        const HEADER: &str =
+            "date,epoch,kind,seq,counterparty,amount,fee,change,balance,id,returns,memo";
+        let [first, last] = [("opening", &opening), ("closing", &closing)].map(|(kind, end)| {
+            json!({
+                "date": text(end, "time").get(..10),
+                "epoch": text(end, "epoch"),
+                "kind": kind,
+                "balance": text(end, "balance"),
+            })
+        });
+        // No cell needs quotes, because memos are in hex and there is no other free text.
+        let rows =
+            [&first].into_iter().chain(&lines).chain([&last]).map(|row| {
+                Vec::from_iter(HEADER.split(',').map(|column| text(row, column))).join(",")
+            });
+        return Ok(format!("{HEADER}\n{}", Vec::from_iter(rows).join("\n")));
+    }
     let balance = |end: &Value| {
         let time = end.get("time").and_then(Value::as_str).unwrap_or("the genesis");
         format!("{} at {time} (epoch {})", text(end, "balance"), text(end, "epoch"))

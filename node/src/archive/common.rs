@@ -114,6 +114,11 @@ pub(super) struct Local {
 impl Local {
     /// Opens the folders that have segments. Prints a note if shards are missing or pruned.
     pub(super) fn folders(&self) -> anyhow::Result<Vec<Folder>> {
+        Ok(self.folders_and_missing()?.0)
+    }
+
+    /// Like [`Local::folders`], but also returns the wanted shards that have no segments.
+    pub(super) fn folders_and_missing(&self) -> anyhow::Result<(Vec<Folder>, Vec<ShardAddress>)> {
         let known = self.pinned.open(&self.dir)?;
         let wanted = known.shards(self.shard.as_deref())?;
         let present = wanted.iter().filter(|shard| self.dir.join(shard.to_string()).is_dir());
@@ -141,7 +146,9 @@ impl Local {
                 time_of(folder, folder.listing().start)
             ));
         }
-        Ok(folders)
+        let mut missing = wanted;
+        missing.retain(|shard| folders.iter().all(|folder| folder.trust().shard() != *shard));
+        Ok((folders, missing))
     }
 }
 
@@ -149,7 +156,7 @@ impl Local {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Moment {
     pub(super) begins_us: u64,
-    ends_us: u64,
+    pub(super) ends_us: u64,
 }
 
 /// Parses `2026-03-31` or `2026-03-31T12:00:00Z`.
@@ -183,7 +190,7 @@ pub(super) struct Dates {
 
 impl Dates {
     /// Returns the epochs whose cuts lie in the range of dates. Fails if the folder has a gap among
-    /// them. A range that extends past the folder's end is shortened, with a note.
+    /// them, or if it does not cover the whole range.
     pub(super) fn span(&self, folder: &Folder) -> anyhow::Result<Span> {
         if self.from.zip(self.to).is_some_and(|(from, to)| from.begins_us >= to.ends_us) {
             bail!("--from is not before --to");
@@ -207,12 +214,13 @@ impl Dates {
             "the archive of shard {shard} ends earlier than --from, at {}",
             end()
         );
-        if self.to.is_some() && span.last == extent.last {
-            say(&format!(
-                "note: the archive of shard {shard} ends earlier than --to, at {}",
-                end()
-            ));
-        }
+        // Only a later cut proves that no more epochs belong to the range.
+        ensure!(
+            self.to.is_none() || span.last < extent.last,
+            "the archive of shard {shard} ends earlier than --to, at {}. Fetch the later epochs, \
+             or give an earlier --to",
+            end()
+        );
         Ok(span)
     }
 }

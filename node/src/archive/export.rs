@@ -6,7 +6,7 @@
 //! saves its progress in `FILE.progress`, the *note*, so that an interrupted run can continue.
 
 use super::common::{Dates, Local, Progress, check_new, explain};
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use ciborium::Value as Cbor;
 use clap::{Args, ValueEnum};
 use serde::{Deserialize, Serialize};
@@ -30,7 +30,8 @@ const SAVE_INTERVAL: Duration = Duration::from_secs(2);
 /// Write a table of an archive as CSV or JSON Lines.
 ///
 /// Every row is verified against its shard's signed headers before it is written, and the command
-/// fails at a gap. With --out, an interrupted run continues when you repeat the command.
+/// fails at a gap, if a shard is missing, or if the archive ends before --to. Use --shard for an
+/// archive of one shard. With --out, an interrupted run continues when you repeat the command.
 #[derive(Debug, Args)]
 pub(super) struct Export {
     /// The table
@@ -284,7 +285,13 @@ impl Export {
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let path = self.out.as_deref();
         path.map_or(Ok(()), check_new)?;
-        let folders = self.archive.folders()?;
+        let (folders, missing) = self.archive.folders_and_missing()?;
+        ensure!(
+            missing.is_empty(),
+            "the archive lacks shard(s) {}. Fetch them with `smt-node archive fetch`, or export \
+             one shard with --shard",
+            Vec::from_iter(missing.iter().map(ToString::to_string)).join(", ")
+        );
         let spans = folders
             .iter()
             .map(|folder| self.dates.span(folder))

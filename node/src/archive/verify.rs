@@ -12,14 +12,14 @@ use anyhow::ensure;
 use blake3::Hasher;
 use clap::Args;
 use smt_archive::balances::Balances;
-use smt_archive::listing::{checkpoint_name, segment_name};
+use smt_archive::listing::{INDEX, Listing, checkpoint_name, segment_name};
 use smt_archive::{ArchiveError, Flaw, Folder, Span};
 use smt_base::durable;
 use smt_base::output::{chain, say};
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// The interval at which progress is saved.
@@ -61,13 +61,20 @@ impl Verify {
     /// Verifies each shard's folder, continuing an interrupted run if there was one. Fails at the
     /// end if any problem was found.
     pub(super) fn run(&self) -> anyhow::Result<()> {
-        let (folders, path) = (self.archive.folders()?, self.note_path());
+        let ((folders, missing), path) = (self.archive.folders_and_missing()?, self.note_path());
         let earlier =
             path.as_ref().and_then(|path| serde_json::from_slice(&std::fs::read(path).ok()?).ok());
         let note = earlier.unwrap_or_default();
         let mut run =
             Run { note, path, saved_at: Instant::now(), set_aside: self.set_aside, problems: 0 };
         folders.iter().try_for_each(|folder| run.verify(folder))?;
+        for shard in missing {
+            let last = run.last_listed(&self.archive.dir.join(shard.to_string()).join(INDEX))?;
+            if last > 0 {
+                run.problems = run.problems.saturating_add(1);
+                print(&format!("shard {shard} lacks all segments that its {INDEX} lists"))?;
+            }
+        }
         // Ignore an error, because most runs are too short to write a note.
         drop(run.path.map(std::fs::remove_file));
         ensure!(
@@ -102,7 +109,11 @@ impl Run {
     /// Verifies one shard's segments and checkpoints, and looks for gaps. Prints and counts each
     /// problem, or prints a summary if there is none.
     fn verify(&mut self, folder: &Folder) -> anyhow::Result<()> {
-        let (listing, shard, before) = (folder.listing(), folder.trust().shard(), self.problems);
+        let (shard, before) = (folder.trust().shard(), self.problems);
+        // A running node writes a segment before it lists it, so scan after reading the index.
+        let listed = self.last_listed(&folder.path(INDEX))?;
+        folder.rescan()?;
+        let listing = folder.listing();
         let extent = listing.extent();
         let progress = Progress::new("verifying", folder, extent.last);
         let (verified, mut fingerprints) = (self.last_verified(folder), Hasher::new());
@@ -134,7 +145,8 @@ impl Run {
             };
             self.report_problem(folder, &checkpoint_name(*epoch), loaded)?;
         }
-        let gaps = extent.without(&listing.epochs()).into_iter().map(|gap| gap.to_string());
+        let expected = Span { last: extent.last.max(listed), ..extent };
+        let gaps = expected.without(&listing.epochs()).into_iter().map(|gap| gap.to_string());
         // A pruned archive also needs its opening balances, the checkpoint just before its start.
         for missing in gaps
             .chain(lacks_opening(folder).then(|| checkpoint_name(extent.first.saturating_sub(1))))
@@ -153,6 +165,26 @@ impl Run {
         print(&format!(
             "shard {shard}: verified {extent}, from {from} to {to}; the last header is {last}"
         ))
+    }
+
+    /// Returns the last epoch that the index at `path` lists, or 0 if there is no index. An index
+    /// that cannot be read counts as a problem.
+    fn last_listed(&mut self, path: &Path) -> anyhow::Result<u64> {
+        let read = std::fs::read(path).and_then(|bytes| {
+            serde_json::from_slice::<Listing>(&bytes).map_err(std::io::Error::from)
+        });
+        match read {
+            Ok(index) => {
+                let spans = index.windows.iter().chain(&index.pieces);
+                Ok(spans.map(|span| span.last).max().unwrap_or(0))
+            }
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(0),
+            Err(error) => {
+                self.problems = self.problems.saturating_add(1);
+                print(&format!("cannot read {}: {error}. Replace or delete it", path.display()))?;
+                Ok(0)
+            }
+        }
     }
 
     /// Counts and prints the problem if a file has failed verification, and sets the file aside if

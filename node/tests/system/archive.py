@@ -513,15 +513,62 @@ def audit(net, load, chance, balances, indexed):
     )
     for row in chance.sample(payments, 20) + chance.sample(operations, 10):
         net.smt("archive", "receipt", "all", row["id"], "--epoch", row["epoch"], "--out", row["id"])
-        assert (
-            json.loads(
-                net.smt("receipt", "verify", row["id"], "--genesis", "all/genesis.bin", "--json")
-            )["id"]
-            == row["id"]
+        proven = json.loads(
+            net.smt("receipt", "verify", row["id"], "--genesis", "all/genesis.bin", "--json")
         )
+        assert proven["id"] == row["id"]
+        assert proven.get("recorded_at") == row["time"] or proven["recorded_before"] > row["time"]
     check(True, "sampled receipts verify")
+    check_incomplete_archives(net)
     check_interruptions(net)
     check_statements_and_pruning(net, postings, sums)
+
+
+def refuses(net, reason, *words):
+    done = launcher.attempt(launcher.program(), "archive", *words, env=net.env, cwd=net.folder)
+    check(
+        done.returncode == 1 and reason in done.stdout + done.stderr,
+        f"{words[0]} fails with: {reason}",
+    )
+
+
+def check_incomplete_archives(net):
+    late, address = ("--to", "2999-01-01"), net.keys[0].address(PREFIX)
+    refuses(net, "ends earlier than --to", "statement", "all", address, "--out", "late", *late)
+    refuses(net, "ends earlier than --to", "export", "events", "all", *late)
+    refuses(net, "lacks shard(s) 1, 2", "export", "events", "archive-0-0")
+    net.smt("archive", "export", "events", "archive-0-0", "--shard", "0")
+    shutil.copytree(net.folder / "all", net.folder / "short")
+    *older, newest = sorted(net.folder.glob("short/0/*/*.segment"))
+    newest.unlink()
+    refuses(net, "shard 0 lacks epoch", "verify", "short", "--shard", "0")
+    for segment in older:
+        segment.unlink()
+    refuses(net, "shard 0 lacks all segments", "verify", "short")
+
+
+def check_statement_scope_and_csv(net, name, statement, own):
+    """`own` are the account's postings, which begin before the statement and end after it."""
+    other = next(
+        key.address(PREFIX) for key in net.keys if key.address(PREFIX) != statement["account"]
+    )
+    refuses(net, "not of --account", "verify-statement", name, "--account", other)
+    for flag in ("--from", "--to"):
+        for moment in (own[0]["time"], "2999-01-01"):
+            refuses(net, f"does not match {flag}", "verify-statement", name, flag, moment)
+    first, *rows, last = csv.DictReader(
+        net.smt("archive", "verify-statement", name, "--csv").splitlines()
+    )
+    assert rows == [
+        {key: value or "" for key, value in line.items()} for line in statement["lines"]
+    ]
+    assert first["balance"] == statement["opening"]["balance"]
+    assert last["balance"] == statement["closing"]["balance"]
+    payments = {row["id"]: row for row in exported(net, "payments")}
+    for row in rows:
+        assert row["seq"] == payments[row["id"]]["seq"]
+        assert row["fee"] == (payments[row["id"]]["fee"] if row["kind"] == "paid" else "0")
+    check(rows, "a statement's CSV and JSON have the seqs and fees of the export")
 
 
 def check_interruptions(net):
@@ -567,9 +614,11 @@ def check_statements_and_pruning(net, postings, sums):
 
     def statement(name):
         net.smt("archive", "statement", "all", address, "--from", begin, "--to", end, "--out", name)
-        return json.loads(net.smt("archive", "verify-statement", name, "--json"))
+        scope = ("--account", address, "--from", begin, "--to", end)
+        return json.loads(net.smt("archive", "verify-statement", name, *scope, "--json"))
 
     first, within = statement("first"), [row for row in own if begin <= row["time"] < end]
+    check_statement_scope_and_csv(net, "first", first, own)
     opening = BALANCE + sum(int(row["amount"]) for row in own if row["time"] < begin)
     assert (int(first["opening"]["balance"]), int(first["closing"]["balance"])) == (
         opening,

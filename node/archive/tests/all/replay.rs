@@ -64,6 +64,10 @@ fn check(shard: &Shard, seen: &mut BTreeSet<&str>) {
             ("hand-overs", !segment.head().hand_overs.is_empty()),
         ];
         seen.extend(kinds.into_iter().filter(|(_, is_there)| *is_there).map(|(kind, _)| kind));
+        for posting in postings.iter().filter(|posting| posting.amount > 0) {
+            let is_reply = body.credits.iter().any(|it| it.payment == posting.id && it.is_reply());
+            assert_eq!(posting.reason == Reason::Returned, is_reply);
+        }
         accounts.extend(postings.iter().map(|posting| posting.account));
         let payment = body.payments.last().cloned().map(Record::Payment);
         let others = [

@@ -46,6 +46,23 @@ fn any_two_cuts_bound_a_statement() {
 }
 
 #[test]
+fn only_the_last_cut_before_a_time_ends_a_period() {
+    let shard = Shard::of(&busy_lab());
+    let (all, archive) = (shard.span(), shard.archive(4));
+    let account = statement(&shard, 0, all).account;
+    let time = |epoch| archive.folder.cut(epoch).unwrap().time_us();
+    for last in 1..all.last {
+        let made =
+            Statement::make(&archive.folder, account, Span { last, ..all }, &|_| true).unwrap();
+        made.verify(&shard.trust()).unwrap();
+        assert!(made.closing.is_last_before(time(last + 1)));
+        assert!(!made.closing.is_last_before(time(last + 1) + 1));
+        assert!(!made.closing.is_last_before(time(last)));
+    }
+    assert!(!statement(&shard, 0, all).closing.is_last_before(u64::MAX));
+}
+
+#[test]
 fn a_statement_with_other_lines_is_refused() {
     let shard = Shard::of(&busy_lab());
     let (all, trust) = (shard.span(), shard.trust());

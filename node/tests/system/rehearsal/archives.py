@@ -15,8 +15,8 @@ def verdicts(net, customers):
     def archive(operator, command):
         return operator.run(f"smt-node archive {command} --genesis-hash {net.genesis}")
 
-    def payments(operator):
-        lines = archive(operator, "export payments archive --format jsonl")
+    def payments(operator, flags=""):
+        lines = archive(operator, f"export payments archive --format jsonl {flags}")
         return [row for row in map(json.loads, lines.splitlines()) if row["kind"] == "signed"]
 
     yield same(
@@ -35,7 +35,7 @@ def verdicts(net, customers):
     yield same(
         "the archive that was down for longer than the retention has the same payments",
         [row for row in rows if row["shard"] == str(plan.ARCHIVED_SHARD)],
-        payments(joe),
+        payments(joe, f"--shard {plan.ARCHIVED_SHARD}"),
         "payments",
     )
     archive(joe, f"statement archive {customers.addresses[plan.ARCHIVED_SHARD]} --out statement")

@@ -68,7 +68,9 @@ class Release:
         eventually(
             lambda: self.assertNotRegex(self.home.run(f"archive verify {pinned}"), " to 2020-")
         )
-        self.assertIn(self.facts["payment"], self.home.run(f"archive export payments {pinned}"))
+        self.assertIn(
+            self.facts["payment"], self.home.run(f"archive export payments {pinned} --shard 0")
+        )
 
     def test_balances_histories_entries_receipts_and_proofs_are_as_recorded(self):
         for line, recorded in self.facts["answers"].items():
