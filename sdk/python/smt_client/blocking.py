@@ -167,9 +167,9 @@ class Connection:
 class Wallet:
     """Makes payments from the account of a `Key` or of a custom `Signer`.
 
-    `folder` is the journal, or the path of its folder. The default is a durable `Journal()` in the
-    user's data directory. Several wallets for one key can run at the same time, but they must use
-    the same journal.
+    `folder` is the journal, or the path of its folder. The default is the connection's journal, or
+    else a durable `Journal()` in the user's data directory. Several wallets for one key can run at
+    the same time, but they must use the same journal.
     """
 
     def __init__(

@@ -8,7 +8,8 @@ holds a lock on it, the *claim*, so that `finish_calls` leaves the call alone.
 An endpoint can *turn a call away* instead of adding it to the log. It does so if no gas is
 available for the call, or if the call fails the trial run that endpoints make for guests. But an
 earlier submission whose reply was lost may have been accepted. In that case the call is *in doubt*,
-and we keep resubmitting it until it has run or expired.
+and we keep resubmitting it until it has run or expired, unless one more endpoint confirms the
+rejection for each submission that got no reply.
 
 This module also tracks the highest ordinal seen for each object. Reads send that ordinal along, so
 that a lagging replica cannot answer from an older state.
@@ -53,6 +54,8 @@ CALL_SECONDS = 120
 OUTCOME_SECONDS = CALL_SECONDS + 30
 #: The time in which other endpoints must confirm a failure.
 CONFIRM_SECONDS = 4
+#: The pause after an endpoint that could not confirm a failure, and will be asked again.
+CONFIRM_PAUSE_SECONDS = 0.2
 #: How much of that time one endpoint gets, unless it is the last.
 ASIDE_SECONDS = 1.5
 #: The maximum lead of a shard's time over this machine's clock. A day covers a clock that was set
@@ -297,12 +300,14 @@ class Calls:
         turned_away: SmtError | None = None
         was_in_doubt, url = is_in_doubt, ""
         report: tuple[str, SmtError] | None = None
+        # This counts the submissions without a reply. It is None if there is any other doubt.
+        silent = None if is_in_doubt else 0
         # A wait for a used-up rate must leave time to confirm the failure.
         wait_end = deadline.end - (CONFIRM_SECONDS if len(endpoints.urls) > 1 else 0)
 
         async def attempt() -> bytes:
             """Submits the call once. That leaves it in doubt, unless it was clearly rejected."""
-            nonlocal is_in_doubt, was_in_doubt, turned_away, url, report
+            nonlocal is_in_doubt, was_in_doubt, turned_away, url, report, silent
             was_in_doubt, is_in_doubt = is_in_doubt, True
             try:
                 channel = await endpoints.channel()
@@ -323,15 +328,21 @@ class Calls:
                         from_node=True,
                     )
                     # An endpoint that turns a call away adds no doubt. Keep resubmitting if the
-                    # call was in doubt already, or if a rate limit will allow it in time.
+                    # others cannot end an earlier doubt, or if a rate limit will allow it in time.
+                    can_confirm = silent is not None and silent < len(set(endpoints.urls)) - 1
                     is_in_doubt, error.retryable = (
                         was_in_doubt,
-                        was_in_doubt or _is_worth_waiting(error, wait_end),
+                        (was_in_doubt and not can_confirm) or _is_worth_waiting(error, wait_end),
                     )
                 elif error.kind in ("rate_limited", "unreachable") and not error.refused:
                     # This submission was never processed, so it adds no doubt.
                     is_in_doubt = was_in_doubt
+                else:
+                    is_silent = error.kind in ("disconnected", "no_answer") and not error.refused
+                    silent = silent + 1 if is_silent and silent is not None else None
                 raise
+            # If this reply turns out to be malformed, the call is in doubt.
+            silent = None
             answer = reply.hex("answer")
             self.note_ordinal(call.object, reply.number("ordinal"))
             return answer
@@ -347,59 +358,80 @@ class Calls:
             # may still win that seq in the other replicas.
             return error.retryable or not error.from_node or error.kind == "seq_conflict"
 
-        try:
-            async with endpoints.within(deadline):
-                return await endpoints.repeat(attempt, deadline, should_retry)
-        except SmtError as error:
-            has_expired = error.kind == "operation_expired" and not error.refused
-            # A rejection is the outcome if no submission was accepted, or none ran in time.
-            if turned_away and (not is_in_doubt or has_expired):
-                return await self._confirm(call, turned_away, report, was_in_doubt, deadline)
-            is_forgotten = error.kind in FORGOTTEN and not error.refused
-            is_unknown = is_forgotten or (was_in_doubt and not _is_conclusive(error))
-            if error.from_node and not error.retryable and not is_unknown:
-                outcome = await self._confirm(call, error, report, was_in_doubt, deadline)
-                if isinstance(outcome, SmtError):
-                    self.note_ordinal(call.object, outcome)
-                return outcome
-            cause = turned_away if turned_away and error.kind == "timeout" else error
-            return _outcome_unknown(call, cause, is_forgotten)
+        while True:
+            try:
+                async with endpoints.within(deadline):
+                    return await endpoints.repeat(attempt, deadline, should_retry)
+            except SmtError as error:
+                if silent and turned_away and _is_turned_away(error) and not error.retryable:
+                    # The other endpoints get one chance to outweigh the silent ones.
+                    outcome = await self._confirm(call, turned_away, report, silent, deadline)
+                    if isinstance(outcome, SmtError):
+                        if outcome.kind == "outcome_unknown" and not outcome.refused:
+                            silent = None
+                            continue
+                        self.note_ordinal(call.object, outcome)
+                    return outcome
+                count = None if was_in_doubt else 0
+                has_expired = error.kind == "operation_expired" and not error.refused
+                # A rejection is the outcome if no submission was accepted, or none ran in time.
+                if turned_away and (not is_in_doubt or has_expired):
+                    return await self._confirm(call, turned_away, report, count, deadline)
+                is_forgotten = error.kind in FORGOTTEN and not error.refused
+                is_unknown = is_forgotten or (was_in_doubt and not _is_conclusive(error))
+                if error.from_node and not error.retryable and not is_unknown:
+                    outcome = await self._confirm(call, error, report, count, deadline)
+                    if isinstance(outcome, SmtError):
+                        self.note_ordinal(call.object, outcome)
+                    return outcome
+                cause = turned_away if turned_away and error.kind == "timeout" else error
+                return _outcome_unknown(call, cause, is_forgotten)
 
     async def _confirm(
         self,
         call: OpenCall,
         failure: SmtError,
         report: tuple[str, SmtError] | None,
-        is_in_doubt: bool,
+        silent: int | None,
         deadline: Deadline,
     ) -> bytes | SmtError:
         """Submits a failed call to the other endpoints in turn, until two agree on its outcome.
 
         `report` is the last error that an endpoint has sent, with that endpoint's URL. If another
         endpoint confirms it, or there is no other, the outcome is `failure`. A success needs no
-        second endpoint, unless it contradicts a conclusive error.
+        second endpoint, unless it contradicts a conclusive error. `silent` counts the earlier
+        submissions without a reply, and is None if there is any other doubt.
         """
         endpoints, urls = self._endpoints, list(dict.fromkeys(self._endpoints.urls))
         if report is None or len(urls) == 1:
             return failure
         at, first = urls.index(report[0]), _verdict(report[1])
         seen: list[object] = [first]
-        is_disputed, silent = _is_conclusive(report[1]), 0
-        is_in_doubt |= is_disputed
+        is_disputed, is_alone = _is_conclusive(report[1]), True
+        is_in_doubt, silent = silent is None or is_disputed, silent or 0
         # This is the order of failover, so the endpoint that was just left comes last.
         others = urls[at + 1 :] + urls[:at]
+        # One fault cannot silence two other endpoints, so their silence is an outage. A conclusive
+        # failure is still there after it, so keep asking until the deadline.
+        is_patient = len(others) > 1 and is_disputed
         limit = Deadline(CONFIRM_SECONDS)
-        limit.end = min(limit.end, deadline.end)
+        limit.end = deadline.end if is_patient else min(limit.end, deadline.end)
         with contextlib.suppress(SmtError):
             async with endpoints.within(limit):
-                for url in others:
-                    seconds = CONFIRM_SECONDS if url == others[-1] else ASIDE_SECONDS
+                for turn, url in enumerate(others, 1):
+                    is_hurried = turn < min(len(others), len(urls))
+                    seconds = ASIDE_SECONDS if is_hurried else CONFIRM_SECONDS
                     try:
                         reply = await endpoints.ask_aside(
                             url, "smt_submitOperation", seconds, operation=call.signed.hex()
                         )
                         ordinal, answer = reply.number("ordinal"), reply.hex("answer")
                     except SmtError as error:
+                        is_alone &= error.kind in ("timeout", "unreachable") and not error.refused
+                        if is_patient and error.retryable:
+                            others.append(url)
+                            await asyncio.sleep(CONFIRM_PAUSE_SECONDS)
+                            continue
                         if _is_declined(error):
                             continue
                         if error.kind == "timeout" and not error.refused:
@@ -420,8 +452,8 @@ class Calls:
                             self.note_ordinal(call.object, ordinal)
                             return answer
                         seen.append((ordinal, answer))
-                        is_in_doubt = True
-        return _outcome_unknown(call, failure, False)
+                        is_in_doubt, is_alone = True, False
+        return _outcome_unknown(call, failure, False, is_alone=is_alone)
 
     async def _new_lane(self, address: Address, own_gas: bool, deadline: Deadline) -> _Lane:
         """Creates a lane with a random number, and fetches the shard's time for its expiries."""
@@ -459,9 +491,16 @@ def check_length(arguments: bytes) -> bytes:
     return arguments
 
 
-def _outcome_unknown(call: OpenCall, cause: SmtError, is_forgotten: bool) -> SmtError:
+def _outcome_unknown(
+    call: OpenCall, cause: SmtError, is_forgotten: bool, *, is_alone: bool = False
+) -> SmtError:
     details = {"id": call.id, "operation": call.signed.hex(), "cause": cause.kind}
     message = f"the call is signed and may have run: {cause}"
+    if is_alone:
+        message = (
+            "one endpoint has refused the call, but no other could be reached to confirm it, "
+            f"so it may have run or may still run: {cause}"
+        )
     return SmtError("outcome_unknown", message, False, details, from_node=is_forgotten)
 
 

@@ -175,7 +175,7 @@ class AsyncSharedObject:
                 f"the arguments have {len(arguments)} bytes; a call with money has at most "
                 f"{SENT_BYTES_MAX}"
             )
-        wallet = AsyncWallet(self._connection, self._key(), self._connection._journal)
+        wallet = AsyncWallet(self._connection, self._key())
         memo = call_memo(method, arguments)
         payment = await wallet.pay(
             self._address,

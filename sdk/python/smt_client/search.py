@@ -274,10 +274,22 @@ class Search:
     def _search_error(self, cause: SmtError) -> SmtError:
         """Returns the error that tells the user where the search has stopped, and what to do."""
         seq = self._reached - 1
+        if cause.kind == "unsearched":
+            why = cause.message
+        elif cause.kind != "pruned":
+            why = f"{cause.message}; try again, or use another node"
+        elif self._network.ancestors and cause.details.get("first_epoch") == "0":
+            # A node that has pruned nothing lacks only the payments from before a restart.
+            why = (
+                "the node reports it as older than the network's restart, and only the old "
+                "network's archive has such payments"
+            )
+        else:
+            why = f"{cause.message}; use a node with a longer history"
         message = (
             "nothing was signed, because another device may have paid with this idempotency key: "
-            f"the search of the account's payments stopped at seq {seq} ({cause.message}). "
-            "Try again, or use a node with a longer history. If you know that the key is unused, "
-            "shorten `idempotency_period`; 0 turns the search off"
+            f"the search of the account's payments stopped at seq {seq} ({why}). "
+            "If you know that the key is unused, set `idempotency_period` to 0, "
+            "which turns the search off"
         )
         return SmtError("outcome_unknown", message, True, {"unsearched_seq": str(seq)})

@@ -353,11 +353,17 @@ class Sender:
                     # The payment is no longer open after this, so a repeated request passes.
                     await old.close(entry)
                     advice = "Repeating the request makes a second payment"
+                known = (
+                    "It was paid on the old network, and this wallet has its receipt. If it was "
+                    "among the last payments, the restart's report shows whether it counts"
+                    if entry.outcome is not None
+                    else "So it may be paid. The restart's report and the old network's archive "
+                    "show whether it is"
+                )
                 message = (
                     f"this request was signed as payment {entry.record.id.hex()} before the "
-                    f"network's restart, and its seq {seq} is used. "
-                    "So it may be paid. The restart's report and the old network's archive show "
-                    f"whether it is. {advice}; nothing was signed"
+                    f"network's restart, and its seq {seq} is used. {known}. "
+                    f"{advice}; nothing was signed"
                 )
                 raise SmtError("signed_before_restart", message)
 

@@ -112,9 +112,9 @@ class _Progress:
 class AsyncWallet:
     """Makes payments from the account of a `Key` or of a custom `Signer`.
 
-    `folder` is the journal, or the path of its folder. The default is a durable `Journal()` in the
-    user's data directory. Several wallets for one key can run at the same time, but they must use
-    the same journal.
+    `folder` is the journal, or the path of its folder. The default is the connection's journal, or
+    else a durable `Journal()` in the user's data directory. Several wallets for one key can run at
+    the same time, but they must use the same journal.
     """
 
     def __init__(
@@ -123,7 +123,8 @@ class AsyncWallet:
         if not isinstance(connection, AsyncConnection):
             raise invalid("an `AsyncWallet` needs an `AsyncConnection`")
         self._connection, self._endpoints = connection, connection._endpoints
-        self._signer, self._payer, self._journal = key, public_key_of(key), journal_of(folder)
+        self._signer, self._payer = key, public_key_of(key)
+        self._journal = journal_of(connection._journal if folder is None else folder)
 
     async def address(self, *, timeout: float | None = None) -> Address:
         """Returns the account's address in the connection's network."""

@@ -259,6 +259,17 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
                     await node.send(text)
             await answering
 
+    async def test_a_wallet_inherits_the_journal_of_its_connection(self):
+        named = AsyncWallet(self.connection, self.key, f"{FOLDER}/{self.id()}")
+        await named.faucet(1000)
+        self.held = "smt_submitTransaction"
+        paying = asyncio.create_task(named.pay(PAYEE, 1))
+        await asyncio.wait_for(self.arrived.wait(), 30)
+        paying.cancel()
+        await asyncio.gather(paying, return_exceptions=True)
+        self.assertEqual(len(await AsyncWallet(self.connection, self.key).open_payments()), 1)
+        self.assertEqual(await self.wallet.open_payments(), [])
+
     async def stuck(self, method, work):
         """Returns a task that has sent a call of `method`, which the node has run."""
         self.held = method

@@ -13,8 +13,9 @@
 //! trial fails.
 //!
 //! However, an earlier attempt to send the same call may have been accepted, and the call could
-//! then still run. So being turned away is final only if there was no such attempt, or once the
-//! call has expired. Other errors that concern only the last attempt leave such a call open.
+//! then still run. So being turned away is final only if there was no such attempt, if one more
+//! endpoint confirms it for each attempt that got no reply, or once the call has expired. Other
+//! errors that concern only the last attempt leave such a call open.
 //!
 //! Three methods of `Connection` manage time here. `deadline(default)` applies the user's timeout,
 //! or `default` if there is none. `since(start)` returns a handle whose timeout is reduced by the
@@ -33,6 +34,7 @@ use serde_json::{Value, json};
 use smt_types::operation::{CALL_US, MAX_ARGUMENT_BYTES};
 use smt_types::registry::registry_of;
 use smt_types::{Bounded, Canonical as _, NetworkId, Operation, Payer, Seq, SignedOperation};
+use std::collections::VecDeque;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
@@ -51,6 +53,9 @@ const AHEAD_US_MAX: i64 = 86_400_000_000;
 const OUTCOME_TIMEOUT: Duration = Duration::from_micros(CALL_US).saturating_add(DEFAULT_TIMEOUT);
 /// The time in which other endpoints must confirm a failure.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// The pause after an endpoint that could not confirm a failure, and will be asked again.
+const CONFIRM_PAUSE: Duration = Duration::from_millis(200);
 /// How much of that time one endpoint gets, unless it is the last.
 const ASIDE_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// The error kinds that tell a user that nothing was sent. They are never reported for a signed
@@ -289,6 +294,8 @@ impl Connection {
             (self.deadline(OUTCOME_TIMEOUT), AtomicBool::new(is_resent));
         let (turned_away, was_in_doubt) = (Mutex::new(None), AtomicBool::new(is_resent));
         let report = Mutex::new(None::<(usize, Error)>);
+        // This counts the attempts without a reply. It is `None` if there is any other doubt.
+        let silent = Mutex::new((!is_resent).then_some(0_usize));
         // A wait for a used-up rate must leave time to confirm the failure.
         let reserve = if self.endpoint_count() > 1 { CONFIRM_TIMEOUT } else { Duration::ZERO };
         let submit = || async {
@@ -311,8 +318,10 @@ impl Connection {
                     let wait = Duration::from_millis(error.number("retry_after_ms").unwrap_or(0));
                     let is_worth_waiting =
                         wait < deadline.saturating_duration_since(Instant::now() + reserve);
-                    error.retryable =
-                        maybe_accepted_earlier || error.is(&["rate_used_up"]) && is_worth_waiting;
+                    let can_confirm =
+                        lock(&silent).is_some_and(|count| count < self.other_endpoints(0).len());
+                    error.retryable = (maybe_accepted_earlier && !can_confirm)
+                        || (error.is(&["rate_used_up"]) && is_worth_waiting);
                 }
                 // If this attempt was certainly not accepted, restore `may_be_accepted` to the
                 // value that it had before the attempt.
@@ -320,12 +329,30 @@ impl Connection {
                     is_turned_away(&error) || error.is(&["rate_limited", "unreachable"]);
                 if is_unaccepted {
                     may_be_accepted.store(maybe_accepted_earlier, SeqCst);
+                } else {
+                    let is_silent = error.is(&["disconnected", "no_answer"]);
+                    let mut count = lock(&silent);
+                    *count = count.filter(|_| is_silent).map(|count| count.saturating_add(1));
                 }
                 error
             })
         };
         // `repeat` retries while the error is `retryable`, and fails over if that may help.
-        let outcome = self.repeat(deadline, attempt).await;
+        let mut outcome = self.repeat(deadline, attempt).await;
+        let is_rejected = outcome.as_ref().is_err_and(|why| is_turned_away(why) && !why.retryable);
+        if is_rejected && was_in_doubt.load(SeqCst) {
+            // The other endpoints get one chance to outweigh the silent ones.
+            let (count, last) = (lock(&silent).take(), lock(&report).clone());
+            if let (Err(failure), Some(last)) = (&outcome, last) {
+                let sent =
+                    Box::pin(self.confirm(signed, read, failure, last, count, deadline)).await;
+                if let Sent::Settled(agreed) = &sent {
+                    self.objects().shared(object).saw(ordinal(agreed).unwrap_or(0));
+                    return sent;
+                }
+            }
+            outcome = self.repeat(deadline, attempt).await;
+        }
         // Remember the ordinal, so that later reads of the object reflect this call.
         self.objects().shared(object).saw(ordinal(&outcome).unwrap_or(0));
         let Err(error) = outcome else { return Sent::Settled(outcome) };
@@ -349,48 +376,69 @@ impl Connection {
             _ => error,
         };
         let Some(report) = report else { return Sent::Settled(Err(failure)) };
-        let is_in_doubt = was_in_doubt.load(SeqCst);
-        let agreed = async { Ok(self.confirm(&params, read, &failure, report, is_in_doubt).await) };
-        let agreed = self.within(deadline.min(Instant::now() + CONFIRM_TIMEOUT), agreed).await;
-        let Ok(Some(outcome)) = agreed else {
-            return Sent::Open(outcome_unknown(signed, &failure));
-        };
-        self.objects().shared(object).saw(ordinal(&outcome).unwrap_or(0));
-        Sent::Settled(outcome)
+        let count = (!was_in_doubt.load(SeqCst)).then_some(0);
+        let sent = Box::pin(self.confirm(signed, read, &failure, report, count, deadline)).await;
+        if let Sent::Settled(agreed) = &sent {
+            self.objects().shared(object).saw(ordinal(agreed).unwrap_or(0));
+        }
+        sent
     }
 
     /// Submits a failed call to the other endpoints in turn, until two agree on its outcome. The
     /// endpoint at `index` has sent the last error, `reported`. If another endpoint confirms that,
-    /// or there is no other, the outcome is `failure`. Returns `None` if no two agree. A success
-    /// needs no second endpoint, unless it contradicts a conclusive error.
+    /// or there is no other, the outcome is `failure`. The call stays open if no two agree. A
+    /// success needs no second endpoint, unless it contradicts a conclusive error. `silent` counts
+    /// the earlier attempts without a reply, and is `None` if there is any other doubt.
     async fn confirm(
         &self,
-        params: &Value,
+        signed: &SignedOperation,
         read: impl Fn(Value) -> Result<Outcome>,
         failure: &Error,
         (index, reported): (usize, Error),
-        mut is_in_doubt: bool,
-    ) -> Option<Result<Outcome>> {
-        let others = self.other_endpoints(index);
+        silent: Option<usize>,
+        deadline: Instant,
+    ) -> Sent {
+        let mut others: VecDeque<_> =
+            self.other_endpoints(index).into_iter().map(|other| (other, false)).collect();
         if others.is_empty() {
-            return Some(Err(failure.clone()));
+            return Sent::Settled(Err(failure.clone()));
         }
+        let params = json!({ "operation": hex::encode(signed.to_bytes()) });
+        // One fault cannot silence two other endpoints, so their silence is an outage. A conclusive
+        // failure is still there after it, so keep asking until the deadline.
+        let is_patient = others.len() > 1 && is_conclusive(&reported);
+        let end =
+            if is_patient { deadline } else { deadline.min(Instant::now() + CONFIRM_TIMEOUT) };
         let mut is_disputed = is_conclusive(&reported);
-        is_in_doubt |= is_disputed;
-        let (mut seen, mut silent) = (vec![verdict(&Err(reported))], 0_usize);
-        let last = others.last().copied();
-        for other in others {
-            let limit = if Some(other) == last { CONFIRM_TIMEOUT } else { ASIDE_TIMEOUT };
-            let reply = self.call_aside(other, "smt_submitOperation", params, limit).await;
+        let mut is_in_doubt = silent.is_none() || is_disputed;
+        let (mut seen, mut silent) = (vec![verdict(&Err(reported))], silent.unwrap_or(0));
+        let mut is_alone = true;
+        while let Some((other, is_repeated)) = others.pop_front() {
+            let left = end.saturating_duration_since(Instant::now());
+            if left.is_zero() {
+                break;
+            }
+            let limit = left.min(if others.is_empty() || is_repeated {
+                CONFIRM_TIMEOUT
+            } else {
+                ASIDE_TIMEOUT
+            });
+            let reply = self.call_aside(other, "smt_submitOperation", &params, limit).await;
             let outcome = reply.and_then(&read);
             let (error, found) = (outcome.as_ref().err(), verdict(&outcome));
             if error.is_none() && !is_disputed {
-                return Some(outcome);
+                return Sent::Settled(outcome);
+            }
+            is_alone &= error.is_some_and(|error| error.is(&["timeout", "unreachable"]));
+            if is_patient && error.is_some_and(|error| error.retryable) {
+                others.push_back((other, true));
+                tokio::time::sleep(CONFIRM_PAUSE).await;
+                continue;
             }
             if error.is_some_and(is_declined) {
                 continue;
             }
-            if error.is_some_and(|error| error.is(&["timeout"])) {
+            if error.is_some_and(|error| error.is(&["closed", "timeout"])) {
                 silent = silent.saturating_add(1);
                 continue;
             }
@@ -401,12 +449,21 @@ impl Connection {
             is_in_doubt |= !error.is_some_and(is_turned_away);
             is_disputed |= error.is_some_and(is_conclusive);
             match seen.iter().position(|earlier| counts && *earlier == found) {
-                Some(0) => return Some(Err(failure.clone())),
-                Some(_) => return Some(outcome.map_err(|why| Error { retryable: false, ..why })),
+                Some(0) => return Sent::Settled(Err(failure.clone())),
+                Some(_) => {
+                    return Sent::Settled(outcome.map_err(|why| Error { retryable: false, ..why }));
+                }
                 None => seen.push(found),
             }
         }
-        None
+        let mut unknown = outcome_unknown(signed, failure);
+        if is_alone {
+            unknown.message = format!(
+                "one endpoint has refused the call, but no other could be reached to confirm it, \
+                 so it may have run or may still run: {failure}"
+            );
+        }
+        Sent::Open(unknown)
     }
 }
 

@@ -164,11 +164,7 @@ impl SharedObject {
                 .ok_or_else(|| Error::new("invalid_value", text()))?;
             // `unchecked` returns the user's signer without our wrapper that verifies its
             // signatures. The wallet adds such a wrapper itself.
-            let wallet = Wallet::new(
-                &object.connection,
-                object.signer()?.unchecked(),
-                object.connection.journal(),
-            );
+            let wallet = Wallet::new(&object.connection, object.signer()?.unchecked(), None);
             let wallet = wallet.with_idempotency_period(pay.idempotency_period);
             // With `None` as the stage to wait for, the wallet waits for the object's verified
             // reply.

@@ -87,9 +87,11 @@ pub struct Wallet {
 }
 
 impl Wallet {
-    /// Creates a wallet that keeps its journal in `folder`. With `None`, it uses the [default
-    /// folder](default_folder), which it shares with `smt-node wallet`.
+    /// Creates a wallet that keeps its journal in `folder`. With `None`, it uses the connection's
+    /// [journal](crate::Builder::journal), or else the [default folder](default_folder), which it
+    /// shares with `smt-node wallet`.
     pub fn new(connection: &Connection, signer: &dyn Signer, folder: Option<&Path>) -> Wallet {
+        let folder = folder.or(connection.journal());
         let (connection, signer) = (connection.clone(), signer.clone_signer());
         let (folder, idempotency_period) = (folder.map(Path::to_owned), IDEMPOTENCY_PERIOD);
         Wallet { connection, signer, folder, store: Arc::default(), idempotency_period }

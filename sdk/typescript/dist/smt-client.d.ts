@@ -94,7 +94,8 @@ interface ConnectionOptions {
     genesisFile?: Uint8Array | undefined;
     /**
      * Stores each call before it is sent, so that `finishCalls` can learn its outcome after a
-     * restart. If this is an instance of `Journal`, it also stores the calls that carry money.
+     * restart. If this is an instance of `Journal`, it also stores the calls that carry money, and
+     * the payments of wallets that have no journal of their own.
      */
     journal?: CallJournal | undefined;
     /** Called whenever the connection is established or lost. */
@@ -1150,8 +1151,8 @@ declare function shared<T>(work: () => Promise<T>): () => Promise<T>;
 type Stage = "final" | "snapshotted" | "credited";
 interface WalletOptions {
     /**
-     * A journal, or the path of its folder. The default is `Journal.durable()`. All wallets with the
-     * same signing key need the same journal.
+     * A journal, or the path of its folder. The default is the connection's `Journal`, or else
+     * `Journal.durable()`. All wallets with the same signing key need the same journal.
      */
     journal?: Journal | string;
 }

@@ -13,7 +13,8 @@
 //
 // An endpoint can *reject* a call instead of passing it to the log. It does so if nobody pays for
 // the call, or if the caller is a guest and the call fails in a trial run. A rejection is final
-// only if no earlier attempt can have been accepted, or once the call has expired. A rejected call
+// only if no earlier attempt can have been accepted, if one more endpoint confirms it for each
+// attempt that got no reply, or once the call has expired. A rejected call
 // would also block the later calls in its lane, so a guest signs one call at a time.
 //
 // This file also tracks the highest ordinal seen for each object, so that reads never go back in
@@ -44,7 +45,7 @@ import { type Link } from "./link.js";
 import { type Network } from "./network.js";
 import { bytesField, u64Field } from "./reply.js";
 import { FORGOTTEN } from "./retry.js";
-import { Deadline, PATIENCE_MS, shared, type WaitOptions } from "./wait.js";
+import { Deadline, PATIENCE_MS, shared, type WaitOptions, sleep } from "./wait.js";
 
 /**
  * Stores signed calls until their callers have received the outcome. `genesis` (the network's
@@ -104,6 +105,8 @@ interface Attempts {
   isInDoubt: boolean;
   /** Whether the call was already in doubt before the last attempt. */
   wasInDoubt?: boolean;
+  /** The number of attempts without a reply. Undefined if there is any other doubt. */
+  silent?: number | undefined;
   /** The error with which an endpoint last rejected the call. */
   rejection?: SmtError;
   /** The last error that an endpoint has sent, and the URLs of the other endpoints. */
@@ -153,6 +156,8 @@ const IN_FLIGHT_MAX = 64;
 const CALL_LIFETIME_MS = 120_000;
 /** The time in which other endpoints must confirm a failure. */
 const CONFIRM_MS = 4_000;
+/** The pause after an endpoint that could not confirm a failure, and will be asked again. */
+const CONFIRM_PAUSE_MS = 200;
 /** How much of that time one endpoint gets, unless it is the last. */
 const ASIDE_MS = 1_500;
 /**
@@ -270,7 +275,7 @@ export class Calls {
         network,
         call,
         deadline,
-        { isInDoubt: false },
+        { isInDoubt: false, silent: 0 },
         unsigned.skipsJournal,
       );
       lane.mayBeGuest = outcome.isGuest && network.prices !== undefined;
@@ -498,16 +503,25 @@ export class Calls {
     } catch (thrown) {
       const [last, { isInDoubt, wasInDoubt, rejection }] = [thrown as SmtError, attempts];
       const error = rejection && (!isInDoubt || last.is("operation_expired")) ? rejection : last;
+      // The other endpoints get one chance to outweigh the silent ones.
+      const isEarly = !!attempts.silent && isRejection(last) && !last.retryable;
       // The call is signed and might run. So replace every error that the caller would take to mean
       // "nothing was sent", even if that error came from an endpoint.
       if (
         error.retryable ||
-        (wasInDoubt && !isConclusive(last)) ||
+        (wasInDoubt && !isEarly && !isConclusive(last)) ||
         error.is("cancelled", "closed", "unreachable", "wrong_network", ...FORGOTTEN)
       ) {
         throw outcomeUnknown(call, error.is("timeout") && rejection ? rejection : error);
       }
-      const outcome = await this.#confirm(call, error, attempts, deadline);
+      let outcome: Outcome | SmtError;
+      try {
+        outcome = await this.#confirm(call, error, attempts, deadline);
+      } catch (unknown) {
+        if (!isEarly) throw unknown;
+        attempts.silent = undefined;
+        return await this.#deliver(network, call, deadline, attempts, skipsJournal);
+      }
       await this.#removeFromJournal(network, call);
       if (outcome instanceof SmtError) throw outcome;
       this.recordOrdinal(call.object, outcome.ordinal);
@@ -526,26 +540,36 @@ export class Calls {
   async #confirm(
     call: OpenCall,
     failure: SmtError,
-    { report, wasInDoubt }: Attempts,
+    { report, wasInDoubt, silent = 0 }: Attempts,
     deadline: Deadline,
   ): Promise<Outcome | SmtError> {
     if (!report?.others.length) return failure;
-    const [seen, limit] = [[verdict(report.error)], new Deadline({}, CONFIRM_MS)];
+    const [seen, others] = [[verdict(report.error)], [...report.others]];
+    // One fault cannot silence two other endpoints, so their silence is an outage. A conclusive
+    // failure is still there after it, so keep asking until the deadline.
+    const isPatient = others.length > 1 && isConclusive(report.error);
+    const limit = isPatient ? deadline : new Deadline({}, CONFIRM_MS);
     const params = { operation: call.operation };
     let isDisputed = isConclusive(report.error);
-    let isInDoubt = wasInDoubt || isDisputed;
-    let silent = 0;
-    for (const url of report.others) {
+    let isInDoubt = (wasInDoubt && !silent) || isDisputed;
+    let isAlone = true;
+    for (const [turn, url] of others.entries()) {
       if (this.#link.isClosed || deadline.signal?.aborted || !deadline.leftMs || !limit.leftMs)
         break;
-      const share =
-        url === report.others.at(-1) ? limit : new Deadline({}, Math.min(ASIDE_MS, limit.leftMs));
+      const isHurried = turn < Math.min(others.length - 1, report.others.length);
+      const share = new Deadline({}, Math.min(isHurried ? ASIDE_MS : CONFIRM_MS, limit.leftMs));
       const outcome = await deadline
         .race(this.#link.askAside(url, "smt_submitOperation", params, share))
         .then((reply) => readOutcome(reply, call.id))
         .catch((error) => (error instanceof SmtError ? error : badReply("it is malformed")));
       const at = seen.indexOf(verdict(outcome));
+      isAlone &&= outcome instanceof SmtError && outcome.is("timeout", "unreachable");
       if (outcome instanceof SmtError) {
+        if (isPatient && outcome.retryable) {
+          others.push(url);
+          await sleep(CONFIRM_PAUSE_MS);
+          continue;
+        }
         if (isDeclined(outcome)) continue;
         if (outcome.is("timeout")) {
           silent++;
@@ -562,7 +586,7 @@ export class Calls {
       seen.push(verdict(outcome));
       isInDoubt ||= !(outcome instanceof SmtError && isRejection(outcome));
     }
-    throw outcomeUnknown(call, failure);
+    throw outcomeUnknown(call, failure, isAlone);
   }
 
   /**
@@ -581,6 +605,9 @@ export class Calls {
       // These errors mean that this attempt was not accepted, so it adds no doubt.
       if (isRejection(error) || error.is("rate_limited", "unreachable"))
         attempts.isInDoubt = wasInDoubt;
+      else if (attempts.silent !== undefined && error.is("disconnected", "no_answer"))
+        attempts.silent++;
+      else attempts.silent = undefined;
       if (isRejection(error)) {
         const copy = (retryable: boolean) =>
           new SmtError(
@@ -593,10 +620,11 @@ export class Calls {
           );
         // The user gets the rejection as not retryable, because the user's retry would sign a
         // second call based only on an endpoint's claim. Resending the same bytes is safe. Do so if
-        // an earlier attempt is in doubt, or if the rate recovers before the deadline.
+        // the others cannot end an earlier doubt, or if the rate recovers before the deadline.
+        const canConfirm = (attempts.silent ?? Infinity) < this.#link.others().length;
         attempts.rejection = copy(false);
         throw copy(
-          wasInDoubt ||
+          (wasInDoubt && !canConfirm) ||
             (error.is("rate_used_up") &&
               (Number(error.details.retry_after_ms) || 0) + reserveMs < deadline.leftMs),
         );
@@ -618,6 +646,8 @@ export class Calls {
           reject(error);
         }),
       ).catch((error) => failed(error, wasInDoubt));
+      // If this reply turns out to be malformed, the call is in doubt.
+      attempts.silent = undefined;
       const outcome = readOutcome(reply, id);
       this.recordOrdinal(object, outcome.ordinal);
       return outcome;
@@ -670,10 +700,13 @@ function readOutcome(reply: any, id: string): Outcome {
   };
 }
 
-const outcomeUnknown = ({ id, operation }: OpenCall, cause: SmtError): SmtError =>
+const outcomeUnknown = ({ id, operation }: OpenCall, cause: SmtError, isAlone = false): SmtError =>
   new SmtError(
     "outcome_unknown",
-    `the call is signed and may have run, or may still run: ${cause.message}`,
+    isAlone
+      ? "one endpoint has refused the call, but no other could be reached to confirm it, " +
+          `so it may have run or may still run: ${cause.message}`
+      : `the call is signed and may have run, or may still run: ${cause.message}`,
     false,
     { id, operation, cause: cause.kind },
   );

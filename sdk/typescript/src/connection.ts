@@ -47,7 +47,8 @@ export interface ConnectionOptions {
   network?: Network | undefined;
   /**
    * Stores each call before it is sent, so that `finishCalls` can learn its outcome after a
-   * restart. If this is an instance of `Journal`, it also stores the calls that carry money.
+   * restart. If this is an instance of `Journal`, it also stores the calls that carry money, and
+   * the payments of wallets that have no journal of their own.
    */
   journal?: CallJournal | undefined;
   /** Called whenever the connection is established or lost. */

@@ -116,7 +116,7 @@ export class Search {
     let pruned = 0;
     const failed = (error: unknown) => {
       if (isKind(error, "pruned") && ++pruned >= PRUNED_TRIES)
-        throw new SmtError("unsearched", error.message);
+        throw new SmtError("unsearched", this.#explain(error));
       // `unsearched` ends the search, unless an endpoint has sent it. `distrust` makes an
       // endpoint's error or a failed check retryable, so that `repeat` tries again.
       return isKind(error, "unsearched") && !isOfEndpoint(error)
@@ -136,13 +136,24 @@ export class Search {
       const message =
         "nothing was signed, because another device may have paid with this idempotency key: " +
         "the search of the account's payments stopped " +
-        `at seq ${seq} (${error.message}). Try again, or use a node with a longer history. ` +
-        "If you know that the key is unused, shorten `idempotencyPeriod`; 0 turns the search off";
+        `at seq ${seq} (${this.#explain(error)}). If you know that the key is unused, ` +
+        "set `idempotencyPeriod` to 0, which turns the search off";
       throw new SmtError("outcome_unknown", message, true, { unsearched_seq: seq });
     } finally {
       if (this.#isWorthStoring)
         await this.#storeCache(this.#epochsIn(Math.max(periodMs, IDEMPOTENCY_PERIOD_MS)));
     }
+  }
+
+  /** Returns the reason why the search has stopped, with any advice that applies to it. */
+  #explain({ kind, message, details }: SmtError): string {
+    if (kind === "unsearched") return message;
+    if (kind !== "pruned") return `${message}; try again, or use another node`;
+    // A node that has pruned nothing lacks only the payments from before a restart.
+    return this.network.ancestors.length > 0 && details.first_epoch === "0"
+      ? "the node reports it as older than the network's restart, and only the old " +
+          "network's archive has such payments"
+      : `${message}; use a node with a longer history`;
   }
 
   /**

@@ -61,8 +61,8 @@ export type Stage = "final" | "snapshotted" | "credited";
 
 export interface WalletOptions {
   /**
-   * A journal, or the path of its folder. The default is `Journal.durable()`. All wallets with the
-   * same signing key need the same journal.
+   * A journal, or the path of its folder. The default is the connection's `Journal`, or else
+   * `Journal.durable()`. All wallets with the same signing key need the same journal.
    */
   journal?: Journal | string;
 }
@@ -262,7 +262,7 @@ export class Wallet {
     const journal =
       typeof options === "string" || options instanceof Journal
         ? options
-        : (options.journal ?? Journal.durable());
+        : (options.journal ?? connection.paymentJournal());
     this.#connection = connection;
     this.#signer = signer;
     this.#publicKey = publicKeyOf(signer);
@@ -1109,11 +1109,15 @@ async function checkAncestors(
       const advice = terms
         ? "Repeating the request makes a second payment"
         : `Use another idempotency key than "${entry.key}" for another payment`;
+      const known =
+        outcomes.get(entry) !== undefined
+          ? "It was paid on the old network, and this wallet has its receipt. If it was " +
+            "among the last payments, the restart's report shows whether it counts"
+          : "So it may be paid. The restart's report and the old network's archive " +
+            "show whether it is";
       const message =
         `this request was signed as payment ${bytesToHex(id)} before the network's restart, ` +
-        `and its seq ${seq} is used. So it may be paid. ` +
-        `The restart's report and the old network's archive show whether it is. ${advice}; ` +
-        "nothing was signed";
+        `and its seq ${seq} is used. ${known}. ${advice}; nothing was signed`;
       throw new SmtError("signed_before_restart", message);
     }
   }

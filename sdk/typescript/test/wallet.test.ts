@@ -519,3 +519,16 @@ for (const hasLocks of [true, false]) {
     },
   );
 }
+
+test("a wallet inherits the journal of its connection", { skip }, async () => {
+  const [key, journal] = [Key.make(), Journal.inMemory()];
+  const connection = new Connection(url, { WebSocket, journal });
+  closers.push(connection.close);
+  const wallet = new Wallet(connection, key);
+  await wallet.faucet(10n);
+  const dying: Connection = connect(
+    await liar((method) => void (method === "smt_submitTransaction" && dying.close())),
+  );
+  await assert.rejects(new Wallet(dying, key, journal).pay(payee, 1n));
+  assert.equal((await wallet.openPayments()).length, 1);
+});

@@ -19,7 +19,7 @@ impl From<crate::Wallet> for Wallet {
 }
 
 impl Wallet {
-    /// Creates a wallet with its journal in `folder`, or in the default folder. See
+    /// Creates a wallet with its journal in `folder`. For the meaning of `None`, see
     /// [`crate::Wallet::new`].
     pub fn new(connection: &Connection, signer: &dyn Signer, folder: Option<&Path>) -> Wallet {
         Wallet(crate::Wallet::new(connection.as_async(), signer, folder))

@@ -42,10 +42,16 @@ impl Sender<'_> {
                             .reported(seq)
                             .map(|()| "Repeating the request makes a second payment".to_owned())?,
                     };
+                    let known = if matches!(old.state(seq), Ok(State::Paid)) {
+                        "It was paid on the old network, and this wallet has its receipt. If it \
+                         was among the last payments, the restart's report shows whether it counts"
+                    } else {
+                        "So it may be paid. The restart's report and the old network's archive \
+                         show whether it is"
+                    };
                     let message = format!(
                         "this request was signed as payment {} before the network's restart, and \
-                         its seq {seq} is used. So it may be paid. The restart's report and the \
-                         old network's archive show whether it is. {advice}",
+                         its seq {seq} is used. {known}. {advice}",
                         entry.id()
                     );
                     return Err(SendError::Refused { kind: "signed_before_restart", message });

@@ -196,14 +196,13 @@ pub enum SendError {
     /// have paid with the idempotency key. Nothing was signed.
     #[error(
         "nothing was signed, because another device may have paid with this idempotency key: the \
-         search of the account's payments stopped at seq {seq} ({cause}). Try again, or use a \
-         node with a longer history. If you know that the key is unused, shorten the idempotency \
-         period; 0 turns the search off"
+         search of the account's payments stopped at seq {seq} ({cause}). If you know that the \
+         key is unused, set the idempotency period to 0, which turns the search off"
     )]
     Unsearched {
         /// The highest seq that the search could not check.
         seq: Seq,
-        /// The reason why the search stopped.
+        /// The reason why the search stopped, with any advice that applies to it.
         cause: String,
     },
     /// An earlier payment must get its outcome first. Nothing was signed.

@@ -137,7 +137,19 @@ impl Sender<'_> {
             // error. `pause` sleeps, and returns whether time is left.
             let can_retry = self.endpoint.fail_over() || cause.retryable;
             if !can_retry || pruned >= PRUNED_TRIES || !backoff.pause().await {
-                break Err(search.failed(cause.to_string()));
+                // A node that has pruned nothing lacks only the payments from before a restart.
+                let is_before_restart = self.network.genesis().predecessor.is_some()
+                    && cause.details.get("first_epoch").is_some_and(|first| first == "0");
+                let text = if !cause.is(&["pruned"]) {
+                    format!("{cause}; try again, or use another node")
+                } else if is_before_restart {
+                    "the node reports it as older than the network's restart, and only the old \
+                     network's archive has such payments"
+                        .to_owned()
+                } else {
+                    format!("{cause}; use a node with a longer history")
+                };
+                break Err(search.failed(text));
             }
         };
         if search.is_worth_storing {
