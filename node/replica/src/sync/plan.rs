@@ -640,7 +640,14 @@ impl<'a> Plan<'a> {
                 // After half the time limit, settle for any held cut, such as one that another
                 // syncing node has booked.
                 let is_late = now >= since.saturating_add(BOOKING_TIMEOUT / 2);
-                if holding >= all || has_waited || is_late {
+                // Replicas ignore a booking while their held cut is in use. The survey may have
+                // rejected that cut only because too few of its holders were connected yet.
+                let first = known.first().and_then(|standing| standing.held);
+                let is_shared = first.is_some()
+                    && count >= all
+                    && count > self.succession.newest().liars()
+                    && known.iter().all(|standing| standing.held == first);
+                if holding >= all || has_waited || is_late || is_shared {
                     self.select_held_cut(now, &known, newest, is_late);
                 }
             }

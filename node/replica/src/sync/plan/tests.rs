@@ -451,6 +451,28 @@ fn what_is_there_is_used_again_and_a_cut_that_nobody_serves_is_given_up() {
 }
 
 #[test]
+fn a_recent_cut_whose_holders_connect_after_the_survey_is_taken_at_once() {
+    let mut shard = Shard::new(100);
+    shard.run_to(20);
+    let held = shard.hold();
+    shard.run_to(30);
+    let mut plan = Plan::new(Epoch(0), false, shard.succession.clone(), &RealChecker, None);
+    plan.connected(&[node(1)]);
+    for (to, ask) in plan.next(0) {
+        plan.answered(1, to, &ask, Ok(shard.answer(&ask, None)));
+    }
+    assert!(matches!(plan.stage, Stage::Book(..)));
+    plan.connected(&[node(1), node(2)]);
+    let (now, _) = drive(
+        &mut plan,
+        5,
+        |_, _, ask| Ok(shard.answer(ask, Some(held))),
+        |news| matches!(news, Event::Complete),
+    );
+    assert!(now < BOOKING_TIMEOUT / 2, "it took {now} ms");
+}
+
+#[test]
 fn an_old_cut_that_strangers_keep_in_use_is_taken() {
     let mut shard = Shard::new(100);
     shard.run_to(20);
