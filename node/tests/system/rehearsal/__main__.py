@@ -27,9 +27,9 @@ def say(text):
     print(time.strftime("%T"), text, flush=True)
 
 
-def developer(net, shard):
-    """Writes the key that publishes in a shard, and returns its address."""
-    key, file = key_in(shard), net.users.home / f"developer-{shard}.key"
+def developer(net, shard, role="developer"):
+    """Writes the key that has this role in a shard, and returns its address."""
+    key, file = key_in(shard), net.users.home / f"{role}-{shard}.key"
     file.touch(0o600)
     file.write_text(key.export())
     return key.address(plan.PREFIX)
@@ -137,9 +137,9 @@ def rehearse(stack, options, report):
     say("founding the network" + ("" if options.keys else "; its key for proofs takes minutes"))
     net = Testnet(stack, options)
     crowd = Crowd(net)
-    net.found(crowd.accounts + [developer(net, shard) for shard in plan.SHARDS])
+    developers = [developer(net, shard) for shard in plan.SHARDS]
+    net.found([*crowd.accounts, *developers, developer(net, plan.ATTACKED_SHARD, "caller")])
     say("publishing the applications")
-    # Publishing passes the developer's gas on, so it has to end before the history buys its own.
     probes = prepare_probes(net)
     customers, rivals, chat, history, *others = prepare_users(net)
     users, auditor = [customers, chat, *others], Auditor(net, customers)

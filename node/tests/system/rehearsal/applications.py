@@ -18,11 +18,11 @@ from . import plan
 from .actor import Actor, same
 
 
-def as_developer(net, shard, command):
-    """Runs a command of `smt-node object` with the key of the shard's developer."""
+def as_developer(net, shard, command, role="developer"):
+    """Runs a command of `smt-node object` with the key that has this role in the shard."""
     return json.loads(
         net.users.run(
-            f"smt-node object {command} --key-file developer-{shard}.key --rpc {net.shards[shard][0].url} --yes --json"
+            f"smt-node object {command} --key-file {role}-{shard}.key --rpc {net.shards[shard][0].url} --yes --json"
         )
     )
 
@@ -230,8 +230,9 @@ class History(Actor):
         # The history needs the ordinals of refused calls. Those of a guest would fail their trial,
         # and never reach the log.
         # The key's storage is the weight of its calls while the attackers keep the shard busy.
-        as_developer(net, shard, f"fund --units 256 --gas {plan.GAS_AMOUNT}")
-        self._payer = Key((net.users.home / f"developer-{shard}.key").read_text())
+        # It is not the developer's key, from which the shard expects calls as costly as publishing.
+        as_developer(net, shard, f"fund --units 256 --gas {plan.GAS_AMOUNT}", "caller")
+        self._payer = Key((net.users.home / f"caller-{shard}.key").read_text())
 
     def call(self, node, method, params):
         return self._nodes[node].call(method, params)

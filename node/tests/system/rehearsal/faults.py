@@ -152,6 +152,9 @@ class Faults:
             0.2,
         )
         self.outages.append((began, self._clock()))
+        # After switches that have not helped, clients stay with a late endpoint for 20 s. Only in a
+        # short run would the next fault come so soon.
+        time.sleep(20)
 
     def cut(self, operator, others):
         """Drops the operator's packets to the others, which stalls TCP in both directions. Users
