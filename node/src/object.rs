@@ -101,7 +101,7 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
             publish::create(&session, &key(&session, &flags.signer)?, &flags)
         }
         Action::Show(flags) => {
-            let session = session()?;
+            let session = session()?.in_shard(flags.shard)?;
             let existing_key = || -> Result<Signing, Failure> {
                 if flags.signer.would_create_key(&choice.dir()?, session.hrp) {
                     let text = "you have no key for objects yet; name one of your wallet's keys \
@@ -122,10 +122,10 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
                 ));
             }
             let own = || Ok(existing_key()?.key.public().address());
-            storage::show(
-                &session,
-                &flags.holder.as_ref().map_or_else(own, |name| storage::holder(&session, name))?,
-            )
+            let holder =
+                flags.holder.as_ref().map_or_else(own, |name| storage::holder(&session, name))?;
+            let report = storage::show(&session, &holder)?;
+            if holder.is_object() { Ok(report) } else { storage::with_shard(&session, report) }
         }
         Action::Fund(flags) => {
             signed(&flags.signer, &|session, key| storage::fund(session, key, &flags))
@@ -134,7 +134,9 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
             signed(&flags.signer, &|session, key| gas::sponsor(session, key, &flags))
         }
         Action::Release(flags) => {
-            signed(&flags.signer, &|session, key| storage::release(session, key, &flags))
+            let session = session()?.in_shard(flags.shard)?;
+            let report = storage::release(&session, &key(&session, &flags.signer)?, &flags)?;
+            if flags.holder.is_some() { Ok(report) } else { storage::with_shard(&session, report) }
         }
         Action::Remove(flags) => {
             signed(&flags.signer, &|session, key| storage::remove(session, key, &flags))

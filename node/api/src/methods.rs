@@ -339,14 +339,16 @@ macro_rules! for_each_method {
                     &[BadAddress, WrongPrefix, UnknownProgram, ShardUnavailable],
                     "A program that was published in the node's shard, or in that of `object`.";
                 "smt_getQuota", GetQuota, get_quota, Custom, Followers, Present,
-                    schema::ByAddress => schema::QuotaInfo,
-                    Read, Anyone, 2, None, &[BadAddress, WrongPrefix, ShardUnavailable],
-                    "The storage of an object, or of a key in the node's shard: units, use, \
+                    schema::HolderQuery => schema::QuotaInfo,
+                    Read, Anyone, 2, None,
+                    &[BadAddress, WrongPrefix, UnknownShard, ShardUnavailable],
+                    "The storage of an object, or of a key in one shard: units, use, \
                      deposit, and the present price.";
                 "smt_getGas", GetGas, get_gas, Custom, Followers, Present,
-                    schema::ByAddress => schema::GasInfo,
-                    Read, Anyone, 2, None, &[BadAddress, WrongPrefix, ShardUnavailable],
-                    "The gas of an object, or of a key in the node's shard: the balance, and the \
+                    schema::HolderQuery => schema::GasInfo,
+                    Read, Anyone, 2, None,
+                    &[BadAddress, WrongPrefix, UnknownShard, ShardUnavailable],
+                    "The gas of an object, or of a key in one shard: the balance, and the \
                      rates at which an object pays for its callers.";
                 "smt_getObjectState", GetObjectState, get_object_state,
                     Live(object), Followers, Present,

@@ -56,7 +56,7 @@ pub use objects::{
 };
 pub use seats::{BudgetsInfo, Change, OwnApproval, Seat, SeatCandidate, Seats};
 pub use seqs::{PayerReceipts, PayerReceiptsQuery, RECEIPTS_LIMIT_MAX};
-pub use storage::{QUOTA_PROGRAMS_MAX, QuotaInfo};
+pub use storage::{HolderQuery, QUOTA_PROGRAMS_MAX, QuotaInfo};
 
 use crate::describe::{inline_schema, names};
 use crate::error::RpcError;

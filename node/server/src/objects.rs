@@ -686,7 +686,7 @@ impl Objects {
     /// and the price of another unit.
     pub(crate) async fn get_quota(
         &self,
-        params: schema::ByAddress,
+        params: schema::HolderQuery,
     ) -> Result<schema::QuotaInfo, RpcError> {
         let holder = self.node.address(&params.address)?;
         let live = self.node.handle.live_objects()?;
@@ -711,7 +711,7 @@ impl Objects {
     /// it also returns the limits within which the object sponsors members and guests.
     pub(crate) async fn get_gas(
         &self,
-        params: schema::ByAddress,
+        params: schema::HolderQuery,
     ) -> Result<schema::GasInfo, RpcError> {
         let (address, live) =
             (self.node.address(&params.address)?, self.node.handle.live_objects()?);

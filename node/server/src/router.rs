@@ -344,16 +344,23 @@ impl Router {
     }
 
     /// Routes a query about an address's storage or gas. For an object, it goes to the object's
-    /// shard. A key can hold storage and gas in every shard, so it gets the answer for this node's
-    /// shard.
-    async fn ask_about_holder<M: Local<Params = schema::ByAddress>>(
+    /// shard. A key can hold storage and gas in every shard, so it gets the answer for the shard
+    /// that the query names, or else for this node's.
+    async fn ask_about_holder<M: Local<Params = schema::HolderQuery>>(
         &self,
         params: M::Params,
     ) -> Result<M::Reply, RpcError> {
-        match self.node.address(&params.address)?.is_object() {
-            true => self.answer_in::<M>(self.node.home(&params.address)?, LIVE, params).await,
-            false => self.answer_here::<M>(params).await,
-        }
+        let named = params.shard.as_ref().map(|shard| self.node.shard(shard)).transpose()?;
+        let shard = match (self.node.address(&params.address)?.is_object(), named) {
+            (true, None) => self.node.home(&params.address)?,
+            (true, Some(_)) => {
+                let text = "an object's address determines its shard: leave out `shard`";
+                return Err(RpcError::new(ErrorKind::InvalidParams, text));
+            }
+            (false, Some(shard)) => shard,
+            (false, None) => return self.answer_here::<M>(params).await,
+        };
+        self.answer_in::<M>(shard, LIVE, params).await
     }
 
     /// Routes `smt_getActivity`, which reports recent throughput and latency. If the request names

@@ -176,12 +176,18 @@ impl JoinCommand {
             }
             format!("http://{addr}")
         });
-        let endpoints: Vec<String> = own.into_iter().chain([self.url.clone()]).collect();
         let saved = wallet_dir(self.wallet_dir.clone())
             .map_err(|failure| failure.message.clone())
             .and_then(|dir| {
-                names::save(&dir, self.name.as_ref(), verified.hash, &verified.file, &endpoints)
-                    .map_err(|error| chain(&error))
+                let saved =
+                    names::save(&dir, self.name.as_ref(), verified.hash, &verified.file, &[])
+                        .map_err(|error| chain(&error))?;
+                let is_listed = names::add_joined(&dir, &saved.name, &self.url, own.as_deref())
+                    .map_err(|error| chain(&error))?;
+                if !is_listed && own.is_some() {
+                    say("warning: the wallet has no room for more endpoints of this network");
+                }
+                Ok(saved)
             });
         let saved = saved
             .inspect_err(|why| {

@@ -111,25 +111,26 @@ pub(super) fn run(
     }
     // Tell the user which key signs.
     signer.announce(&method.name);
-    let operate = || signer.operate((object.address, method.id, &arguments), timeout);
+    let operation = (object.address, method.id, arguments.as_slice());
     let done = if is_sponsored {
+        // Leaving this block drops `_running`, which cancels the note.
+        let (_running, ended) = mpsc::channel::<()>();
         // If the object does not pay for the call, `advise` adds the commands that would help.
-        noting_delay(flags.timeout, operate)
+        signer
+            .operate_with(operation, timeout, || note_delay(flags.timeout, ended))
             .map_err(|failure| gas::advise(session, &object.address, failure))?
     } else {
-        operate()?
+        signer.operate(operation, timeout)?
     };
     let answer = values::read(&method.returns, &done.answer, session.hrp);
     let json = json!({ "answer": answer, "id": done.id, "ordinal": done.ordinal.to_string() });
     Ok(Report::new(effect.unwrap_or_else(|| text(&method.returns, &answer)), json))
 }
 
-/// Runs `call`, and prints a note if it takes long. An object spends only a limited amount of gas
+/// Prints a note unless `ended` is closed soon. An object spends only a limited amount of gas
 /// per second on a caller, and the client library waits silently when that limit is reached.
 /// `timeout` is in seconds, and is only quoted in the note.
-fn noting_delay<T>(timeout: u32, call: impl FnOnce() -> T) -> T {
-    // Returning drops `_running`, which wakes the thread and cancels the note.
-    let (_running, ended) = mpsc::channel::<()>();
+fn note_delay(timeout: u32, ended: mpsc::Receiver<()>) {
     std::thread::spawn(move || {
         if ended.recv_timeout(WAIT_NOTICE_DELAY) == Err(RecvTimeoutError::Timeout) {
             say(&format!(
@@ -138,7 +139,6 @@ fn noting_delay<T>(timeout: u32, call: impl FnOnce() -> T) -> T {
             ));
         }
     });
-    call()
 }
 
 /// Reports what a call would answer and cost. The node's answer is not verified.

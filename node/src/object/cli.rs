@@ -12,7 +12,7 @@
 use crate::wallet::cli::{Common, Once, parse_amount};
 use clap::{ArgGroup, Args, Subcommand};
 use smt_codegen::{Language, Library};
-use smt_types::Amount;
+use smt_types::{Amount, ShardAddress};
 use smt_wallet::keystore::KeyName;
 use smt_wallet::secret::PassphraseSource;
 use std::path::PathBuf;
@@ -265,6 +265,9 @@ pub struct FirstSupplies {
 /// Flags of `object show`.
 #[derive(Debug, Args)]
 pub struct Show {
+    /// The shard of your key's storage and gas, such as 0 or 1.2 [default: the node's shard]
+    #[arg(long, value_name = "SHARD", conflicts_with = "holder")]
+    pub shard: Option<ShardAddress>,
     /// Address of an object or a key, or `table` or `registry` [default: the key that signs]
     #[arg(value_name = "ADDRESS")]
     pub holder: Option<String>,
@@ -323,6 +326,9 @@ pub struct Release {
     /// Address of an object that you own [default: the key that signs]
     #[arg(value_name = "OBJECT")]
     pub holder: Option<String>,
+    /// The shard of your key's storage and gas, such as 0 or 1.2 [default: the node's shard]
+    #[arg(long, value_name = "SHARD", conflicts_with = "holder")]
+    pub shard: Option<ShardAddress>,
     /// Number of units to give up [default: all that are free]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub units: Option<u32>,

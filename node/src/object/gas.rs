@@ -110,10 +110,8 @@ pub(super) fn describe(
         lines.push(("sponsor", format!("{}, whose gas and rates these are", info.sponsor.0)));
     }
     if info.waits_for_gas {
-        lines.push((
-            "waiting",
-            format!("scheduled calls wait for gas. {}", refill_advice(session, &info)),
-        ));
+        let causes = waiting_causes(&info, &refill_advice(session, &info));
+        lines.extend(causes.into_iter().map(|cause| ("waiting", cause)));
     }
     let mut methods = BTreeMap::new();
     for (method, all) in costs {
@@ -175,6 +173,25 @@ fn calls_left(info: &GasInfo, each: u64) -> [u64; 2] {
         let step = 10u64.saturating_pow(count.checked_ilog10().unwrap_or(0).saturating_sub(1));
         count.saturating_sub(count.checked_rem(step).unwrap_or(0))
     })
+}
+
+/// Returns each possible reason why scheduled calls wait, with its remedy. There can be several,
+/// because the node does not report who has caused the calls. `refill` is the advice to buy gas.
+fn waiting_causes(info: &GasInfo, refill: &str) -> Vec<String> {
+    let rates =
+        [(info.member_rate.0, "members", "member"), (info.guests_rate.0, "guests", "guests")];
+    let mut causes = Vec::new();
+    for (_, callers, flag) in rates.into_iter().filter(|(rate, ..)| *rate == 0) {
+        causes.push(format!(
+            "calls that {callers} have scheduled wait while their rate is 0. The owner can raise \
+             it: smt-node object sponsor {} --{flag} GAS",
+            one_line(&info.sponsor.0)
+        ));
+    }
+    if causes.is_empty() || info.balance.0.saturating_sub(info.kept.0) < CALL_GAS {
+        causes.push(format!("scheduled calls wait for gas. {refill}"));
+    }
+    causes
 }
 
 /// Returns advice with the command that buys the object as much gas as a new object gets.
@@ -307,4 +324,33 @@ pub(super) fn warn_if_shared(session: &Session, object: &Address) -> Result<(), 
         ));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn waiting_calls_get_the_remedy_for_their_cause() {
+        for (balance, member, guests, expected) in [
+            (FIRST_GAS, 1, 0, [false, false, true]),
+            (FIRST_GAS, 0, 1, [false, true, false]),
+            (0, 1, 1, [true, false, false]),
+            (0, 1, 0, [true, false, true]),
+        ] {
+            let info = GasInfo {
+                address: "child".to_owned().into(),
+                sponsor: "parent".to_owned().into(),
+                balance: Decimal(balance),
+                kept: Decimal(0),
+                member_rate: Decimal(member),
+                guests_rate: Decimal(guests),
+                guests_allowance: Decimal(0),
+                waits_for_gas: true,
+            };
+            let text = waiting_causes(&info, "refill").join("\n");
+            let remedies = ["refill", "sponsor parent --member", "sponsor parent --guests"];
+            assert_eq!(remedies.map(|remedy| text.contains(remedy)), expected, "{text}");
+        }
+    }
 }

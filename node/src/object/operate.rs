@@ -136,8 +136,18 @@ impl Signing {
     /// other open calls to the object are finished first. `timeout` applies to each call.
     pub(super) fn operate(
         &self,
+        call: (Address, u32, &[u8]),
+        timeout: Duration,
+    ) -> Result<Outcome, Failure> {
+        self.operate_with(call, timeout, || ())
+    }
+
+    /// Works like `operate`, and runs `on_new_call` just before it signs a new call.
+    pub(super) fn operate_with(
+        &self,
         (object, method, arguments): (Address, u32, &[u8]),
         timeout: Duration,
+        on_new_call: impl FnOnce(),
     ) -> Result<Outcome, Failure> {
         let connection = self.connection.with_timeout(timeout);
         let mut earlier = self.open_calls(&object)?;
@@ -150,6 +160,7 @@ impl Signing {
                  known.");
             connection.finish_call(&call)
         } else {
+            on_new_call();
             let object = smt_client::Address::new(self.hrp, object);
             SharedObject::new(&connection, object, Some(&self.signer())).operate(method, arguments)
         };
@@ -202,6 +213,10 @@ impl Signing {
         for call in calls {
             let earlier =
                 format!("This key's earlier call of method {} of {}", call.method, call.object);
+            say(&format!(
+                "{earlier} has an unknown outcome. Waiting up to {} s for it first.",
+                timeout.as_secs()
+            ));
             match self.connection.with_timeout(timeout).finish_call(call) {
                 Ok(done) => say(&format!("{earlier} has run as operation {}.", done.ordinal)),
                 Err(error) if self.is_open(&error) => {

@@ -28,7 +28,7 @@ use smt_ledger::objects::{
 };
 use smt_types::address::Hrp;
 use smt_types::gas::LEAST_GAS;
-use smt_types::{Address, Digest};
+use smt_types::{Address, Digest, ShardAddress};
 use std::time::{Duration, Instant};
 
 /// The interval at which the progress of an upgrade is polled.
@@ -232,12 +232,9 @@ pub(super) fn deploy(
     // objects can call each other directly.
     values.extend(session.near.map(|near| bytes(&near.0)));
     let answer = call(session, signer, RegistryMethod::Create, &values);
-    let answer = answer.map_err(|mut failure| {
-        if failure.exit == Exit::Failed {
-            failure.message.insert_str(0, "creating the object and running its `init` failed: ");
-        }
-        failure
-    })?;
+    let shard = session.near.map(|near| near.shard(session.info.level));
+    let answer =
+        answer.map_err(|failure| creation_failure(failure, session.prices().is_some(), shard))?;
     let address = values::read(&Type::Plain(Plain::Address), &answer, session.hrp);
     let object = session.parse(address.as_str().unwrap_or_default())?;
     if session.prices().is_some() || session.hrp != Hrp::Dev {
@@ -258,6 +255,29 @@ pub(super) fn deploy(
         ));
     }
     Ok(object)
+}
+
+/// Explains a failure of the registry's `create`, and what becomes of the supplies. `shard` is
+/// where they were bought, if the user has chosen that. An unfinished call gets no advice, because
+/// it may still create the object.
+fn creation_failure(
+    mut failure: Failure,
+    has_prices: bool,
+    shard: Option<ShardAddress>,
+) -> Failure {
+    if failure.exit != Exit::Failed {
+        return failure;
+    }
+    failure.message.insert_str(0, "creating the object and running its `init` failed: ");
+    if has_prices {
+        let flag = shard.map(|shard| format!(" --shard {shard}")).unwrap_or_default();
+        failure.message.push_str(&format!(
+            "\nYour key keeps the storage and the unspent gas, and your next `object create` or \
+             `object publish` uses them.\nTo get the money back instead, run `smt-node object \
+             release{flag}` and then `smt-node object release{flag} --gas` with the same key."
+        ));
+    }
+    failure
 }
 
 /// Verifies against a certified header that the new object belongs to the signer and runs
@@ -315,5 +335,24 @@ pub(super) fn upgrade(
             }
             (Some(_), _) => std::thread::sleep(POLL_INTERVAL),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refused_init_says_what_becomes_of_the_supplies() {
+        let message = |exit, has_prices| {
+            let failure = Failure::foreign(exit, "no_rooms", "name a room");
+            creation_failure(failure, has_prices, None).message.clone()
+        };
+        let text = message(Exit::Failed, true);
+        for part in ["name a room", "key keeps", "object release`", "object release --gas`"] {
+            assert!(text.contains(part), "{text}");
+        }
+        assert!(message(Exit::Failed, false).ends_with("failed: name a room"));
+        assert_eq!(message(Exit::Unfinished, true), "name a room");
     }
 }

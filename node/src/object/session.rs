@@ -13,7 +13,7 @@ use crate::wallet::commands::contact;
 use serde_json::Value;
 use smt_api::error::ErrorKind;
 use smt_api::schema::{
-    ByAddress, GasInfo, NodeInfo, ObjectInfo, ObjectQuery, QuotaInfo, ReadMode, ReadObject,
+    GasInfo, HolderQuery, NodeInfo, ObjectInfo, ObjectQuery, QuotaInfo, ReadMode, ReadObject,
 };
 use smt_api::values;
 use smt_api::wire::{AddressText, HexBytes};
@@ -101,13 +101,23 @@ impl Session {
     pub(super) fn near(self, address: Option<&str>) -> Result<Session, Failure> {
         let near = address.map(|text| self.parse(text)).transpose()?;
         let (shard, own) = (near.map(|near| near.shard(self.info.level)), self.shard()?);
-        // A node reports a key's quota only in its own shard, and a purchase depends on that quota.
+        // Commands supply only objects of the node's shard with storage. See `check_shard`.
         if let Some(shard) = shard.filter(|shard| *shard != own && self.prices().is_some()) {
             return Err(usage(format!(
                 "the object needs storage in shard {shard}: name a node of that shard with --rpc"
             )));
         }
         Ok(Session { near, ..self })
+    }
+
+    /// Makes the session use the registry of `shard`.
+    pub(super) fn in_shard(self, shard: Option<ShardAddress>) -> Result<Session, Failure> {
+        let Some(shard) = shard else { return Ok(self) };
+        let own = self.shard()?;
+        if shard.level() != own.level() {
+            return Err(usage(format!("the network has no shard {shard}; the node's is {own}")));
+        }
+        Ok(Session { near: Some(registry_of(shard)), ..self })
     }
 
     /// Returns the network as the wallet has pinned it, after checking that the node has described
@@ -271,7 +281,7 @@ impl Session {
     }
 
     /// Fails if `holder` is an object outside the node's shard. Storage and gas for an object pass
-    /// through the signer's key, and a node reports that key's quota and gas only for its own
+    /// through the signer's key, and commands use that key's quota and gas in the node's own
     /// shard. That shard's registry cannot pass them on to an object in another shard.
     pub(super) fn check_shard(&self, holder: &Address) -> Result<(), Failure> {
         let shard = holder.shard(self.info.level);
@@ -283,18 +293,23 @@ impl Session {
         Ok(())
     }
 
+    /// Builds a query about `holder`. For a key, it asks about the shard of the session's registry.
+    fn holder_query(&self, holder: &Address) -> HolderQuery {
+        let near = self.near.filter(|_| !holder.is_object());
+        HolderQuery {
+            address: AddressText(self.format_address(holder)),
+            shard: near.map(|near| near.shard(self.info.level).into()),
+        }
+    }
+
     /// Fetches the gas balance of `holder`, and the rates at which it sponsors its callers.
     pub(super) fn gas(&self, holder: &Address) -> Result<GasInfo, Failure> {
-        self.remote.call::<methods::GetGas>(&ByAddress {
-            address: AddressText(self.format_address(holder)),
-        })
+        self.remote.call::<methods::GetGas>(&self.holder_query(holder))
     }
 
     /// Fetches the size and usage of the storage quota of `holder`.
     pub(super) fn quota(&self, holder: &Address) -> Result<QuotaInfo, Failure> {
-        self.remote.call::<methods::GetQuota>(&ByAddress {
-            address: AddressText(self.format_address(holder)),
-        })
+        self.remote.call::<methods::GetQuota>(&self.holder_query(holder))
     }
 
     /// Polls a quota until `is_wanted` holds. Returns `None` if it still does not after `timeout`.

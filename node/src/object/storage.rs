@@ -114,6 +114,21 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
     ))
 }
 
+/// Adds the shard to a report about a key. The text mentions it only if there are several shards.
+pub(super) fn with_shard(session: &Session, mut report: Report) -> Result<Report, Failure> {
+    let shard = session.registry()?.shard(session.info.level);
+    if let Some(fields) = report.json.as_object_mut() {
+        fields.insert("shard".into(), json!(shard.to_string()));
+    }
+    if session.info.level > 0 {
+        report.human.push_str(&format!(
+            "\nThis is shard {shard}. A key has separate storage and gas in each shard, and \
+             --shard selects another. A restart that splits a shard moves them to its first child."
+        ));
+    }
+    Ok(report)
+}
+
 /// Runs `object fund`: buys storage, gas or both for a holder, and then reports the holder as
 /// `show` does.
 pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<Report, Failure> {

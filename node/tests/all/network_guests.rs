@@ -9,7 +9,7 @@ use crate::support::socket::Socket;
 use serde_json::{Value, json};
 use smt_api::methods::{GetGas, GetOperation, Simulate};
 use smt_api::schema::{
-    self, ByAddress, GasInfo, OperationQuery, OperationResult, SimulateQuery, WaitFor,
+    self, GasInfo, HolderQuery, OperationQuery, OperationResult, SimulateQuery, WaitFor,
 };
 use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_api::{ClientError, ErrorKind, RpcError};
@@ -48,7 +48,7 @@ fn priced() -> (Home, Network, Net) {
 
 fn gas(at: &Endpoint, address: &AddressText) -> GasInfo {
     eventually("the gas", LONG, || {
-        at.client.call::<GetGas>(&ByAddress { address: address.clone() })
+        at.client.call::<GetGas>(&HolderQuery { address: address.clone(), shard: None })
     })
 }
 

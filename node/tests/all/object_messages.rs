@@ -252,6 +252,9 @@ fn across_shards_objects_are_placed_paid_and_handed_over() {
     ann.output(&format!("wallet receipt {} --at {} --out prize", prize.id, ann.address), 0);
     ann.verifies("prize", 0, &[&format!("{shop} paid 30 to {}", ann.address), "has arrived"]);
     at.expect_account(&first, start - 170, 2);
+    let plain = ann.json(&format!("wallet send KEY --to {} --amount 1", bob.address), 0);
+    let line = format!("wallet receipt {} --at {}", plain["id"].as_str().unwrap(), ann.address);
+    ann.sees(&line, 2, &["leave out --at"]);
 
     let hand_over = format!("object hand-over {shop} {} KEY", bob.address);
     ann.sees(&hand_over, 2, &["--yes"]);

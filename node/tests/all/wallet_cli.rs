@@ -221,6 +221,8 @@ fn repeating_a_payment_of_everything_continues_it() {
     let repeated = home.json(&send);
     assert_eq!((&repeated["amount"], &repeated["resumed"]), (&"1000".into(), &true.into()));
     assert_eq!(home.node.applied().len(), 1);
+    let empty = home.run(&send).expect_err("the account is empty");
+    assert!(empty.message.contains("nothing to send"), "{empty:?}");
 }
 
 #[test]

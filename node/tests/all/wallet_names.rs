@@ -253,6 +253,26 @@ fn saving_without_a_name_finds_one_and_keeps_it() {
 }
 
 #[test]
+fn joining_keeps_the_endpoints_of_the_user() {
+    use smt_wallet::names::{Names, add_joined, save};
+    let genesis = PayNode::new(7, 0).genesis;
+    let hash = smt_wallet::network::genesis_hash(&genesis).unwrap();
+    for count in [4, 8] {
+        let dir = tempfile::tempdir().unwrap();
+        let mut urls: Vec<String> = (0..count).map(|port| format!("http://a:{port}")).collect();
+        let name = save(dir.path(), None, hash, &genesis.to_bytes(), &urls).unwrap().name;
+        for port in 0..10 {
+            let own = format!("http://own:{port}");
+            assert_eq!(add_joined(dir.path(), &name, &urls[0], Some(&own)).unwrap(), count < 8);
+        }
+        if count < 8 {
+            urls.insert(0, "http://own:9".to_owned());
+        }
+        assert_eq!(Names::read(dir.path()).unwrap().get(&name).unwrap().unwrap().endpoints, urls);
+    }
+}
+
+#[test]
 fn phrase_recovers_a_key_and_reaches_no_log() {
     let (user, other) = (User::new(), User::new());
     let made = user.run("wallet new --kind test --shard 2.1 --phrase-out words --json");

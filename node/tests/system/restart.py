@@ -563,6 +563,11 @@ def growth(stack, options):
     call(f"{tournament} announce 1000 {int(time.time() + 25) * 1000}")
     user.run(f"smt-node wallet send --from bob --to {tournament} --amount 1000")
     prize = net.account(tournament)[0]
+
+    def holdings(flags):
+        return user.json(f"smt-node object show --from alice {flags}")
+
+    old_gas = {shard: holdings(f"--rpc {net.urls[shard][0]}")["gas"] for shard in "12"}
     # This trade is still on its way when the network stops.
     call(f"{gold} transfer_and_call {exchange} 1000 3600")
     old_supply = net.supply
@@ -581,6 +586,21 @@ def growth(stack, options):
     check(True, "the exchange trades between tokens in other shards")
     until("the tournament pays its prize", lambda: net.account(tournament)[0] < prize, pause=1)
     check(prize >= 1000, "a scheduled call of the old network has run")
+    parent = "1" if launcher.call(net.url, "smt_nodeInfo")["shard"] == "2.0" else "2"
+    afar = f"--shard {parent}.0 --rpc {net.url}"
+    held, before = holdings(afar), net.account(alice)[0]
+    check(
+        int(held["gas"]["balance"]) == int(old_gas[parent]["balance"]) > 0,
+        "a key's gas has moved to the first child of its shard",
+    )
+    check(
+        held == holdings(f"--rpc {net.urls[parent + '.0'][0]}"),
+        "the faucet's endpoint shows the same as a node of that shard",
+    )
+    refund = int(user.json(f"smt-node object release --gas --from alice --yes {afar}")["paid"])
+    until("the key's gas is gone", lambda: holdings(afar)["gas"]["balance"] == "0", pause=0.5)
+    until("the refund arrives", lambda: net.account(alice)[0] > before, pause=0.5)
+    check(refund > 0, "the gas is released through the faucet's endpoint")
     check(
         user.json("smt-node wallet private balance alice")["balance"] == private,
         "a private balance is unchanged",

@@ -244,7 +244,7 @@ impl IntoFailure for SendError {
             ),
             // Another device may already have paid with this idempotency key.
             SendError::Unsearched { seq, .. } => {
-                let text = format!("{error} (--rpc URL, --idempotency-period SECONDS)");
+                let text = format!("{error} (--idempotency-period 0)");
                 Failure::text(Exit::Unfinished, "outcome_unknown", text)
                     .with("unsearched_seq", seq.to_string())
             }

@@ -109,6 +109,9 @@ pub struct Names {
     /// The default network. It is `None` until a network is added or the user chooses `local`.
     default: Option<NetworkName>,
     networks: BTreeMap<NetworkName, Named>,
+    /// The endpoint of each network that `join` has added for its own follower.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    followers: BTreeMap<NetworkName, String>,
 }
 
 /// The outcome of [`save`].
@@ -279,6 +282,8 @@ pub fn save(
         if endpoints.len() > ENDPOINTS_MAX || names.networks.len() >= NAMES_MAX {
             return Err(NamesError::TooMany);
         }
+        // A follower that the user names is no longer one that `join` may replace.
+        names.followers.retain(|of, url| *of != name || !endpoints.contains(url));
         let mut merged = Vec::new();
         for url in endpoints.into_iter().chain(known) {
             if merged.len() < ENDPOINTS_MAX && !merged.contains(&url) {
@@ -288,6 +293,42 @@ pub fn save(
         names.networks.insert(name.clone(), Named { genesis_hash: hash, endpoints: merged });
         let is_default = *names.default.get_or_insert_with(|| name.clone()) == name;
         Ok(Saved { name, is_default })
+    })
+}
+
+/// Puts the endpoints of a `join` first: its `follower`, and then the `url` that it was given. The
+/// follower replaces that of the previous `join`. No other endpoint is removed, so a new one is
+/// left out if the list is full. Returns whether everything is listed.
+///
+/// # Errors
+/// [`NamesError`]. The names are then unchanged.
+pub fn add_joined(
+    wallet_dir: &Path,
+    name: &NetworkName,
+    url: &str,
+    follower: Option<&str>,
+) -> Result<bool, NamesError> {
+    let (url, follower) = (endpoint(url)?, follower.map(endpoint).transpose()?);
+    change(wallet_dir, |names| {
+        let mut named = names.get(name)?.ok_or(NamesError::Local)?.clone();
+        if let Some(follower) = &follower {
+            let previous = names.followers.remove(name);
+            named.endpoints.retain(|known| Some(known) != previous.as_ref());
+            if !named.endpoints.contains(follower) {
+                names.followers.insert(name.clone(), follower.clone());
+            }
+        }
+        let mut is_complete = true;
+        for new in [url].into_iter().chain(follower) {
+            named.endpoints.retain(|known| *known != new);
+            if named.endpoints.len() < ENDPOINTS_MAX {
+                named.endpoints.insert(0, new);
+            } else {
+                is_complete = false;
+            }
+        }
+        names.networks.insert(name.clone(), named);
+        Ok(is_complete)
     })
 }
 
@@ -312,6 +353,7 @@ pub fn remove(wallet_dir: &Path, name: &NetworkName) -> Result<(), NamesError> {
     change(wallet_dir, |names| {
         names.get(name)?.ok_or(NamesError::Local)?;
         names.networks.remove(name);
+        names.followers.remove(name);
         names.default.take_if(|default| default == name);
         Ok(())
     })

@@ -21,6 +21,7 @@ impl Check for schema::Empty {}
 impl Check for schema::GenesisQuery {}
 impl Check for schema::GlobalCutQuery {}
 impl Check for schema::HandOversQuery {}
+impl Check for schema::HolderQuery {}
 impl Check for schema::LogFilter {}
 impl Check for schema::ObjectProofQuery {}
 impl Check for schema::ObjectQuery {}

@@ -1,12 +1,24 @@
-//! The reply of `smt_getQuota`, which tells a client how much storage an object or key has, how
+//! The types of `smt_getQuota`, which tells a client how much storage an object or key has, how
 //! much of it is used, and what more storage would cost.
 
-use crate::wire::{AddressText, Decimal, Hex32};
+use crate::wire::{AddressText, Decimal, Hex32, ShardWord};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of programs that a reply of `smt_getQuota` lists.
 pub const QUOTA_PROGRAMS_MAX: usize = 100;
+
+/// A request about the storage or gas of an object or a key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct HolderQuery {
+    /// Address of the object or key.
+    pub address: AddressText,
+    /// The shard to report on, because a key has separate storage and gas in each. By default, the
+    /// node's shard. Not allowed for an object.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shard: Option<ShardWord>,
+}
 
 /// Reply of `smt_getQuota`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

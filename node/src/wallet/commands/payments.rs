@@ -145,6 +145,7 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let patience = patience(&flags.until, &payee);
     let payable =
         || sender.payable(&key.public().address(), patience).map_err(IntoFailure::into_failure);
+    let mut is_empty = false;
     let amount = match (flags.what.amount, &earlier) {
         (Sum::Of(amount), _) => amount,
         // Reuse the amount of the first command with this idempotency key, because the balance has
@@ -152,8 +153,9 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
         (Sum::All, Some(first)) => first.signed.payment.amount,
         (Sum::All, None) => match payable()? {
             // An interrupted run of this command may have emptied the account. If there was none,
-            // try to pay 1, so that the user gets the usual error about insufficient funds.
+            // try to pay 1, so that the sender still makes its checks before it refuses.
             Amount::ZERO => {
+                is_empty = true;
                 open_amount(&network, key.public().address(), &payee, flags)?.unwrap_or(Amount(1))
             }
             amount => amount,
@@ -175,7 +177,11 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
         .filter(|_| earlier.is_none())
         .map(reserve)
         .transpose()?;
-    let sent = sender.send(&key, &request, patience);
+    let mut sent = sender.send(&key, &request, patience);
+    if is_empty && let Err(SendError::Refused { kind: "insufficient_funds", message }) = &mut sent {
+        *message =
+            "there is nothing to send: the account is empty, or a fee would take it all".to_owned();
+    }
     drop(reservation);
     report_outcome(
         &sender,

@@ -18,7 +18,7 @@ use smt_types::credit::{Content, Credit};
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES, RanOperation, Record};
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
-use smt_types::{Canonical, Digest, Genesis, NetworkId, PaymentId, ShardAddress};
+use smt_types::{Address, Canonical, Digest, Genesis, NetworkId, PaymentId, ShardAddress};
 use smt_wallet::IntoFailure;
 use smt_wallet::network::{self, Network};
 use std::time::{Duration, Instant};
@@ -51,7 +51,16 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
     if let Some(name) = &flags.at {
         let address = account_of(&context.dir, network.hrp(), name)?;
         let query = RecordQuery { id: id.into(), address: network.show(&address).into() };
-        let bytes = history_receipt(context, &query)?;
+        let bytes = match context.remote.call::<GetHistoryReceipt>(&query) {
+            Err(failure) if failure.kind == "not_yet" => {
+                if is_never_credited(context, &network, id, &address) {
+                    let text = "this is a payment between keys: leave out --at to get its receipt";
+                    return Err(Failure::text(Exit::Usage, "usage", text));
+                }
+                history_receipt(context, &query)?
+            }
+            reply => reply?.receipt.0,
+        };
         let (report, (found, shard)) = verified_record(&network, &bytes)?;
         if found != flags.id || !shard.contains(&address) {
             return Err(wrong_receipt(format!("{found} in shard {shard}")));
@@ -65,6 +74,12 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
                 failure
                     .message
                     .push_str(". For an operation, or a payment of an object, add --at OBJECT");
+                if network.genesis().predecessor.is_some() {
+                    failure.message.push_str(
+                        ". This network was restarted: for a payment from before the restart, only \
+                         the old network's archive can make a receipt",
+                    );
+                }
             }
             failure
         });
@@ -87,6 +102,21 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
     }
     let report = payment_report(network.genesis(), network.hash(), &proven, &bytes);
     write_out(flags.out.as_deref(), &bytes, report)
+}
+
+/// Returns whether `id` is provably a payment between keys that leaves no credit in the shard of
+/// the key `at`. Such a payment leaves one only in the payee's shard, if that is not the payer's.
+fn is_never_credited(context: &Context, network: &Network, id: PaymentId, at: &Address) -> bool {
+    if at.is_object() {
+        return false;
+    }
+    let Ok(reply) = context.remote.call::<GetReceipt>(&ById { id: id.into() }) else {
+        return false;
+    };
+    let Ok((_, proven)) = network.verify(&reply.receipt.0) else { return false };
+    let (payment, shard) = (&proven.payment().payment, at.shard(network.genesis().level));
+    let arrives = shard.contains(&payment.payee) && !shard.contains(&payment.payer.address());
+    proven.id() == id && !payment.payee.is_object() && !arrives
 }
 
 /// Fetches the history receipt of a record, and waits if the record is not in a cut yet.
@@ -133,10 +163,27 @@ pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
 /// Verifies a receipt of either kind against `network`, and describes what the receipt proves.
 fn verify_on(network: &smt_client::Network, bytes: &[u8]) -> Result<Report, Failure> {
     if HistoryReceipt::is_one(bytes) {
-        return Ok(verified_record(network, bytes)?.0);
+        let (receipt, _) = network.verify_record(bytes).map_err(IntoFailure::into_failure)?;
+        return Ok(with_time(verified_record(network, bytes)?.0, &receipt));
     }
     let (_, proven) = network.verify(bytes).map_err(IntoFailure::into_failure)?;
     Ok(payment_report(network.genesis(), network.hash(), &proven, bytes))
+}
+
+/// Adds the time that a verified history receipt proves. If its header is of a later epoch than
+/// the record, that time is only an upper bound.
+fn with_time(mut report: Report, receipt: &HistoryReceipt) -> Report {
+    let time = smt_archive::rows::time_text(receipt.header.dense.time_us);
+    let (words, field) = if receipt.header.epoch == receipt.proof.slot.epoch {
+        ("at", "recorded_at")
+    } else {
+        ("no later than", "recorded_before")
+    };
+    report.human = format!("{}\nrecorded {words} {time}", report.human);
+    if let Some(fields) = report.json.as_object_mut() {
+        fields.insert(field.to_owned(), time.into());
+    }
+    report
 }
 
 /// Builds the output for a payment whose receipt, `bytes`, the caller has verified. `hash` is the

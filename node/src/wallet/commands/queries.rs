@@ -189,6 +189,9 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
         }
         (None, None) => {}
     }
+    if page.next.is_none() && network.genesis().predecessor.is_some() {
+        lines.push("payments from before the network's restart are only in its old archive".into());
+    }
     let open: Vec<_> = open
         .iter()
         .map(|Open { seq, id, amount, payee, .. }| {
