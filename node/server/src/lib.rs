@@ -12,6 +12,7 @@
 //! | `payments` | accounts, payments and receipts |
 //! | [`faucet`] | pays from the node's faucet, within its limits |
 //! | `getters`, `live`, `objects` | shared objects, the threads that run their getters, and the tables of live queries |
+//! | `majority` | chooses among several replicas' replies |
 //! | `feeds` | tells subscriptions when a shard has changed |
 //! | [`tasks`], [`metrics`], `status` | prune the store, watch the disk, and report on the node |
 //! | `router` | decides which node and which service answers a request |

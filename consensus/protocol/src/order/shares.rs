@@ -165,7 +165,7 @@ impl Shares {
     /// Returns a share's rank, where the lowest goes first. New shares and deliveries rank after
     /// shares that are known to be cheap, and before those that are known to be expensive.
     ///
-    /// While the items of new shares are expensive, all new shares rank alike, just before the
+    /// While the items of new shares are expensive, all new shares rank just before the
     /// expensive ones. Otherwise a crowd of them would go before every share whose items have a
     /// moderate cost. To a replica that has just started, all shares are new.
     pub(super) fn rank(&self, share: &Share) -> u64 {
@@ -175,7 +175,9 @@ impl Shares {
         let next_ns = match self.known(share) {
             _ if *share == Share::Deliveries => NEWCOMER_NS,
             Some(known) if !known.is_new() => usual_ns(known),
-            new => new.map_or(NEWCOMER_NS, usual_ns).max(self.new_ns.min(QUANTUM_NS - 1)),
+            // One cheap item proves little, but it still puts a share before those without any.
+            Some(known) => usual_ns(known).max(self.new_ns.min(scale(QUANTUM_NS, 9, 10))),
+            None => self.new_ns.clamp(NEWCOMER_NS, QUANTUM_NS - 1),
         };
         let own = self.debt_ns(share).saturating_add(next_ns);
         self.promoted

@@ -10,7 +10,6 @@
 
 mod together;
 
-use super::majority;
 use crate::context::{self, Context};
 use crate::feeds::Feeds;
 use crate::forwarder::{Forwarder, Request};
@@ -19,6 +18,7 @@ use crate::live::Query;
 use crate::live::groups::Run;
 use crate::live::groups::{Groups, Member};
 use crate::live::watches::{Watch, Watcher, Watches};
+use crate::majority;
 use crate::node::Node;
 use crate::objects::{Objects, answer_of};
 use crate::router::Router;
