@@ -107,7 +107,7 @@ impl Transactions {
     }
 
     /// Adds the records with these keys. Returns `None` if the count would exceed 2^32 − 1.
-    pub(crate) fn add_records(&mut self, keys: impl IntoIterator<Item = Key>) -> Option<()> {
+    pub fn add_records(&mut self, keys: impl IntoIterator<Item = Key>) -> Option<()> {
         // The key already commits to the record, so the leaf's value is only a constant marker.
         let leaf = |key| (key, Some(Leaf { value: RECORD_LEAF.to_vec(), sum: 0 }));
         let mut leaves: Vec<_> = keys.into_iter().map(leaf).collect();

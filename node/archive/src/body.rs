@@ -19,9 +19,10 @@ use smt_ledger::history::{Body, RanEntry, Transactions};
 use smt_types::LogPoint;
 use smt_types::codec::ascends;
 use smt_types::limits::MAX_MESSAGE_BYTES;
-use smt_types::log::{Entry, EntryHeader, MAX_ENTRY_ITEMS};
+use smt_types::log::{Entry, EntryHeader, Item, MAX_ENTRY_ITEMS};
 use smt_types::operation::MAX_ANSWER_BYTES;
 use smt_types::payment::MAX_PAYMENT_BYTES;
+use smt_types::proof::{RanOperation, Record};
 use std::io::{self, Read};
 
 /// The maximum number of bytes that one cut's log entries and their outcomes may take. An honest
@@ -31,6 +32,9 @@ const LOG_BYTES_MAX: usize = 256 << 20;
 
 /// The number of payers' signatures that are verified in one batch.
 const SIGNATURES_AT_ONCE: usize = 1024;
+
+/// The outcomes of one log entry, which are decoded one at a time.
+type Outcomes<'a> = dyn Iterator<Item = io::Result<RanOperation>> + 'a;
 
 /// A cut with its verified body.
 #[derive(Debug)]
@@ -100,6 +104,33 @@ impl<'a> Expected<'a> {
         self.verify(self.decode(frame)?)
     }
 
+    /// Checks a frame's log entries and records against the header, but keeps only one entry and
+    /// one outcome in memory at a time. Call this before [`Expected::open`] on a downloaded frame,
+    /// because no header certifies the size of the entries, so forged ones can decode to over 1 GiB.
+    ///
+    /// # Errors
+    /// [`Flaw::Body`].
+    pub fn screen(&self, frame: &Frame) -> Result<(), Flaw> {
+        let Summary { cut, transactions: root } = self.summary;
+        if cut.parts.log == self.log {
+            // Without entries, the certified number of records already bounds the memory.
+            return Ok(());
+        }
+        let (mut end, mut keys) = (self.log, Vec::new());
+        let body = self.decode_with(frame, |header, items, outcomes| {
+            let entry = RanEntry { header, items, outcomes: Vec::new() };
+            end = log_after(end, &[entry]).ok_or(io::ErrorKind::InvalidData)?;
+            for outcome in outcomes {
+                keys.push(Record::Operation(outcome?).key());
+            }
+            Ok(())
+        })?;
+        let has_its_records = body
+            .transactions(cut.header.epoch)
+            .is_some_and(|mut built| built.add_records(keys).is_some() && built.root() == *root);
+        if has_its_records && end == cut.parts.log { Ok(()) } else { Err(Flaw::Body(self.epoch())) }
+    }
+
     /// Decodes a frame without verifying it, and stops at the first list that is longer than the
     /// header allows. A limit on bytes is not enough, because a short item of a list can take over
     /// twenty times as much memory as its encoding.
@@ -107,19 +138,35 @@ impl<'a> Expected<'a> {
     /// # Errors
     /// [`Flaw::Body`].
     pub fn decode(&self, frame: &Frame) -> Result<Body, Flaw> {
+        let mut entries = Vec::new();
+        let body = self.decode_with(frame, |header, items, outcomes| {
+            let outcomes = outcomes.collect::<io::Result<Vec<_>>>()?;
+            entries.push(RanEntry { header, items, outcomes });
+            Ok(())
+        })?;
+        Ok(Body { entries, ..body })
+    }
+
+    /// Decodes a frame, and returns its body without the log entries. It passes each of those to
+    /// `visit`, which has to read all of the entry's outcomes.
+    fn decode_with(
+        &self,
+        frame: &Frame,
+        mut visit: impl FnMut(EntryHeader, Vec<Item>, &mut Outcomes<'_>) -> io::Result<()>,
+    ) -> Result<Body, Flaw> {
         let mut records = u64::from(self.summary.transactions.count);
         let mut positions = self.summary.cut.parts.log.position.saturating_sub(self.log.position);
         let body = frame.unpack_with(self.bytes_max(), |mut plain| {
             let payments = read_list(plain, &mut records)?;
             let voids = read_list(plain, &mut records)?;
             let credits = read_list(plain, &mut records)?;
-            let mut entries = Vec::new();
             for _ in 0..read_count(plain, &mut positions)? {
                 let header = EntryHeader::deserialize_reader(&mut plain)?;
                 let items = read_list(plain, &mut u64::from(MAX_ENTRY_ITEMS))?;
-                entries.push(RanEntry { header, items, outcomes: read_list(plain, &mut records)? });
+                let count = read_count(plain, &mut records)?;
+                visit(header, items, &mut (0..count).map(|_| read_outcome(plain)))?;
             }
-            Ok(Body { payments, voids, credits, entries })
+            Ok(Body { payments, voids, credits, entries: Vec::new() })
         });
         body.map_err(|_| Flaw::Body(self.epoch()))
     }
@@ -177,6 +224,12 @@ fn read_list<T: BorshDeserialize>(
 ) -> io::Result<Vec<T>> {
     let count = read_count(source, allowed)?;
     (0..count).map(|_| T::deserialize_reader(&mut source)).collect()
+}
+
+/// Reads one outcome. The limits on a call's answer and events keep a true one shorter than a
+/// message.
+fn read_outcome(source: &mut dyn Read) -> io::Result<RanOperation> {
+    RanOperation::deserialize_reader(&mut source.take(MAX_MESSAGE_BYTES as u64))
 }
 
 /// Returns whether the body's lists are in canonical order. This needs its own check, because the

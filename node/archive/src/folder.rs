@@ -327,8 +327,11 @@ impl Folder {
         let failed = ArchiveError::fetch(origin);
         let head = segment::read_head(source, &self.trust).map_err(&failed)?;
         accept(&head).map_err(ArchiveError::invalid(origin))?;
-        let frame_of =
-            |expected: &Expected<'_>| Frame::read(source, expected.bytes_max()).map_err(&failed);
+        let frame_of = |expected: &Expected<'_>| -> Result<Frame, ArchiveError> {
+            let frame = Frame::read(source, expected.bytes_max()).map_err(&failed)?;
+            expected.screen(&frame).map_err(ArchiveError::invalid(origin))?;
+            Ok(frame)
+        };
         self.add(&head, origin, should_continue, frame_of, Decided::check_payers)
             .map(|()| head.span)
     }

@@ -50,8 +50,8 @@ impl Frame {
         let mut frame = Vec::new();
         source.take(LENGTH_BYTES as u64).read_to_end(&mut frame)?;
         let length = u64::from(u32::from_le_bytes(*frame.first_chunk().ok_or(CUT_OFF)?));
-        // Allow more than `bytes_max`, because DEFLATE makes incompressible data slightly longer.
-        if length > (bytes_max as u64).saturating_mul(2) {
+        // Allow a quarter more, because DEFLATE makes incompressible data up to an eighth longer.
+        if length > bytes_max.saturating_add(bytes_max / 4) as u64 {
             return Err(Flaw::Malformed("a frame is too long").into());
         }
         let is_whole = source.take(length).read_to_end(&mut frame)? as u64 == length;

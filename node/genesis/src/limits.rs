@@ -43,6 +43,9 @@ const USUAL_PAYMENTS: u64 = 1_000;
 /// 16 MiB, and an arriving message of 4 MiB.
 const PARTNER_BYTES: u64 = 20 << 20;
 
+/// The memory for one download of epochs that the archive lacks, in bytes.
+const DOWNLOAD_BYTES: u64 = 512 << 20;
+
 /// The memory for clients, forwarded calls, mempools and caches of the default size, in bytes.
 const OTHER_MEMORY: u64 = 4 << 30;
 /// The disk space for logs and for files that RocksDB has not deleted yet, in bytes.
@@ -121,6 +124,9 @@ pub struct Bounds {
     batch_bytes: u64,
     /// The number of replicas to which a replica stays connected.
     partners: u64,
+    /// The number of the archive's downloads: a true one, and one that each Byzantine member of the
+    /// committee keeps open.
+    downloads: u64,
 }
 
 impl Bounds {
@@ -143,7 +149,15 @@ impl Bounds {
         let members = genesis.committees.iter().map(|members| members.len()).max().unwrap_or(0);
         let batch_bytes = sum([(1, BATCH_DISK_BYTES), (members as u64, MEMBER_DISK_BYTES)]);
         let partners = partner_count(genesis.level, members) as u64;
-        Some(Bounds { state, bytes_per_second, epoch_ms: genesis.epoch_ms, batch_bytes, partners })
+        let downloads = members.div_ceil(3) as u64;
+        Some(Bounds {
+            state,
+            bytes_per_second,
+            epoch_ms: genesis.epoch_ms,
+            batch_bytes,
+            partners,
+            downloads,
+        })
     }
 
     /// Returns the maximum memory that a replica needs, in bytes: three times the state plus an
@@ -151,7 +165,12 @@ impl Bounds {
     /// twice the state's size in addition to the state itself.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
-        sum([(self.state, 3), (self.partners, PARTNER_BYTES), (OTHER_MEMORY, 1)])
+        sum([
+            (self.state, 3),
+            (self.partners, PARTNER_BYTES),
+            (self.downloads, DOWNLOAD_BYTES),
+            (OTHER_MEMORY, 1),
+        ])
     }
 
     /// Returns the bytes of recent epochs that a store can be forced to keep at this rate of
@@ -285,7 +304,7 @@ mod tests {
     fn a_public_network_has_the_bounds_of_the_guide_and_a_free_one_has_none() {
         let free = crate::Shape::new(1, 3, 1, 1_000);
         let text = explain_bounds(&crate::Shape { public_limits: true, ..free }.genesis());
-        assert!(text.contains("13 GiB of memory") && text.contains("64 GiB of disk"), "{text}");
+        assert!(text.contains("14 GiB of memory") && text.contains("64 GiB of disk"), "{text}");
         assert!(
             text.contains("644 MiB for each million") && text.contains("--retain-bytes 35GiB"),
             "{text}"

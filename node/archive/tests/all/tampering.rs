@@ -248,3 +248,28 @@ fn a_body_with_longer_lists_than_its_header_allows_is_not_even_decoded() {
         assert!(expected.decode(&frame).is_err());
     }
 }
+
+#[test]
+fn forged_entries_are_refused_before_the_whole_body_is_in_memory() {
+    let forger = Forger::new();
+    let epochs = || Expected::all(&forger.head).zip(&forger.bodies);
+    assert!(epochs().all(|(expected, body)| expected.screen(&Frame::pack(body)).is_ok()));
+    let (expected, body) = epochs().find(|(_, body)| body.outcomes().next().is_some()).unwrap();
+    let at = body.entries.iter().position(|entry| !entry.outcomes.is_empty()).unwrap();
+    let mut forgeries = vec![body.clone(); 2];
+    forgeries[0].entries[at].items = vec![Item::Deliver { epoch: Epoch(0) }; 1_024];
+    forgeries[1].entries[at].outcomes[0].outcome = Ok(vec![0; 1 << 20]);
+    for forged in &forgeries {
+        let frame = Frame::pack(forged);
+        assert!(expected.decode(&frame).is_ok(), "its lists are within the limits");
+        assert!(expected.screen(&frame).is_err());
+    }
+}
+
+#[test]
+fn a_frame_may_be_only_a_little_longer_than_its_value() {
+    let noise = Vec::from_iter((0..=255u8).map(|seed| *blake3::hash(&[seed]).as_bytes()));
+    let frame = Frame::pack(&noise);
+    assert!(Frame::read(&mut frame.as_bytes(), to_bytes(&noise).len()).is_ok());
+    assert!(Frame::read(&mut frame.as_bytes(), 6_000).is_err());
+}
