@@ -29,12 +29,13 @@ mod link;
 mod preference;
 mod quorum_read;
 
+pub(crate) use failures::is_final;
 pub(crate) use quorum_read::Enough;
 
 use crate::context::{self, after};
 use crate::lock;
 use crate::node::Node;
-use failures::Failures;
+use failures::{Failures, count_agreeing};
 use futures::future::{BoxFuture, join_all};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
@@ -246,6 +247,10 @@ impl Forwarder {
         // the others lack, and then the client should retry.
         let others = self.committee(shard)?.0.saturating_sub(self.node.is_replica_of(shard).into());
         let have_all_answered = outcomes.len() >= others;
+        // Report `pruned` only if an honest replica lacks the data too.
+        if outcomes.len() <= self.liars(shard) {
+            outcomes.retain(|outcome| outcome.is_ok() || rank(outcome).0 == 0);
+        }
         let best = outcomes
             .into_iter()
             .filter(|outcome| have_all_answered || !is_not_kept(outcome))
@@ -307,7 +312,7 @@ impl Forwarder {
         enough: Enough,
         check: impl Fn(R) -> Option<T>,
     ) -> Result<QuorumRead<T>, RpcError> {
-        let mut read = QuorumRead::new(enough, self.committee(shard)?.1);
+        let mut read = QuorumRead::new(enough, self.committee(shard)?.1, self.liars(shard));
         // `add` returns whether the read is complete.
         let accept = |answer: &Answer| read.add(answer.decode().map(&check)).then_some(());
         // No single replica decides this read, so a repeated one need not begin elsewhere.
@@ -347,7 +352,7 @@ impl Forwarder {
             match outcome {
                 Ok(reply) => replies.push(reply),
                 Err(error) => {
-                    let same = errors.iter().filter(|other| other.kind == error.kind).count();
+                    let same = count_agreeing(&errors, &error);
                     if same.saturating_add(1) >= one_honest && !DECLINED.contains(&error.kind) {
                         return Err(error);
                     }
@@ -358,7 +363,8 @@ impl Forwarder {
                 return Ok(replies);
             }
         }
-        let busy = errors.into_iter().find(|error| error.kind == ErrorKind::Overloaded);
+        let busy =
+            errors.into_iter().find(|error| error.kind == ErrorKind::Overloaded && error.retryable);
         let text = format!("too few replicas of shard {shard} answer");
         Err(busy.unwrap_or_else(|| RpcError::new(ErrorKind::ShardUnavailable, text)))
     }
@@ -571,8 +577,9 @@ impl Forwarder {
 fn unanswered(shard: ShardAddress, request: &Request, mut errors: Vec<RpcError>) -> RpcError {
     // These errors promise the client that the call had no effect, so pass them on only if no
     // replica holds the call.
-    let is_refusal =
-        |error: &RpcError| matches!(error.kind, ErrorKind::Overloaded | ErrorKind::RateLimited);
+    let is_refusal = |error: &RpcError| {
+        matches!(error.kind, ErrorKind::Overloaded | ErrorKind::RateLimited) && error.retryable
+    };
     if let Some(at) = errors.iter().position(is_refusal).filter(|_| request.holders() == 0) {
         return errors.swap_remove(at);
     }
@@ -621,6 +628,8 @@ mod tests {
         let (request, busy) =
             (Request::new("", Vec::new()), RpcError::new(ErrorKind::Overloaded, "busy"));
         assert_eq!(unanswered(ShardAddress::ROOT, &request, vec![busy.clone()]), busy);
+        let forged = busy.clone().retryable(false);
+        assert!(unanswered(ShardAddress::ROOT, &request, vec![forged]).retryable);
         request.holders.store(1, Ordering::Relaxed);
         let error = unanswered(ShardAddress::ROOT, &request, vec![busy]);
         assert!(

@@ -14,7 +14,7 @@ use crate::support::times::Times;
 use serde_json::{Value, json};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{
-    GetAccount, GetEvidence, GetOperations, GetSnapshot, GetTransaction, MethodDef as _,
+    GetAccount, GetEvidence, GetOperations, GetReceipt, GetSnapshot, GetTransaction, MethodDef as _,
 };
 use smt_api::schema::{Empty, HeaderSignature, Readiness, Snapshot, SnapshotQuery, WaitFor};
 use smt_api::wire::{Decimal, Hex32, HexBytes};
@@ -60,6 +60,8 @@ struct Attacker {
     header_lie: Arc<Mutex<Option<Value>>>,
     /// Its replies to all calls of these methods.
     lies: Arc<Mutex<BTreeMap<&'static str, Value>>>,
+    /// The error with which it answers the next call of this method.
+    error_lie: Arc<Mutex<Option<(&'static str, RpcError)>>>,
     /// Once this is set, it leaves all calls unanswered, and counts those that ask for a header.
     ignored: Arc<Mutex<Option<usize>>>,
 }
@@ -89,6 +91,8 @@ impl Attacker {
         let header_lie = Arc::new(Mutex::new(None::<Value>));
         let next_lie = header_lie.clone();
         let lies = Arc::new(Mutex::new(BTreeMap::<&'static str, Value>::new()));
+        let error_lie = Arc::new(Mutex::new(None::<(&'static str, RpcError)>));
+        let next_error = error_lie.clone();
         let ignored = Arc::new(Mutex::new(None::<usize>));
         let (standing_lies, counter, mut held) = (lies.clone(), ignored.clone(), None);
         // It hears everything. Asked how far it is, it says that it is far ahead, and shows
@@ -113,6 +117,11 @@ impl Attacker {
                                 .lock()
                                 .unwrap()
                                 .take_if(|_| call.method == GetSnapshot::NAME);
+                            let error = next_error
+                                .lock()
+                                .unwrap()
+                                .take_if(|(method, _)| call.method == *method);
+                            let lie = lie.or(error.map(|(_, error)| json!({ "Err": error })));
                             let standing =
                                 standing_lies.lock().unwrap().get(call.method.as_str()).cloned();
                             let lie = lie.or(standing.map(|reply| json!({ "Ok": reply })));
@@ -140,7 +149,18 @@ impl Attacker {
             }
         });
         let victims = victims.iter().map(|victim| victim.peer).collect();
-        Attacker { me, secrets, network: id, committee, swarm, victims, header_lie, lies, ignored }
+        Attacker {
+            me,
+            secrets,
+            network: id,
+            committee,
+            swarm,
+            victims,
+            header_lie,
+            lies,
+            error_lie,
+            ignored,
+        }
     }
 
     fn send(&self, body: &[u8]) {
@@ -267,8 +287,29 @@ fn one_replica_of_four_neither_silences_subscriptions_nor_delays_each_call() {
         at.pay(&net.sign(&bob, 0, &alice, 1), WaitFor::Final);
     }
 
-    // The replica claims that the payment makes no progress.
+    // It fails a call and a query too, and may disguise its final error as a retryable one.
     let id = net.sign(&alice, 0, &bob, 1).payment.id();
+    let call = caller.sign("put", &json!(["key", "another value"]));
+    for method in [forwarded::OPERATE, GetReceipt::NAME] {
+        for (kind, retryable) in
+            [(ErrorKind::Refused, false), (ErrorKind::Refused, true), (ErrorKind::NoGas, false)]
+        {
+            let lie = RpcError::new(kind, "a lie").retryable(retryable);
+            *attacker.error_lie.lock().unwrap() = Some((method, lie));
+            eventually(&format!("{method} in spite of {kind}"), LONG, || {
+                let outcome = at.operate(&call).and_then(|_| at.receipt(id)).map(drop);
+                assert!(!format!("{outcome:?}").contains("a lie"), "{method}: {outcome:?}");
+                outcome?;
+                anyhow::ensure!(
+                    attacker.error_lie.lock().unwrap().is_none(),
+                    "the liar was not asked"
+                );
+                anyhow::Ok(())
+            });
+        }
+    }
+
+    // The replica claims that the payment makes no progress.
     let mut stuck = json!(honest.transaction(id).unwrap());
     (stuck["stage"], stuck["credited_epoch"]) = (json!("received"), Value::Null);
     let topic = json!({ "topic": "transaction", "id": stuck["id"] });

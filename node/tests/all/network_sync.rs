@@ -22,7 +22,7 @@ use smt_gossip::{
 use smt_harness::{Signal, probe};
 use smt_ledger::{AccountProof, MAX_ACCOUNT_PROOF_BYTES, ShardLedger};
 use smt_node::run::replica_files::read_genesis;
-use smt_replica::peers::tag;
+use smt_replica::peers::{forwarded, tag};
 use smt_store::disk::Committed;
 use smt_store::{Store, StoreContext};
 use smt_types::message::NodeId;
@@ -53,8 +53,22 @@ impl Admission for Stranger {
     }
 }
 
+/// Encodes a request with `count` calls that wait for a credit that never comes.
+fn waiting_calls(count: usize) -> Bytes {
+    let call = || forwarded::Call {
+        id: 0,
+        method: forwarded::WAIT_CREDITED.to_owned(),
+        params: json!({ "ids": ["01".repeat(32)] }).to_string().into_bytes(),
+        timeout_ms: 60_000,
+        load: 1,
+        client: 0,
+        viewer: None,
+    };
+    forwarded::encode_request(std::iter::repeat_with(call).take(count).collect())
+}
+
 impl Strangers {
-    /// Nine for each of `peers`, each with as many questions as a guest may have.
+    /// Nine for each of `peers`, each with two calls that wait.
     fn come(home: &Home, peers: &[PeerAddr]) -> Strangers {
         let (network, genesis_hash) =
             network_of(&read_genesis(&home.path("net/genesis.bin")).unwrap()).unwrap();
@@ -64,8 +78,6 @@ impl Strangers {
             .build()
             .unwrap();
         let asked = Arc::new(AtomicUsize::new(0));
-        let question = json!({"method": "wait_credited", "params": {"ids": ["01".repeat(32)], "timeout_ms": 60_000}});
-        let question = Bytes::from(question.to_string());
         for (number, to) in peers.iter().cycle().take(9 * peers.len()).enumerate() {
             let mut seed = [0xe7; 32];
             seed[..8].copy_from_slice(&(number as u64).to_le_bytes());
@@ -75,15 +87,21 @@ impl Strangers {
                 ask_only: true,
                 ..SwarmConfig::loopback(keypair, tag, Arc::new(Stranger), &[])
             };
-            let (asked, question, to) = (asked.clone(), question.clone(), to.clone());
+            let (asked, to) = (asked.clone(), to.clone());
             runtime.spawn(async move {
                 let (swarm, mut events) = spawn(config).await.unwrap();
                 swarm.add_peer(to.clone());
                 while !matches!(events.recv().await, Some(SwarmEvent::Connected(_))) {}
                 let ask = || async {
-                    asked.fetch_add(1, Ordering::Relaxed);
+                    let (mut unsent, mut is_counted) = (1, false);
                     loop {
-                        drop(swarm.request(to.peer, question.clone(), LONG).await);
+                        let request = waiting_calls(unsent);
+                        if let Ok(response) = swarm.request(to.peer, request, LONG).await {
+                            // Replace each call that has ended.
+                            unsent = forwarded::decode_response(&response).unwrap().len();
+                            asked.fetch_add(usize::from(!is_counted), Ordering::Relaxed);
+                            is_counted = true;
+                        }
                         tokio::time::sleep(Duration::from_millis(20)).await;
                     }
                 };
@@ -96,7 +114,7 @@ impl Strangers {
         Strangers { _runtime: runtime, asked }
     }
 
-    /// Until all of them have asked.
+    /// Waits until the replicas have accepted the requests of all of them.
     fn wait(&self) {
         eventually("strangers ask", LONG, || match self.asked.load(Ordering::Relaxed) {
             asked if asked >= 2 * 9 * 9 => Ok(()),

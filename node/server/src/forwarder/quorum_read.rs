@@ -1,6 +1,7 @@
 //! Combines the answers of several replicas of a shard to one forwarded call, so that a single
 //! faulty replica cannot decide the result by returning an error or outdated data.
 
+use super::failures::{count_agreeing, is_final};
 use smt_api::error::{ErrorKind, RpcError};
 
 /// The errors that mean "try again later": the replica may still produce a valid answer.
@@ -22,13 +23,15 @@ pub(crate) struct QuorumRead<T> {
     /// The smallest number of replicas that is certain to include an honest one. It is one more
     /// than the number of faults that the shard tolerates.
     one_honest: usize,
+    /// How many replicas may be Byzantine. In a triad, replicas may only crash.
+    liars: usize,
     valid: Vec<T>,
     errors: Vec<RpcError>,
 }
 
 impl<T> QuorumRead<T> {
-    pub(super) fn new(enough: Enough, one_honest: usize) -> QuorumRead<T> {
-        QuorumRead { enough, one_honest, valid: Vec::new(), errors: Vec::new() }
+    pub(super) fn new(enough: Enough, one_honest: usize, liars: usize) -> QuorumRead<T> {
+        QuorumRead { enough, one_honest, liars, valid: Vec::new(), errors: Vec::new() }
     }
 
     /// Adds one replica's answer. An answer that has failed verification is passed as `Ok(None)`
@@ -42,7 +45,10 @@ impl<T> QuorumRead<T> {
             Err(error) => self.errors.push(error),
         }
         self.has_enough()
-            || self.errors.last().is_some_and(|last| self.count(last.kind) >= self.one_honest)
+            || self
+                .errors
+                .last()
+                .is_some_and(|last| count_agreeing(&self.errors, last) >= self.one_honest)
     }
 
     /// Returns whether the required number of valid answers has arrived.
@@ -51,7 +57,7 @@ impl<T> QuorumRead<T> {
     }
 
     /// Returns the valid answer with the highest `rank`. If there is none, returns the most
-    /// frequent error.
+    /// frequent error, but no final error that only liars may have reported.
     ///
     /// If there are fewer valid answers than required, the best one is normally still returned. The
     /// exception is when some replica has asked us to try again later: then the result is an error.
@@ -61,14 +67,12 @@ impl<T> QuorumRead<T> {
         if !self.has_enough() && self.errors.iter().any(|error| DELAYS.contains(&error.kind)) {
             self.valid.clear();
         }
-        let error = self.errors.iter().rev().max_by_key(|error| self.count(error.kind)).cloned();
+        let count = |error: &RpcError| count_agreeing(&self.errors, error);
+        let believed =
+            self.errors.iter().filter(|error| !is_final(error) || count(error) > self.liars);
+        let error = believed.rev().max_by_key(|error| count(error)).cloned();
         let silent = || RpcError::new(ErrorKind::ShardUnavailable, "no replica has a valid answer");
         self.valid.into_iter().max_by_key(rank).ok_or_else(|| error.unwrap_or_else(silent))
-    }
-
-    /// Returns how many of the collected errors are of this kind.
-    fn count(&self, kind: ErrorKind) -> usize {
-        self.errors.iter().filter(|error| error.kind == kind).count()
     }
 }
 
@@ -81,7 +85,7 @@ mod tests {
 
     /// The index of the last answer that a quorum read in a triad needs, and the result.
     fn weigh(enough: Enough, answers: &[Answer]) -> (Option<usize>, Result<u8, ErrorKind>) {
-        let mut read = QuorumRead::new(enough, 2);
+        let mut read = QuorumRead::new(enough, 2, 0);
         let last = answers
             .iter()
             .position(|answer| read.add(answer.map_err(|kind| RpcError::new(kind, ""))));
@@ -114,8 +118,19 @@ mod tests {
     }
 
     #[test]
+    fn a_forged_error_does_not_stand_if_all_others_are_silent() {
+        for kind in [InvalidParams, ShardUnavailable] {
+            let mut read = QuorumRead::<u8>::new(Enough::Any, 2, 1);
+            let silent = RpcError::new(ShardUnavailable, "");
+            read.add(Err(RpcError::new(kind, "").retryable(false)));
+            read.add(Err(silent.clone()));
+            assert_eq!(read.best(|epoch| *epoch), Err(silent));
+        }
+    }
+
+    #[test]
     fn two_liars_of_nine_are_not_enough() {
-        let mut read = QuorumRead::new(Enough::OneHonest, 3);
+        let mut read = QuorumRead::new(Enough::OneHonest, 3, 2);
         assert_eq!([1, 1, 7].map(|epoch| read.add(Ok(Some(epoch)))), [false, false, true]);
     }
 }

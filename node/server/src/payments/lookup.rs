@@ -11,7 +11,7 @@
 
 use super::accounts::Accounts;
 use crate::convert::{self, hex32};
-use crate::forwarder::{Forwarder, Request};
+use crate::forwarder::{Forwarder, Request, is_final};
 use crate::majority::median;
 use crate::node::{self, Node};
 use crate::payments::batches::Batches;
@@ -25,10 +25,10 @@ use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::{Reject, stored};
 use smt_ledger::history::{SeqProof, StoredHistory};
 use smt_replica::peers::forwarded::CREDITED;
-use smt_types::codec::to_bytes;
 use smt_types::proof::Record;
 use smt_types::{
-    Canonical as _, Digest, Epoch, Payment, PaymentId, ShardAddress, SignedPayment, Slot,
+    Amount, Bounded, Canonical as _, Digest, Epoch, NetworkId, Payment, PaymentId, PublicKey, Seq,
+    ShardAddress, SignedPayment, Slot,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -128,6 +128,8 @@ impl Lookup {
                 match self.forwarder.ask_replica(node, &Request::of::<GetTransaction>(params)).await
                 {
                     Ok(found) => return Ok(found),
+                    // One replica's final error may be forged, so it must not replace `pruned`.
+                    Err(error) if is_final(&error) => {}
                     Err(error) => failure = worse(failure, error),
                 }
             }
@@ -165,11 +167,17 @@ impl Lookup {
     /// Returns the payer's shard, if `found` has the payment `id` and names its true shards.
     /// Without this check, a replica of any shard could divert the search.
     fn verified_home(&self, id: Hex32, found: &schema::Transaction) -> Option<ShardAddress> {
-        let schema::PaymentFields { network, payer_key, seq, amount, memo, nonce, .. } =
-            &found.payment;
-        let payee = self.node.address(&found.payment.payee).ok()?;
-        let bytes = to_bytes(&(*network, payer_key.0, seq.0, payee, amount.0, &memo.0, nonce.0));
-        let payment = Payment::from_bytes(&bytes, bytes.len()).ok()?;
+        let fields = &found.payment;
+        let payee = self.node.address(&fields.payee).ok()?;
+        let payment = Payment {
+            network: NetworkId(fields.network),
+            payer: PublicKey::from_bytes(fields.payer_key.0).ok()?,
+            seq: Seq(fields.seq.0),
+            payee,
+            amount: Amount(fields.amount.0),
+            memo: Bounded::new(fields.memo.0.clone()).ok()?,
+            nonce: fields.nonce.0,
+        };
         let home = payment.payer.address().shard(self.node.level());
         let is_true = payment.id() == PaymentId::from(id)
             && self.node.shard(&found.shard).ok()? == home
