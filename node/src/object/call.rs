@@ -69,9 +69,9 @@ pub(super) fn run(
         };
         return call_paying(session, &key()?, method, &request, timeout);
     }
-    if flags.once.idempotency_key.is_some() || flags.once.again {
+    if flags.once.idempotency_key.is_some() || (flags.once.again && !flags.own_gas) {
         return Err(usage(
-            "--idempotency-key and --again are for calls with money: add --pay AMOUNT",
+            "--idempotency-key needs --pay AMOUNT, and --again needs either that or --own-gas",
         ));
     }
     if method.kind == MethodKind::Getter && flags.simulate {
@@ -108,6 +108,9 @@ pub(super) fn run(
         // `None` means that there is no question for the user apart from the price.
         buy_missing_gas(session, &signer, (None, flags.yes))?;
         signer = signer.with_own_gas();
+    }
+    if flags.once.again {
+        signer = signer.again();
     }
     // Tell the user which key signs.
     signer.announce(&method.name);

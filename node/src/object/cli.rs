@@ -413,7 +413,8 @@ pub struct Call {
     #[command(flatten)]
     pub once: Once,
     /// Pay for the call with your key's gas, instead of the object's. Calls of the registry always
-    /// do
+    /// do. An equal call that the object would not pay for has to expire first, unless you add
+    /// --again
     #[arg(long, conflicts_with = "pay")]
     pub own_gas: bool,
     /// Show what the call would answer and cost, without making it

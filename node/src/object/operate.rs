@@ -5,6 +5,8 @@
 //! command continues the open call instead of signing a second one. Calls are signed for the
 //! network whose genesis the wallet has stored (*pinned*).
 //!
+//! The journal also keeps calls that were turned away. Only an equal call resends one of those.
+//!
 //! On a development network, the default signer is the *key for objects*, an unencrypted key that
 //! the wallet creates for this purpose only.
 //!
@@ -122,6 +124,11 @@ impl Signing {
     /// Makes the key pay for its calls with its own gas, instead of the object's.
     pub(super) fn with_own_gas(self) -> Signing {
         Signing { connection: self.connection.with_own_gas(), ..self }
+    }
+
+    /// Makes the key sign a new call even if an equal one was turned away and may still run.
+    pub(super) fn again(self) -> Signing {
+        Signing { connection: self.connection.as_async().signing_again().into(), ..self }
     }
 
     /// Tells the user, once per command, which key signs. The key for objects needs no passphrase,
@@ -283,6 +290,10 @@ fn failure(error: Error) -> Failure {
     let mut failure =
         Failure::foreign(exit, &error.kind, &error.message).with("refused", error.refused);
     failure.fields.extend(wait_ms.map(|wait| ("retry_after_ms".to_owned(), wait.into())));
+    for name in ["id", "expires_us"] {
+        let value = error.details.get(name);
+        failure.fields.extend(value.map(|value| (name.to_owned(), value.as_str().into())));
+    }
     failure
 }
 

@@ -142,7 +142,9 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         );
 
         assert!(guest.fails("call table put colour red", "no_gas").contains("object fund"));
-        payer.done("call table put colour red --own-gas");
+        payer.fails("call table put colour red", "no_gas");
+        assert!(payer.fails("call table put colour red --own-gas", "no_gas").contains("expired"));
+        payer.done("call table put colour red --own-gas --again");
         payer.fails("fund registry --gas 500000 --yes", "usage");
         payer.done("fund table --gas 500000 --yes");
         guest.done("call table put shape round");
@@ -153,11 +155,18 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         assert!(refusal.contains(&refill) && refusal.matches(" pay ").count() == 1, "{refusal}");
         assert!(text(&warning(&owner)).contains(&refill));
         assert!(owner.prints(&format!("fund {counter}")).1.contains("<--units <N>|--gas <MONEY>>"));
+        let first = owner.run(&add);
+        assert!(refusal.contains(text(&first["id"])), "a repeat signs nothing: {first}");
+        assert_eq!(owner.run(&format!("{own} --yes"))["id"], first["id"], "nor does another payer");
+        owner.fails(&format!("call {counter} add 100"), "no_gas");
         for total in [200, 400] {
             let funded = payer.done(&format!("fund {counter} --gas {} --yes", 200 * fee));
             assert_eq!(number(&funded["gas"]["balance"]), total * FEE_GAS);
         }
-        assert_eq!(owner.done(&add)["answer"], 6);
+        // The repeat runs the first call, and the call that was given up does not run.
+        let repeated = owner.done(&add);
+        assert_eq!((&repeated["answer"], &repeated["id"]), (&json!(6), &first["id"]));
+        assert_eq!(owner.done(&add)["answer"], 8);
 
         assert!(number(&owner.done("release --gas")["paid"]) > 0);
         assert_eq!(owner.done("release --gas")["paid"], "0");

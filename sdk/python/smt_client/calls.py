@@ -44,6 +44,7 @@ from .key import (
 )
 from .network import Network
 from .reply import Reply, decimal
+from .turned_away import Terms, TurnedAway
 
 ARGUMENT_BYTES_MAX = 64 << 10
 FUEL_MAX = 10_000_000
@@ -127,6 +128,7 @@ class Calls:
         #: The idle lanes, by event loop, object, public key and `own_gas`. A forked process has a
         #: new event loop, so it never reuses its parent's lanes.
         self._lanes: dict[tuple[asyncio.AbstractEventLoop, Address, bytes, bool], _Lane] = {}
+        self._turned_away = TurnedAway()
 
     def newest(self, address: Address) -> int:
         """Returns the highest ordinal seen for an object. Reads must be at least this recent."""
@@ -180,7 +182,8 @@ class Calls:
     ) -> bytes:
         """Signs and submits a call. Returns its answer in CBOR, or raises its error.
 
-        Calls with the same key, object and `own_gas` run one at a time.
+        Calls with the same key, object and `own_gas` run one at a time. If an equal call was turned
+        away before, this resubmits that call instead.
         """
         endpoints, caller = self._endpoints, public_key_of(signer)
         name = (asyncio.get_running_loop(), address, caller, own_gas)
@@ -193,20 +196,23 @@ class Calls:
                 # Connect before signing. If no endpoint is reachable, the caller then gets an error
                 # that means that nothing was signed, instead of `outcome_unknown`.
                 await endpoints.repeat(endpoints.channel, deadline)
+            store = self._journal.store(network.hash) if self._journal and is_journaled else None
+            terms = (network.number, target, caller, method, arguments)
+            if (answer := await self._repeat(terms, own_gas, store, deadline)) is not None:
+                return answer
+            async with endpoints.within(deadline):
                 lane = self._lanes.pop(name, None)
                 if lane is None or lane.is_stale():
                     lane = await self._new_lane(address, own_gas, deadline)
                 call = _open_call(
                     network, await _sign(signer, network, lane, target, method, arguments, fuel)
                 )
-                if (
-                    store := self._journal.store(network.hash)
-                    if self._journal and is_journaled
-                    else None
-                ):
+                if store:
                     store.claim(bytes.fromhex(call.id), claims)
                     await store.add_call(call.signed)
             outcome = await self._submit(call, deadline, is_in_doubt=False)
+            if isinstance(outcome, SmtError) and _is_turned_away(outcome):
+                self._remember(terms, call, outcome, own_gas)
             if store:
                 await _remove_if_finished(call, outcome, store)
             # A call that was turned away leaves its seq to the next one, which thereby cancels it.
@@ -219,6 +225,50 @@ class Calls:
         if isinstance(outcome, SmtError):
             raise outcome
         return outcome
+
+    async def _repeat(
+        self, terms: Terms, own_gas: bool, store: Store | None, deadline: Deadline
+    ) -> bytes | None:
+        """Resubmits a turned-away call with these terms. Returns its answer, or raises its error.
+
+        Returns None if no such call has run or can still run, so that a new one may be signed.
+        """
+        while call := self._turned_away.find(terms):
+            with contextlib.ExitStack() as claims:
+                if store:
+                    async with self._endpoints.within(deadline):
+                        store.claim(bytes.fromhex(call.id), claims)
+                        await store.add_call(call.signed)
+                self._turned_away.forget(call)
+                # The call may use its seq now, so no lane can offer that seq to the next call.
+                paused = {
+                    name: self._lanes.pop(name, lane)
+                    for name, lane in list(self._lanes.items())
+                    if (lane.number, lane.next) == _HEAD.unpack_from(call.signed)[3:5]
+                }
+                outcome = await self._submit(call, deadline, is_in_doubt=False)
+                if store:
+                    await _remove_if_finished(call, outcome, store)
+            if isinstance(outcome, bytes):
+                return outcome
+            kind = None if outcome.refused else outcome.kind
+            if not _is_conclusive(outcome) and kind != "outcome_unknown":
+                self._lanes.update(paused)
+                self._remember(terms, call, outcome, own_gas)
+            if kind not in ("operation_expired", "seq_used"):
+                raise outcome
+        return None
+
+    def _remember(self, terms: Terms, call: OpenCall, error: SmtError, own_gas: bool) -> None:
+        """Remembers a turned-away call, and adds its id and expiry to its error."""
+        self._turned_away.remember(terms, call)
+        expiry, _, caller_pays = _HEAD.unpack_from(call.signed)[5:8]
+        error.details.update(id=call.id, expires_us=str(expiry))
+        if own_gas and not caller_pays:
+            error.message += (
+                "; your own gas can pay only once the earlier, equal call has expired, so repeat "
+                "this one in two minutes"
+            )
 
     async def sign_in_new_lane(
         self,
@@ -560,7 +610,10 @@ async def _sign(
 ) -> bytes:
     """Returns the signed bytes of a call to the object `target`, at the lane's next seq."""
     caller = public_key_of(signer)
-    expiry = int((time.time() + lane.ahead + CALL_SECONDS) * 1e6)
+    # All calls at a lane's first seq expire together. Otherwise the shard could run one of
+    # them, forget the lane when that one expires, and then run another.
+    signed_at = time.time() if lane.next else lane.opened_at
+    expiry = int((signed_at + lane.ahead + CALL_SECONDS) * 1e6)
     # The registry never pays its callers' gas.
     caller_pays = lane.own_gas or target == network.registry(network.shard_of(target))
     record = (

@@ -22,6 +22,7 @@
 //! time since `start`. `within` awaits a future until a deadline.
 
 mod journal;
+mod turned_away;
 
 use crate::connection::{DEFAULT_TIMEOUT, TIMEOUT_MAX};
 use crate::error::{digest_field, field, hex_field, unreadable};
@@ -39,6 +40,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
 use tokio::time::Instant;
+use turned_away::Terms;
 
 /// The fuel limit with which every call is signed. It is the limit for calls of the registry, which
 /// is the highest, and a node lowers it to the limit of the called object.
@@ -157,7 +159,8 @@ impl Connection {
     }
 
     /// Signs a call, records it in the journal if there is one, and sends it. The next call reuses
-    /// the lane only if this call has run or was turned away, and otherwise opens a new lane.
+    /// the lane only if this call has run or was turned away, and otherwise opens a new lane. If
+    /// an equal call was turned away before, this resends that call instead.
     pub(crate) async fn operate(
         &self,
         signer: &Checked,
@@ -175,21 +178,37 @@ impl Connection {
         let mut last =
             self.within(self.deadline(TIMEOUT_MAX), async { Ok(lane.lock().await) }).await?;
         let network = self.since(start).network().await?;
+        let terms = Terms {
+            network: NetworkId(network.number()),
+            object: object.within(network.prefix())?,
+            caller,
+            method,
+            arguments,
+        };
+        let repeated =
+            self.since(start).repeat_turned_away(&network, object, terms, &mut last).await?;
+        if let Some(outcome) = repeated {
+            return Ok(outcome);
+        }
         let (signed, lane) =
             self.since(start).sign_call(signer, last.take(), object, method, arguments).await?;
         let record = match self.call_journal(&network) {
             Some(journal) => Some(journal.insert(&signed).await?),
             None => None,
         };
-        let outcome = self.since(start).send(&signed, object, false).await.report(record);
-        *last = match &outcome {
-            // The next call takes the same seq, and thereby cancels this one.
-            Err(error) if is_turned_away(error) => {
-                Some(Lane { next: signed.operation.seq.0, ..lane })
+        let sent = self.since(start).send(&signed, object, false).await;
+        match sent {
+            Sent::Settled(Err(error)) if is_turned_away(&error) => {
+                // A different call takes the same seq, and thereby cancels this one.
+                *last = Some(Lane { next: signed.operation.seq.0, ..lane });
+                Err(self.remember_turned_away(&network, signed, record, error).await)
             }
-            _ => ordinal(&outcome).map(|_| lane),
-        };
-        outcome
+            sent => {
+                let outcome = sent.report(record);
+                *last = ordinal(&outcome).map(|_| lane);
+                outcome
+            }
+        }
     }
 
     /// Signs the next call in the lane `last`, or the first call of a new lane if `last` is missing
@@ -209,13 +228,16 @@ impl Connection {
             Some(lane) => lane,
             None => self.since(start).new_lane(object).await?,
         };
+        // All calls at a lane's first seq expire together. Otherwise the shard could run one of
+        // them, forget the lane when that one expires, and then run another.
+        let signed_at_us = if lane.next == 0 { lane.opened_at_us } else { now_us() };
         let operation = Operation {
             network: NetworkId(network.number()),
             object: raw,
             caller: signer.public()?,
             lane: lane.number,
             seq: Seq(lane.next),
-            expires_us: (now_us() + CALL_US).saturating_add_signed(lane.ahead_us),
+            expires_us: (signed_at_us + CALL_US).saturating_add_signed(lane.ahead_us),
             fuel: FUEL,
             // The caller's own gas always pays for a call of the registry.
             payer: if raw == registry_of(raw.shard(network.genesis().level)) {

@@ -79,6 +79,8 @@ pub struct Connection {
     pub(crate) near: Option<Address>,
     /// Whose gas pays for calls of objects other than the registry.
     pub(crate) payer: Payer,
+    /// Whether a call is signed even if an equal one was turned away and may still run.
+    pub(crate) signs_again: bool,
 }
 
 /// The state that all clones of a connection share.
@@ -178,6 +180,13 @@ impl Connection {
     #[must_use]
     pub fn with_own_gas(&self) -> Connection {
         Connection { payer: Payer::Caller, ..self.clone() }
+    }
+
+    /// Returns a handle to this connection that signs a new call even if an equal one was turned
+    /// away, and forgets the old one. Until that expires, a faulty endpoint can run both.
+    #[must_use]
+    pub fn signing_again(&self) -> Connection {
+        Connection { signs_again: true, ..self.clone() }
     }
 
     /// Like [`Builder::network`], for a caller that learns the network only after connecting. It

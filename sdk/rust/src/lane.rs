@@ -12,26 +12,30 @@
 //! order.
 
 use crate::{Address, lock};
-use smt_types::Payer;
 use smt_types::operation::CALL_US;
-use std::collections::BTreeMap;
+use smt_types::{Payer, SignedOperation};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
 /// The objects that a connection has used.
 #[derive(Default)]
-pub(crate) struct Objects(Mutex<BTreeMap<Address, Arc<Shared>>>);
+pub(crate) struct Objects {
+    shared: Mutex<BTreeMap<Address, Arc<Shared>>>,
+    /// The calls without a journal that were turned away, oldest first.
+    pub(crate) turned_away: Mutex<VecDeque<SignedOperation>>,
+}
 
 impl Objects {
     /// Returns the state that all clients of `object` share, creating it on first use.
     pub(crate) fn shared(&self, object: Address) -> Arc<Shared> {
-        lock(&self.0).entry(object).or_default().clone()
+        lock(&self.shared).entry(object).or_default().clone()
     }
 
     /// Forgets all ordinals, because they mean nothing in another network. A failover can lead to
     /// another network if the connection was not given a genesis hash.
     pub(crate) fn forget_ordinals(&self) {
-        lock(&self.0).values().for_each(|shared| *lock(&shared.seen) = Seen::default());
+        lock(&self.shared).values().for_each(|shared| *lock(&shared.seen) = Seen::default());
     }
 }
 

@@ -45,6 +45,7 @@ import { type Link } from "./link.js";
 import { type Network } from "./network.js";
 import { bytesField, u64Field } from "./reply.js";
 import { FORGOTTEN } from "./retry.js";
+import { headOf, TurnedAway } from "./turned-away.js";
 import { Deadline, PATIENCE_MS, shared, type WaitOptions, sleep } from "./wait.js";
 
 /**
@@ -179,6 +180,7 @@ export class Calls {
   readonly #link: Link;
   readonly #journal: CallJournal | undefined;
   readonly #queues = new Map<string, CallQueue>();
+  readonly #turnedAway = new TurnedAway();
   /** Ids of the calls that this connection is sending. */
   readonly #sending = new Set<string>();
   /** For each object, the highest ordinal reported since the last move to `#unconfirmed`. */
@@ -253,28 +255,33 @@ export class Calls {
     const queue = this.#queues.get(name) ?? { signed: Promise.resolve() };
     this.#queues.set(name, queue);
 
+    const deadlineOr = (defaultMs: number) =>
+      options.timeout === undefined ? new Deadline(options, defaultMs) : overallDeadline;
+    // An endpoint still reports the outcome of an expired call, so keep submitting the call for a
+    // while after its expiry.
+    const outcomeDeadline = () => deadlineOr(CALL_LIFETIME_MS + PATIENCE_MS);
+
+    // A repeat keeps its turn until it has an outcome, so that no later call overtakes it.
     const turn = queue.signed;
-    const signing = this.#sign(
-      signer,
-      unsigned,
-      queue,
-      turn,
-      new Deadline(options),
-      overallDeadline,
-    );
+    const signOrRepeat = async () => {
+      for (;;) {
+        const deadline = deadlineOr(PATIENCE_MS);
+        const done =
+          (await this.#sign(signer, unsigned, queue, turn, deadline, overallDeadline, true)) ??
+          (await this.#repeat(signer, unsigned, queue, outcomeDeadline()));
+        if (done) return done;
+      }
+    };
+    const signing = signOrRepeat();
     queue.signed = Promise.allSettled([turn, signing]).then(() => {});
-    const { network, call, lane, clock, before } = await signing;
+    const done = await signing;
+    if ("answer" in done) return done;
+    const { network, call, lane, clock, before } = done;
     try {
-      // An endpoint still reports the outcome of an expired call, so keep submitting the call for a
-      // while after its expiry.
-      const deadline =
-        options.timeout === undefined
-          ? new Deadline(options, CALL_LIFETIME_MS + PATIENCE_MS)
-          : overallDeadline;
       const outcome = await this.#deliver(
         network,
         call,
-        deadline,
+        outcomeDeadline(),
         { isInDoubt: false, silent: 0 },
         unsigned.skipsJournal,
       );
@@ -289,10 +296,48 @@ export class Calls {
       if (isRejection(error as SmtError) && lane.offered === before.next)
         Object.assign(lane, before);
       else if (!hasRun && queue.lane === lane) queue.lane = clock.last = undefined;
-      throw error;
+      if (!isRejection(error as SmtError)) throw error;
+      throw this.#turnedAway.remember(call, error as SmtError, unsigned);
     } finally {
       lane.inFlight--;
       lane.freed?.();
+    }
+  }
+
+  /**
+   * Resubmits a turned-away call that equals `unsigned`, and returns its outcome. Returns nothing
+   * if there is no such call, or if it can never run.
+   */
+  async #repeat(
+    signer: Signer,
+    unsigned: Unsigned,
+    { lane }: CallQueue,
+    deadline: Deadline,
+  ): Promise<Outcome | undefined> {
+    const network = await this.#connection.network(deadline);
+    // The call may be in an older lane, where it could overtake the calls in flight.
+    while (lane?.inFlight)
+      await this.#link.until(new Promise<void>((wake) => (lane.freed = wake)), deadline);
+    const call = this.#turnedAway.find(network.network, publicKeyOf(signer), unsigned);
+    if (!call) return undefined;
+    await this.#store(network, call, unsigned);
+    this.#turnedAway.forget(call);
+    // The call may use its seq now, so no lane can offer that seq to the next call.
+    const head = headOf(call);
+    const queue = [...this.#queues.values()].find(
+      ({ lane }) => lane && lane.next === head.seq && equalBytes(lane.number, head.lane),
+    );
+    const paused = queue?.lane;
+    if (queue) queue.lane = undefined;
+    try {
+      const attempts = { isInDoubt: false, silent: 0 };
+      return await this.#deliver(network, call, deadline, attempts, unsigned.skipsJournal);
+    } catch (thrown) {
+      const error = thrown as SmtError;
+      if (error.is("operation_expired", "seq_used")) return undefined;
+      if (this.recordOrdinal(call.object, error) || error.is("outcome_unknown")) throw error;
+      if (queue) queue.lane ??= paused;
+      throw this.#turnedAway.remember(call, error, unsigned);
     }
   }
 
@@ -302,14 +347,16 @@ export class Calls {
    */
   async signAlone(signer: Signer, unsigned: Unsigned, options: WaitOptions): Promise<string> {
     const [queue, deadline] = [{ signed: Promise.resolve() }, new Deadline(options)];
-    const { call } = await this.#sign(
+    const signed = await this.#sign(
       signer,
       { ...unsigned, skipsJournal: true },
       queue,
       queue.signed,
       deadline,
       deadline,
+      false,
     );
+    const { call } = signed!;
     this.#sending.delete(call.id);
     return call.operation;
   }
@@ -360,7 +407,8 @@ export class Calls {
    *
    * `turn` resolves when the earlier calls in the queue are signed. `endpointDeadline` limits
    * fetching the genesis and the shard's time. `overallDeadline` limits the waits for the turn, for
-   * room in the lane and for the signer.
+   * room in the lane and for the signer. If `mayRepeat` is set and an equal call was turned away,
+   * this signs nothing and returns nothing.
    */
   async #sign(
     signer: Signer,
@@ -369,6 +417,7 @@ export class Calls {
     turn: Promise<void>,
     endpointDeadline: Deadline,
     overallDeadline: Deadline,
+    mayRepeat: boolean,
   ) {
     const network = await this.#connection.network(endpointDeadline);
     const object = addressBytes(unsigned.object, network.address_prefix);
@@ -384,7 +433,11 @@ export class Calls {
       overallDeadline,
     );
     overallDeadline.check();
-    const signedAt = Date.now() + aheadMs;
+    if (mayRepeat && this.#turnedAway.find(network.network, publicKeyOf(signer), unsigned))
+      return undefined;
+    // All calls at a lane's first seq expire together. Otherwise the shard could run one of
+    // them, forget the lane when that one expires, and then run another.
+    const signedAt = lane.next ? Date.now() + aheadMs : lane.signedAt;
     const before = { next: lane.next, signedAt: lane.signedAt };
     lane.offered = lane.next;
     // Encode the operation. `little(n, value)` writes a little-endian integer of n bytes.
@@ -405,18 +458,22 @@ export class Calls {
       await this.#link.until(signRecord(signer, DOMAIN, record), overallDeadline),
       network,
     );
-    this.#sending.add(call.id);
-    try {
-      if (!unsigned.skipsJournal)
-        await this.#journal?.putCall(network.hash, call.id, call.operation);
-    } catch (error) {
-      this.#sending.delete(call.id);
-      throw error;
-    }
+    await this.#store(network, call, unsigned);
     lane.next++;
     lane.inFlight++;
     lane.signedAt = signedAt;
     return { network, call, lane, clock, before };
+  }
+
+  /** Marks a call as being sent, and stores it in the journal. */
+  async #store(network: Network, call: OpenCall, { skipsJournal }: Unsigned): Promise<void> {
+    this.#sending.add(call.id);
+    try {
+      if (!skipsJournal) await this.#journal?.putCall(network.hash, call.id, call.operation);
+    } catch (error) {
+      this.#sending.delete(call.id);
+      throw error;
+    }
   }
 
   /**

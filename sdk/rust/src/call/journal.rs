@@ -7,6 +7,9 @@
 //! The process that sends a call holds a lock on its file, which the system releases when that
 //! process dies. The lock only hides the call from other processes that list open calls. Safety
 //! does not depend on it, because sending the same bytes twice is harmless.
+//!
+//! The file of a call that was turned away moves to the subfolder `turned-away/<name>`, where equal
+//! calls have the same name. It moves back when the call is repeated.
 
 use crate::{Digest, Error, Result, durable};
 use smt_types::operation::MAX_OPERATION_BYTES;
@@ -16,6 +19,10 @@ use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 const EXTENSION: &str = "call";
+const TURNED_AWAY: &str = "turned-away";
+
+/// How many turned-away calls are remembered.
+pub(super) const TURNED_AWAY_MAX: usize = 256;
 
 /// The directory with the open calls of one network.
 pub(super) struct Journal(PathBuf);
@@ -84,6 +91,52 @@ impl Journal {
             Ok(calls)
         })
         .await
+    }
+
+    /// Files an open call under `name` as turned away. Only the newest names are kept.
+    pub(super) async fn set_aside(
+        self,
+        name: &str,
+        signed: &SignedOperation,
+        record: Record,
+    ) -> Result<()> {
+        let aside = self.aside(name);
+        let path = aside.path(signed);
+        self.on_disk(move |folder| {
+            durable::make_dir(&aside.0)?;
+            fs::rename(&record.path, path)?;
+            drop(record);
+            durable::sync_dir(&aside.0)?;
+            durable::sync_dir(folder)?;
+            let mut names: Vec<_> = fs::read_dir(folder.join(TURNED_AWAY))?.flatten().collect();
+            names.sort_by_cached_key(|name| name.metadata().and_then(|data| data.modified()).ok());
+            for old in names.iter().rev().skip(TURNED_AWAY_MAX) {
+                drop(fs::remove_dir_all(old.path()));
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    /// Makes the oldest turned-away call under `name` open again, and returns it with its record.
+    pub(super) async fn reopen(self, name: &str) -> Result<Option<(SignedOperation, Record)>> {
+        let Some(signed) = self.aside(name).list().await?.into_iter().next() else {
+            return Ok(None);
+        };
+        let (from, path) = (self.aside(name).path(&signed), self.path(&signed));
+        self.on_disk(move |folder| {
+            let file = File::open(&from)?;
+            drop(file.try_lock());
+            // If two processes repeat the call at once, one of them fails here and sends nothing.
+            fs::rename(&from, &path)?;
+            durable::sync_dir(folder)?;
+            Ok(Some((signed, Record { path, _locked: file })))
+        })
+        .await
+    }
+
+    fn aside(&self, name: &str) -> Journal {
+        Journal(self.0.join(TURNED_AWAY).join(name))
     }
 
     fn path(&self, signed: &SignedOperation) -> PathBuf {

@@ -109,6 +109,7 @@ impl<C: From<Connection>> Builder<C> {
             journal,
             near: None,
             payer: Default::default(),
+            signs_again: false,
         }
         .into())
     }
