@@ -20,7 +20,7 @@ test(
     const {
       node,
       urls: [url],
-    } = await launch("--shards", "9", "--epoch-ms", "4000");
+    } = await launch("--shards", "9", "--epoch-ms", "8000");
     // On a busy machine, a node refuses reads whenever it has fallen behind.
     const globalCut = async () => {
       let cut;

@@ -3,7 +3,6 @@
 import contextlib
 import json
 import os
-from pathlib import Path
 
 from .actor import Actor
 
@@ -34,15 +33,14 @@ class Monitor(Actor):
         node, process = self._node, self._node.process
         if not (process and (metrics := node.metrics())):
             return
-        sample = {
-            "at": round(self._clock(), 2),
-            "process": process.pid,
-            "disk": _disk_bytes(node.machine.home / node.state),
-        }
+        sample = {"at": round(self._clock(), 2), "process": process.pid}
         sample |= {name: metrics[metric] for name, metric in METRICS.items() if metric in metrics}
         sample |= {name: value for name, value in metrics.items() if name.startswith(CACHES)}
-        if len(self.samples) % 5 == 0 and (cut := node.call("smt_getGlobalCut")):
-            sample["money"] = int(cut["supply"]) + int(cut["in_flight"]) - int(cut["early"])
+        if len(self.samples) % 5 == 0:
+            # These two cost most, and the users' clients share this process.
+            sample["disk"] = _disk_bytes(node.machine.home / node.state)
+            if cut := node.call("smt_getGlobalCut"):
+                sample["money"] = int(cut["supply"]) + int(cut["in_flight"]) - int(cut["early"])
         self.samples.append(sample)
         with open(node.machine.home / f"{node.name}.jsonl", "a") as file:
             print(json.dumps(sample), file=file)
@@ -53,5 +51,5 @@ def _disk_bytes(state):
     for folder, _, files in os.walk(state):
         for file in files:
             with contextlib.suppress(FileNotFoundError):
-                blocks += Path(folder, file).stat().st_blocks
+                blocks += os.stat(f"{folder}/{file}").st_blocks
     return 512 * blocks
