@@ -119,6 +119,35 @@ def check_files():
     check(True, "promtool accepts the rules, and its tests of them pass")
 
 
+def cause_fork(net):
+    """Seat 2-0 makes cuts with 2-1, goes back to an old copy of its store, and makes other cuts
+    with 2-2. Then 2-1 meets 2-2."""
+
+    def make_cuts(partner, beyond=0):
+        net.start("2-0")
+        net.start(partner)
+        launcher.wait_until_ready(net.url("2-0"), net.url(partner))
+        goal = max(beyond, net.metric(partner, "smt_epoch")) + 5
+        until(f"{partner} reaches epoch {goal}", lambda: net.metric(partner, "smt_epoch") >= goal)
+        net.stop("2-0")
+        reached = net.metric(partner, "smt_epoch")
+        net.stop(partner)
+        return reached
+
+    # The other shards stop too, because their gossip could pass the headers of the first history to
+    # the second, which would then end early.
+    net.stop()
+    shutil.copytree(net.folder / "2-0", net.folder / "backup")
+    reached = make_cuts("2-1")
+    shutil.rmtree(net.folder / "2-0")
+    (net.folder / "backup").rename(net.folder / "2-0")
+    # The second history is longer, so 2-1 fetches a cut that does not extend its own. It answers
+    # with its newest header, in which 2-2 finds the conflicting signature of 2-0.
+    make_cuts("2-2", beyond=reached)
+    net.start("2-1")
+    net.start("2-2")
+
+
 def cause_faults(net):
     until("Prometheus sees all nodes", lambda: len(net.query("smt_build_info")) == 10)
     for _ in range(30):
@@ -170,23 +199,8 @@ def cause_faults(net):
     net.stop("0-2")
     net.expect("a second loss", SmtNodeDown="0-2", SmtNoQuorum="0-0", SmtShardSilent="1-0")
 
-    # Seat 2-0 makes cuts with 2-1, goes back to an old copy of its store, and makes other cuts with
-    # 2-2.
-    net.stop("2-0", "2-1", "2-2")
-    shutil.copytree(net.folder / "2-0", net.folder / "backup")
-    for partner in ("2-1", "2-2"):
-        shutil.rmtree(net.folder / "2-0")
-        shutil.copytree(net.folder / "backup", net.folder / "2-0")
-        net.start("2-0")
-        net.start(partner)
-        launcher.wait_until_ready(net.url("2-0"), net.url(partner))
-        time.sleep(2)
-        net.stop("2-0", partner)
-    net.start("2-1")
-    net.start("2-2")
-    until("a fork is seen", lambda: any(name == "SmtFork" for name, _ in net.firing()), pause=0.5)
-    net.fired.add("SmtFork")
-    check(True, "a store that was restored from a backup raises SmtFork")
+    cause_fork(net)
+    net.expect("a store that was restored from a backup", SmtFork="2-2")
     check(net.fired == set(re.findall(r"alert: (\w+)", RULES)), "every alert has fired")
 
 

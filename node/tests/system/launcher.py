@@ -293,4 +293,13 @@ def is_ready(url):
 
 
 def wait_until_ready(*urls):
-    until(f"these nodes are ready: {', '.join(urls)}", lambda: all(map(is_ready, urls)))
+    """Waits until all these nodes are ready. A failure lists the reasons of each that is not."""
+
+    def are_ready():
+        answers = {url: request(url, "/readyz") for url in urls}
+        unready = [f"\n  {url}: {text}" for url, (status, text) in answers.items() if status != 200]
+        if unready:
+            raise Failed("".join(unready))
+        return True
+
+    until(f"these nodes are ready: {', '.join(urls)}", are_ready, despite=Failed)

@@ -12,7 +12,7 @@
 //!
 //! `planted(..)` is false except in tests that switch on a deliberate bug.
 
-use super::OpenHeader;
+use super::{OPEN_HEADERS_MAX, OpenHeader};
 use crate::certify::{Certify, Place, Position, SlotState};
 use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
@@ -24,7 +24,8 @@ use crate::stored;
 use crate::table::PREFETCH_MAX;
 use smt_types::cut::Decision;
 use smt_types::hash::{self, Domain};
-use smt_types::{CutValue, Digest, Reconfiguration, SnapshotHeader};
+use smt_types::message::Message;
+use smt_types::{CutValue, Digest, Epoch, Reconfiguration, SnapshotHeader};
 
 /// The shortest pause between two slices of a cut, in microseconds.
 pub(super) const PACE_US: u64 = 2_000;
@@ -100,6 +101,15 @@ impl Parts {
             // more faulty replicas than the committee tolerates. `diverge` stops our voting for
             // good.
             self.epoch.diverge(cx, "a decided cut extends another past than this replica's");
+            // Send the peers our newest certified header, because comparing it with theirs reveals
+            // who signed both. The headers of our last cuts may still lack a quorum.
+            let newest = (0..=self.epoch.decided.0)
+                .rev()
+                .take(OPEN_HEADERS_MAX.saturating_add(1))
+                .find_map(|epoch| stored::header(cx.reader, cx.me().shard, Epoch(epoch)));
+            if let Some(header) = newest {
+                cx.broadcast(Message::Header(Box::new(header)));
+            }
             return;
         }
         self.decide(cx, decision);
