@@ -44,7 +44,7 @@
 //! `time_us`, and does not expire too far after it.
 
 use super::delays::Ready;
-use super::shares::{Line, Work};
+use super::shares::{Line, Work, load};
 use crate::budget::Share;
 use crate::effect::Token;
 use crate::planted::{Bug, planted};
@@ -192,12 +192,6 @@ impl Claim {
     fn portion_max(&self) -> usize {
         MEMPOOL_MAX.checked_div(self.members).unwrap_or(MEMPOOL_MAX)
     }
-}
-
-/// Returns the load of `count` slots or items on a share: the count divided by the share's weight,
-/// in fixed point.
-pub(super) fn load(count: usize, weight: u32) -> u64 {
-    crate::budget::scale(u64::try_from(count).unwrap_or(u64::MAX), 1 << 20, weight.into())
 }
 
 /// The operations of one share within a member's portion.

@@ -16,8 +16,7 @@
 
 use super::Order;
 use super::load::{HEADROOM_NS, TASKS_MAX, entry_time, is_paid, line_of};
-use super::mempool::load;
-use super::shares::{Line, QUANTUM_NS, Work};
+use super::shares::{Line, OBJECT_TASKS, QUANTUM_NS, Work, demand_of};
 use crate::budget::{Cost, ENTRY_FUEL, Share};
 use crate::context::{Cx, Timer};
 use smt_types::log::{Item, MAX_ENTRY_ITEMS};
@@ -40,9 +39,6 @@ const BEFORE_EXPENSIVE_NS: u64 = 50_000_000;
 
 /// The minimum estimate for an item of a share that has not run anything yet.
 const DEFAULT_COST: Cost = Cost { fuel: 1_000_000, bytes: 4 << 10 };
-
-/// The maximum number of tasks of one object in an entry.
-const OBJECT_TASKS: usize = 64;
 
 /// The minimum time between two entries that no new operation has triggered, in microseconds. Each
 /// entry costs a sync, however small it is.
@@ -71,8 +67,7 @@ struct Tasks {
 struct Turn {
     rank: u64,
     /// The number of items that the share has waiting, divided by its storage quota. This breaks
-    /// ties between shares that have not run anything yet, as is the case for all shares after a
-    /// restart.
+    /// ties, such as those between expensive shares without debt.
     demand: u64,
     share: Share,
     /// The kind of the share's last item.
@@ -189,12 +184,16 @@ impl Order {
             let items = asked.entry(*share).or_default();
             *items = items.saturating_add(OBJECT_TASKS);
         }
-        let turn = |(share, items): (Share, usize)| Turn {
-            rank: self.shares.rank(&share).saturating_add(listed.get(&share).copied().unwrap_or(0)),
-            demand: share.holder().map_or(0, |holder| load(items, cx.ledger.units(holder))),
-            share,
-            // Operations come after `Upgrade`, so a share without a history starts with them.
-            last: self.shares.known(&share).map_or(Work::Upgrade, |known| known.last),
+        let turn = |(share, items): (Share, usize)| {
+            let demand = demand_of(&share, items, |holder| cx.ledger.units(holder));
+            let listed_ns = listed.get(&share).copied().unwrap_or(0);
+            Turn {
+                rank: self.shares.rank(&share, demand).saturating_add(listed_ns),
+                demand,
+                share,
+                // Operations come after `Upgrade`, so a share without a history starts with them.
+                last: self.shares.known(&share).map_or(Work::Upgrade, |known| known.last),
+            }
         };
         asked.into_iter().map(turn).map(Reverse).collect()
     }

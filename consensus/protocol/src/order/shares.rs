@@ -27,6 +27,12 @@
 //! - A share's rank includes the expected cost of its next item. So among shares without debt, the
 //!   cheapest goes first.
 //!
+//! # New shares
+//!
+//! The costs of a new share are not known yet, but its *demand* is: the number of its waiting items
+//! per unit of storage. The higher its demand, the closer a new share ranks to the expensive ones.
+//! So splitting storage among many objects, or giving them endless tasks, only worsens their ranks.
+//!
 //! # Surprises and promotions
 //!
 //! Expected costs are estimated from a share's earlier items. An attacker with money can abuse that
@@ -49,6 +55,14 @@ pub(super) const QUANTUM_NS: u64 = 10_000_000;
 
 /// The expected cost that is used to rank a share that has not run anything yet.
 const NEWCOMER_NS: u64 = QUANTUM_NS / 2;
+
+/// A new share with this many units of storage per waiting item keeps half of its lead over the
+/// expensive shares.
+const HALF_LEAD_UNITS: u32 = 64;
+
+/// The maximum number of tasks of one object in an entry. A line of tasks may be endless, so it
+/// counts as this many items in its share's demand.
+pub(super) const OBJECT_TASKS: usize = 64;
 
 /// A share whose debt exceeds this is deep in debt.
 const DEEP_NS: u64 = 2 * QUANTUM_NS;
@@ -162,24 +176,27 @@ impl Shares {
             .map(|(share, _)| *share)
     }
 
-    /// Returns a share's rank, where the lowest goes first. New shares and deliveries rank after
-    /// shares that are known to be cheap, and before those that are known to be expensive.
+    /// Returns a share's rank, where the lowest goes first. It is the share's debt plus the
+    /// expected cost of its next item.
     ///
-    /// While the items of new shares are expensive, all new shares rank just before the
-    /// expensive ones. Otherwise a crowd of them would go before every share whose items have a
-    /// moderate cost. To a replica that has just started, all shares are new.
-    pub(super) fn rank(&self, share: &Share) -> u64 {
-        let usual_ns = |known: Known| {
+    /// The amount by which that is below a quantum is the share's *lead* over the expensive shares.
+    /// A new share loses a part of its lead, which grows with its `demand`. To a replica that has
+    /// just started, all shares are new.
+    ///
+    /// Whatever its demand, a share ranks at most a quantum above its debt. The other replicas rely
+    /// on that to judge the sequencer (`delays.rs`), because they may see other demands.
+    pub(super) fn rank(&self, share: &Share, demand: u64) -> u64 {
+        // Deliveries come from many senders, so their past costs say little about the next one.
+        let known = self.known(share).filter(|_| *share != Share::Deliveries);
+        let next_ns = known.map_or(NEWCOMER_NS, |known| {
             known.estimate_ns.saturating_add(known.newcomer_penalty_ns).min(QUANTUM_NS)
-        };
-        let next_ns = match self.known(share) {
-            _ if *share == Share::Deliveries => NEWCOMER_NS,
-            Some(known) if !known.is_new() => usual_ns(known),
-            // One cheap item proves little, but it still puts a share before those without any.
-            Some(known) => usual_ns(known).max(self.new_ns.min(scale(QUANTUM_NS, 9, 10))),
-            None => self.new_ns.clamp(NEWCOMER_NS, QUANTUM_NS - 1),
-        };
-        let own = self.debt_ns(share).saturating_add(next_ns);
+        });
+        let mut own = self.debt_ns(share).saturating_add(next_ns);
+        if known.is_none_or(|known| known.is_new()) {
+            let lead_ns = QUANTUM_NS.saturating_sub(own);
+            let lost_ns = scale(lead_ns, demand, demand.saturating_add(load(1, HALF_LEAD_UNITS)));
+            own = own.saturating_add(lost_ns);
+        }
         self.promoted
             .filter(|(promoted, _)| promoted == share)
             .map_or(own, |(_, rank)| rank.min(own))
@@ -194,11 +211,15 @@ impl Shares {
         contenders: &BTreeSet<Share>,
         units: impl Fn(&Address) -> u32,
     ) {
-        let weights = weights(contenders, units);
+        let weights = weights(contenders, &units);
         let is_deep = charges.iter().any(|charge| self.debt_ns(&charge.line.0) > DEEP_NS);
         let (mut spent_ns, mut surprise_ns) = (0u64, 0u64);
         let mut abused_rank = None;
-        let ranks: Vec<u64> = charges.iter().map(|charge| self.rank(&charge.line.0)).collect();
+        // An entry does not show what else its shares had waiting, so assume the least demand.
+        let ranks: Vec<u64> = charges
+            .iter()
+            .map(|charge| self.rank(&charge.line.0, least_demand(charge.line, &units)))
+            .collect();
         for (charge, rank) in charges.iter().zip(ranks) {
             let (share, _) = charge.line;
             let debt_ns = self.debt_ns(&share).saturating_add(charge.time_ns);
@@ -328,6 +349,23 @@ impl Shares {
     }
 }
 
+/// Returns the load of `count` slots or items on a share: the count divided by the share's weight,
+/// in fixed point.
+pub(super) fn load(count: usize, weight: u32) -> u64 {
+    scale(u64::try_from(count).unwrap_or(u64::MAX), 1 << 20, weight.into())
+}
+
+/// Returns the demand of a share with so many waiting `items`. `units` returns the storage quota of
+/// a key or object. The demand of deliveries and confirmations is 0, because they have no quota.
+pub(super) fn demand_of(share: &Share, items: usize, units: impl Fn(&Address) -> u32) -> u64 {
+    share.holder().map_or(0, |holder| load(items, units(holder)))
+}
+
+/// Returns the least demand that a share has while an item waits in this line.
+fn least_demand((share, work): Line, units: impl Fn(&Address) -> u32) -> u64 {
+    demand_of(&share, if work == Work::Operations { 1 } else { OBJECT_TASKS }, units)
+}
+
 /// Returns the weight of each contending share.
 ///
 /// The share of a key or object is weighted by its storage quota, which `units` returns. Two shares
@@ -358,18 +396,53 @@ mod tests {
         Share::Members(Address(address))
     }
 
+    fn units_of(holder: &Address) -> u32 {
+        holder.0[0].into()
+    }
+
+    /// Returns the queues of 120 objects with 7 to 245 units, whose calls cost so much.
+    fn queues(cost: u64) -> Vec<(Share, u64)> {
+        (7..=245u8).step_by(2).map(|units| (Share::Queue(Address([units; 32])), cost)).collect()
+    }
+
     /// Serves the first of these shares, whose items cost so much. Returns its index.
     fn serve(shares: &mut Shares, waiting: &[(Share, u64)]) -> usize {
-        let first = (0..waiting.len()).min_by_key(|index| shares.rank(&waiting[*index].0)).unwrap();
-        let charge = Charge {
-            line: (waiting[first].0, Work::Operations),
-            time_ns: waiting[first].1,
-            has_run: true,
+        let line = |share: Share| {
+            (share, if matches!(share, Share::Queue(_)) { Work::Queue } else { Work::Operations })
         };
-        shares.settle(&[charge], &waiting.iter().map(|(share, _)| *share).collect(), |holder| {
-            holder.0[0].into()
-        });
+        let rank = |share: Share| shares.rank(&share, least_demand(line(share), units_of));
+        let first = (0..waiting.len()).min_by_key(|index| rank(waiting[*index].0)).unwrap();
+        let (share, time_ns) = waiting[first];
+        let charge = Charge { line: line(share), time_ns, has_run: true };
+        shares.settle(&[charge], &waiting.iter().map(|(share, _)| *share).collect(), units_of);
         first
+    }
+
+    #[test]
+    fn a_first_call_goes_before_queues_that_have_run_one_cheap_item() {
+        let mut shares = Shares::default();
+        for cheap in queues(MS) {
+            serve(&mut shares, &[cheap]);
+        }
+        let mut waiting = queues(330 * MS);
+        serve(&mut shares, &waiting);
+        waiting.push((quota(85, 0), 3 * MS));
+        assert_eq!(serve(&mut shares, &waiting), 120);
+    }
+
+    #[test]
+    fn after_a_restart_a_small_debt_does_not_put_a_caller_behind_unknown_queues() {
+        let (mut shares, mut waiting) = (Shares::default(), queues(330 * MS));
+        serve(&mut shares, &waiting);
+        waiting.push((quota(85, 0), 3 * MS));
+        assert_eq!(serve(&mut shares, &waiting), 120, "the first call");
+        assert_eq!(serve(&mut shares, &waiting), 120, "the second call");
+    }
+
+    #[test]
+    fn no_demand_puts_a_share_without_debt_behind_a_quantum() {
+        let ranks = [0, u64::MAX].map(|demand| Shares::default().rank(&quota(1, 0), demand));
+        assert_eq!(ranks, [NEWCOMER_NS, QUANTUM_NS]);
     }
 
     #[test]
