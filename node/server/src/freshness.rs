@@ -20,6 +20,9 @@
 use smt_api::methods::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS};
 use smt_replica::gauges::Pulse;
 
+/// Replicas that have stopped together can differ by this many epochs when they start again.
+const START_GAP_EPOCHS_MAX: u64 = 2;
+
 /// Why a node is behind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Behind {
@@ -60,9 +63,46 @@ impl Behind {
     }
 }
 
+/// Returns whether a replica declines new operations, because it could not run them soon. The
+/// arguments are those of [`Behind::judge`].
+///
+/// A replica that has just started declines only if it sees that it has missed cuts. Otherwise the
+/// whole shard may have restarted, and clients would find no better replica.
+pub(crate) fn declines_operations(pulse: &Pulse, now_us: u64, epoch_us: u64) -> bool {
+    let is_replaying =
+        pulse.since_cut_us.is_some() && now_us.saturating_sub(pulse.cut_us) > age_max_us(epoch_us);
+    Behind::judge(pulse, now_us, epoch_us).is_some_and(|why| {
+        why != Behind::Starting || is_replaying || pulse.behind > START_GAP_EPOCHS_MAX
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_replica_that_has_missed_cuts_declines_operations() {
+        const SECOND: u64 = 1_000_000;
+        // Seconds: uptime, since the cut was executed, its age. Then epochs known to be missing.
+        let cases = [
+            ("a slow shard", 100, Some(4), 6, 1, false),
+            ("cut off", 100, Some(11), 11, 0, true),
+            ("replays after it was cut off", 100, Some(0), 12, 0, true),
+            ("replays after a start", 5, Some(0), 20, 0, true),
+            ("has started, and its peers are ahead", 1, None, 5, 4, true),
+            ("has started with its whole shard", 1, None, 60, 1, false),
+            ("has finished the cut that a short outage interrupted", 2, Some(0), 7, 0, false),
+        ];
+        for (case, uptime, since_cut, age, behind, expected) in cases {
+            let pulse = Pulse {
+                uptime_us: uptime * SECOND,
+                since_cut_us: since_cut.map(|seconds: u64| seconds * SECOND),
+                behind,
+                ..Pulse::default()
+            };
+            assert_eq!(declines_operations(&pulse, age * SECOND, SECOND), expected, "{case}");
+        }
+    }
 
     #[test]
     fn the_highest_measure_of_age_counts() {

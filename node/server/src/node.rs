@@ -11,7 +11,7 @@
 //! *afterwards*.
 
 use crate::context;
-use crate::freshness::Behind;
+use crate::freshness::{self, Behind};
 use crate::getters::{self, LineId};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{MethodDef, Needs};
@@ -273,6 +273,15 @@ impl Node {
     /// Returns why this node is behind, or `None` if its state is recent. This never blocks.
     pub(crate) fn behind(&self) -> Option<Behind> {
         Behind::judge(
+            &self.handle.pulse(),
+            self.peers_time_us(),
+            u64::from(self.view.genesis.epoch_ms).saturating_mul(1000),
+        )
+    }
+
+    /// Returns whether this replica is so far behind that it declines new operations.
+    pub(crate) fn declines_operations(&self) -> bool {
+        freshness::declines_operations(
             &self.handle.pulse(),
             self.peers_time_us(),
             u64::from(self.view.genesis.epoch_ms).saturating_mul(1000),

@@ -106,6 +106,13 @@ impl Objects {
                 want: self.node.view.genesis.network.0,
             }));
         }
+        // Send the client to another replica instead of holding its call until we have caught up.
+        // An outcome that is already stored needs no wait.
+        if self.node.declines_operations()
+            && stored::outcome(&self.node.committed(), &signed.operation.id()).is_none()
+        {
+            self.node.check_fresh()?;
+        }
         let (lane, seq) = (signed.operation.lane_id(), signed.operation.seq);
         // Submit even if the object no longer exists, because a replica's core may still know the
         // operation's outcome.

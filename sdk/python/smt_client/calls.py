@@ -384,7 +384,7 @@ class Calls:
                         was_in_doubt,
                         (was_in_doubt and not can_confirm) or _is_worth_waiting(error, wait_end),
                     )
-                elif error.kind in ("rate_limited", "unreachable") and not error.refused:
+                elif error.kind in ("behind", "rate_limited", "unreachable") and not error.refused:
                     # This submission was never processed, so it adds no doubt.
                     is_in_doubt = was_in_doubt
                 else:

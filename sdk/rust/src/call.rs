@@ -348,7 +348,7 @@ impl Connection {
                 // If this attempt was certainly not accepted, restore `may_be_accepted` to the
                 // value that it had before the attempt.
                 let is_unaccepted =
-                    is_turned_away(&error) || error.is(&["rate_limited", "unreachable"]);
+                    is_turned_away(&error) || error.is(&["behind", "rate_limited", "unreachable"]);
                 if is_unaccepted {
                     may_be_accepted.store(maybe_accepted_earlier, SeqCst);
                 } else {

@@ -660,7 +660,7 @@ export class Calls {
     const reserveMs = this.#link.endpoints > 1 ? CONFIRM_MS : 0;
     const failed = (error: SmtError, wasInDoubt: boolean) => {
       // These errors mean that this attempt was not accepted, so it adds no doubt.
-      if (isRejection(error) || error.is("rate_limited", "unreachable"))
+      if (isRejection(error) || error.is("behind", "rate_limited", "unreachable"))
         attempts.isInDoubt = wasInDoubt;
       else if (attempts.silent !== undefined && error.is("disconnected", "no_answer"))
         attempts.silent++;

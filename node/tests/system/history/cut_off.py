@@ -2,6 +2,7 @@
 store."""
 
 import json
+import struct
 import threading
 
 from smt_client import Connection, Key, SharedObject, t
@@ -106,6 +107,11 @@ def cut_off(net, check):
             lambda: "is behind" in printed.read_text(),
         )
     check_refusals("a replica that is cut off")
+    # The replica declines before it checks the object or the signature, so both are zeros.
+    network = int(net.call(LONELY, "smt_nodeInfo")["network"])
+    call = struct.pack("<I32x32sQQQQ?II64x", network, key.public_key, 0, 0, 1, 1, False, PUT, 0)
+    found = net.call(LONELY, "smt_submitOperation", {"operation": call.hex()})
+    check("it declines an operation instead of holding it", found == "behind", found)
     reasons = {topic: end() for topic, end in ends.items()}
     check("it ends its subscriptions", set(reasons.values()) == {"behind"}, reasons)
     check(
