@@ -7,6 +7,7 @@ use crate::support::net::{
     Caller, Endpoint, LONG, LONG_MS, Person, Rng, cbor, eventually, node, turn, wire,
 };
 use crate::support::socket::Socket;
+use crate::support::times::Times;
 use serde_json::json;
 use smt_api::error::ErrorKind;
 use smt_api::methods::CallFaucet;
@@ -20,6 +21,13 @@ use std::time::{Duration, Instant};
 
 fn metric(endpoint: &Endpoint, name: &str) -> f64 {
     probe::metrics(endpoint.client.url(), name).unwrap().iter().map(|(_, value)| value).sum()
+}
+
+/// Checks that the next reply answers the call `id`, and reports no error.
+#[track_caller]
+fn expect_success(socket: &mut Socket, id: u64) {
+    let reply = socket.next();
+    assert!(reply["id"] == id && reply["error"].is_null(), "{reply}");
 }
 
 #[test]
@@ -122,7 +130,7 @@ fn a_stranger_who_fills_his_share_freezes_no_watch_and_holds_up_no_will_of_other
             "smt_setWill",
             json!({ "name": lane.to_string(), "operation": stuck(10_000 + lane) }),
         );
-        assert!(leaving.next()["error"].is_null());
+        expect_success(&mut leaving, lane);
     }
     drop(leaving);
     let will = Caller::new(&following, Rng(3).key()).sign("put", &json!(["colour", "blue"]));
@@ -132,7 +140,7 @@ fn a_stranger_who_fills_his_share_freezes_no_watch_and_holds_up_no_will_of_other
         "smt_setWill",
         json!({ "name": "last", "operation": hex::encode(will.to_bytes()) }),
     );
-    assert!(other.next()["error"].is_null());
+    expect_success(&mut other, 0);
     drop(other);
     assert!(
         honest
@@ -144,7 +152,8 @@ fn a_stranger_who_fills_his_share_freezes_no_watch_and_holds_up_no_will_of_other
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn an_answer_that_is_too_long_to_be_forwarded_fails_only_its_own_call() {
-    const VALUES: u32 = 72;
+    // A replay has each value twice, in hex, so these just exceed the 8 MiB of a response.
+    const VALUES: u32 = 33;
     let (_turn, wallet) = (turn(), tempfile::tempdir().unwrap());
     let (home, _, network, net) = meshed("1");
     let (_follower, following) = network.follower(&home, ShardAddress::ROOT, |_| {});
@@ -163,7 +172,7 @@ fn an_answer_that_is_too_long_to_be_forwarded_fails_only_its_own_call() {
         (wallet.path().join("large.wasm"), (0..VALUES).map(read).collect::<String>());
     std::fs::write(&path, Source::new(&[(1, write), (2, &read_all)]).module()).unwrap();
     let made = object(&net.endpoints[0], &wallet, &["publish", path.to_str().unwrap()]);
-    let mut caller = Caller {
+    let caller = Caller {
         object: made["object"].as_str().unwrap().into(),
         ..Caller::new(&following, Rng(1).key())
     };
@@ -183,22 +192,44 @@ fn an_answer_that_is_too_long_to_be_forwarded_fails_only_its_own_call() {
             json!({ "object": caller.object, "ordinal": ordinal }),
         );
         let reply = socket.next();
+        assert!(reply["id"] == 2, "another call has ended during the replay: {reply}");
         Some(()).filter(|()| reply["error"]["data"]["kind"] == "response_too_large").ok_or(reply)
     };
     eventually("the replay is refused as too long", LONG, || replay(&mut socket));
 
-    // This call waits for seq 1 of its lane, so it is under way during another replay.
-    let waiting = hex::encode(Caller { seq: 2, ..caller.clone() }.sign("1", &[256]).to_bytes());
-    socket.send(1, "smt_submitOperation", json!({ "operation": waiting, "timeout_ms": LONG_MS }));
-    eventually("another replay is refused", LONG, || replay(&mut socket));
-    caller.seq = 1;
-    net.endpoints[0].operate(&caller.sign("1", &[256])).unwrap();
-    assert!(socket.next()["error"].is_null());
+    // A call that waits for the previous seq of its lane is under way during another replay. On a
+    // busy machine, replays time out and are repeated. Each gets a new call, because a replica
+    // keeps a waiting call for only 20 s.
+    let sign = |seq| Caller { seq, ..caller.clone() }.sign("1", &[256]);
+    let mut seq = 1;
+    eventually("another replay is refused", LONG, || {
+        let waiting = hex::encode(sign(seq + 1).to_bytes());
+        socket.send(
+            1,
+            "smt_submitOperation",
+            json!({ "operation": waiting, "timeout_ms": LONG_MS }),
+        );
+        let refused = replay(&mut socket);
+        net.endpoints[0].operate(&sign(seq)).unwrap();
+        expect_success(&mut socket, 1);
+        seq += 2;
+        refused
+    });
 }
 
 #[test]
 #[ignore = "slow: scripts/test networks"]
-fn with_one_replica_hung_no_forwarded_payment_takes_over_a_second_and_the_faucet_pays_once() {
+fn with_one_replica_hung_forwarded_payments_succeed_and_the_faucet_pays_once() {
+    pay_beside_a_hung_replica(Times::Unbounded);
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_with_one_replica_hung_no_forwarded_payment_takes_over_a_second() {
+    pay_beside_a_hung_replica(Times::Bounded);
+}
+
+fn pay_beside_a_hung_replica(times: Times) {
     let _turn = turn();
     let (home, _, mut network, net) = meshed("3");
     let shards = net.shards();
@@ -220,15 +251,15 @@ fn with_one_replica_hung_no_forwarded_payment_takes_over_a_second_and_the_faucet
 
     // All three endpoints ask this replica first.
     network.running.get_mut(&node(shards[0], 0)).unwrap().process.signal(Signal::STOP);
-    let mut times = Vec::new();
+    let mut took = Vec::new();
     for (endpoint, signed) in [replica, &following].into_iter().cycle().zip(payments).take(40) {
         let began = Instant::now();
         let submitted = endpoint.submit(&signed, WaitFor::Final, 5_000).unwrap();
-        times.push(began.elapsed());
+        took.push(began.elapsed());
         net.check_final(&signed, &submitted);
     }
-    println!("the first payments took {:?}, and the longest {:?}", &times[..4], times.iter().max());
-    assert!(times.iter().all(|time| *time < Duration::from_secs(1)), "{times:?}");
+    println!("the payments took {took:?}");
+    times.check("the slowest payment", *took.iter().max().unwrap(), Duration::from_secs(1));
 
     // The follower soon asks the other replicas for its cuts, long before lost pings end the
     // connection.

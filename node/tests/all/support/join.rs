@@ -4,7 +4,7 @@
 use crate::support::net::{Endpoint, LONG, Net, PROGRAM, Person, Process, reserve_ports, smt};
 use smt_api::schema::WaitFor;
 use smt_genesis::{AddressBook, load_account};
-use smt_harness::{Ready, output, probe};
+use smt_harness::{Ready, Signal, output, probe};
 use smt_types::ShardAddress;
 use smt_types::address::Hrp;
 use smt_types::message::NodeId;
@@ -174,6 +174,8 @@ impl Drop for Running {
     /// What a network that hangs says of itself, one replica after another; each ends after that.
     fn drop(&mut self) {
         if std::thread::panicking() {
+            // The test may have stopped the process, which would leave the request unanswered.
+            self.process.signal(Signal::CONT);
             let said = probe::get(&self.rpc, "/metrics")
                 .map_or_else(|error| error.to_string(), |(_, text)| text);
             let telling =
