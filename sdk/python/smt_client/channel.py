@@ -162,6 +162,7 @@ class Channel:
         # token.
         name = parts.netloc.rpartition("@")[2]
         tls = _tls() if parts.scheme == "wss" else None
+        can_switch = switches.has_others and switches.stalled.has_more()
         try:
             # Ignore proxies set in the environment, which would see even requests to localhost.
             socket = await _Direct(
@@ -169,12 +170,12 @@ class Channel:
                 ssl=tls,
                 proxy=None,
                 compression=None,
-                open_timeout=LATE_SECONDS if switches.is_allowed() else OPEN_SECONDS,
+                open_timeout=LATE_SECONDS if can_switch else OPEN_SECONDS,
                 max_size=MESSAGE_BYTES_MAX,
             )
         except (OSError, EOFError, ValueError, WebSocketException) as error:
             if isinstance(error, TimeoutError):
-                switches.take()
+                switches.stalled.take()
             raise SmtError(
                 "unreachable",
                 f"cannot connect to {name}: {str(error)[:200] or type(error).__name__}",

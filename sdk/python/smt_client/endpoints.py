@@ -525,7 +525,8 @@ class Retry:
         """Handles a failed attempt: fails over if appropriate, and sleeps until the next attempt.
 
         The pause grows exponentially, with jitter. A node can request a longer pause, up to
-        `PAUSE_SECONDS_MAX`.
+        `PAUSE_SECONDS_MAX`. After a failover, that limit is divided among the endpoints, so that a
+        round of them takes no longer than the pause at a single one.
         """
         self._failures += 1
         if (
@@ -535,9 +536,10 @@ class Retry:
         ):
             self._endpoints.fail_over(self._turn)
         asked = (decimal(error.details.get("retry_after_ms", "")) or 0) / 1000
-        await asyncio.sleep(
-            min(max(asked, self._pause * random.uniform(0.5, 1.5)), PAUSE_SECONDS_MAX)
-        )
+        has_moved = self._endpoints.session().turn != self._turn
+        limit = PAUSE_SECONDS_MAX / (len(self._endpoints.urls) if has_moved else 1)
+        usual = min(self._pause, limit) * random.uniform(0.5, 1.5)
+        await asyncio.sleep(min(max(asked, usual), limit))
         self._pause = min(1.5 * self._pause, PAUSE_SECONDS_MAX)
         self._turn = self._endpoints.session().turn
 

@@ -27,24 +27,35 @@ _TICK_BYTES = 8192
 _UPLOAD_TICKS_MAX = 32
 
 
-class Switches:
-    """Limits how often one connection leaves a late endpoint."""
+class Allowance:
+    """Limits how often one connection leaves an endpoint for one cause."""
 
-    def __init__(self, endpoints: int) -> None:
-        self.has_others = endpoints > 1
+    def __init__(self) -> None:
         self._count, self._late_at = 0, -math.inf
 
-    def is_allowed(self) -> bool:
+    def has_more(self) -> bool:
         if time.monotonic() - self._late_at > _CALM_SECONDS:
             self._count = 0
-        return self.has_others and self._count < _SWITCHES_MAX
+        return self._count < _SWITCHES_MAX
 
     def take(self) -> bool:
         """Records that the endpoint is late, and returns whether to leave it."""
-        is_allowed = self.is_allowed()
-        self._count += is_allowed
+        has_more = self.has_more()
+        self._count += has_more
         self._late_at = time.monotonic()
-        return is_allowed
+        return has_more
+
+
+class Switches:
+    """A connection's allowances. There are two, so that the late answers of a busy shard do not use
+    up the switches that get a client away from a hung replica."""
+
+    def __init__(self, endpoints: int) -> None:
+        self.has_others = endpoints > 1
+        #: For an endpoint whose socket, probe or cut is late.
+        self.stalled = Allowance()
+        #: For an endpoint whose answer to any other request is late.
+        self.slow = Allowance()
 
 
 class Watchdog:
@@ -89,8 +100,10 @@ class Watchdog:
         # A request to the faucet cannot be repeated elsewhere, so it keeps its socket.
         if not (pending or has_subscriptions or self._was_used) or "smt_faucet" in methods:
             return "wait"
-        is_cut_late = self._epoch_age >= self._epoch_seconds + LATE_SECONDS
-        if (is_cut_late or any(self._now > due for _, due in pending)) and self._switches.take():
+        late = {method for method, due in pending if self._now > due}
+        is_stalled = "smt_nodeInfo" in late or self._epoch_age >= self._epoch_seconds + LATE_SECONDS
+        allowance = self._switches.stalled if is_stalled else self._switches.slow
+        if (is_stalled or late) and allowance.take():
             return "leave"
         if "smt_nodeInfo" in methods or self._now < self._probed_at + _PROBE_SECONDS:
             return "wait"

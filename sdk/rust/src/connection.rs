@@ -623,7 +623,8 @@ impl Retry {
     /// Handles a failed attempt. If another endpoint might not return this error, it fails over
     /// from the endpoint that was in use at `turn`. It then sleeps for the time that the endpoint
     /// asked for, or else for an exponential backoff with jitter, but never for longer than
-    /// `PAUSE_MS_MAX`.
+    /// `PAUSE_MS_MAX`. After a failover, that limit is divided among the endpoints, so that a round
+    /// of them takes no longer than the pause at a single one.
     pub(crate) async fn after(&mut self, connection: &Connection, turn: u64, error: &Error) {
         if error.is(FAILOVER_KINDS) {
             connection.drop_link(turn);
@@ -632,8 +633,11 @@ impl Retry {
         if self.pause_ms >= BUSY_PAUSE_MS && error.is(&["expired", "overloaded"]) {
             connection.fail_over(turn);
         }
-        let jittered_ms = self.pause_ms * (128 + u64::from(random::<1>()[0])) / 256;
-        let pause_ms = error.number("retry_after_ms").unwrap_or(jittered_ms).clamp(1, PAUSE_MS_MAX);
+        let has_moved = is_late(error) || connection.turn() != turn;
+        let parts = if has_moved { connection.endpoint_count() as u64 } else { 1 };
+        let limit_ms = PAUSE_MS_MAX.div_ceil(parts);
+        let jittered_ms = self.pause_ms.min(limit_ms) * (128 + u64::from(random::<1>()[0])) / 256;
+        let pause_ms = error.number("retry_after_ms").unwrap_or(jittered_ms).clamp(1, limit_ms);
         time::sleep(Duration::from_millis(pause_ms)).await;
     }
 }

@@ -140,7 +140,7 @@ impl Socket {
     pub(crate) async fn open(url: &Uri, switches: Option<Switches>) -> Result<Socket> {
         let give_up = async {
             time::sleep(LATE).await;
-            if switches.as_ref().is_some_and(Switches::take) {
+            if switches.as_ref().is_some_and(|switches| switches.stalled.take()) {
                 return late();
             }
             time::sleep(CONNECT_TIMEOUT.saturating_sub(LATE)).await;

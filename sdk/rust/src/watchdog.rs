@@ -27,12 +27,12 @@ const TICK_BYTES: usize = 8_192;
 /// The most ticks that are allowed for an upload.
 const UPLOAD_TICKS_MAX: u32 = 32;
 
-/// Limits how often one connection leaves a late endpoint. Its clones share the count of switches,
-/// and the last time at which an endpoint was late.
+/// Limits how often one connection leaves an endpoint for one cause. Its clones share the count of
+/// switches, and the last time at which an endpoint was late.
 #[derive(Clone, Default)]
-pub(crate) struct Switches(Arc<Mutex<Option<(usize, Instant)>>>);
+pub(crate) struct Allowance(Arc<Mutex<Option<(usize, Instant)>>>);
 
-impl Switches {
+impl Allowance {
     /// Records that the endpoint is late, and returns whether to leave it.
     pub(crate) fn take(&self) -> bool {
         let mut state = lock(&*self.0);
@@ -43,6 +43,16 @@ impl Switches {
         *state = Some((SWITCHES_MAX.min(count + 1), Instant::now()));
         count < SWITCHES_MAX
     }
+}
+
+/// A connection's allowances. There are two, so that the late answers of a busy shard do not use up
+/// the switches that get a client away from a hung replica.
+#[derive(Clone, Default)]
+pub(crate) struct Switches {
+    /// For an endpoint whose socket, probe or cut is late.
+    pub(crate) stalled: Allowance,
+    /// For an endpoint whose answer to any other request is late.
+    slow: Allowance,
 }
 
 /// What the watchdog knows about an unanswered request.
@@ -116,8 +126,11 @@ impl Watchdog {
         if !is_in_use || pending.iter().any(|sent| sent.is_faucet) {
             return Action::Wait;
         }
-        let is_cut_late = self.epoch_age >= self.epoch_length + LATE;
-        if (is_cut_late || pending.iter().any(|sent| self.now > sent.due)) && switches.take() {
+        let is_late = |sent: &Sent| self.now > sent.due;
+        let is_stalled = pending.iter().any(|sent| sent.is_info && is_late(sent))
+            || self.epoch_age >= self.epoch_length + LATE;
+        let allowance = if is_stalled { &switches.stalled } else { &switches.slow };
+        if (is_stalled || pending.iter().any(is_late)) && allowance.take() {
             return Action::Leave;
         }
         if pending.iter().any(|sent| sent.is_info) || self.now < self.probed_at + PROBE {

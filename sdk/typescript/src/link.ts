@@ -300,7 +300,8 @@ export class Link {
   #openNext(): void {
     this.generation++;
     this.#listener.dropped?.();
-    const pause = Math.min(20 * 2 ** this.#failures++, PAUSE_MS_MAX);
+    // A round of all endpoints takes no longer than the pause at a single one.
+    const pause = Math.min(20 * 2 ** this.#failures++, PAUSE_MS_MAX / this.endpoints);
     this.#schedule(pause * (0.5 + Math.random()), () => this.#open());
   }
 

@@ -20,8 +20,8 @@ const TICK_BYTES = 8_192;
 /** The most ticks that are allowed for an upload. */
 const UPLOAD_TICKS_MAX = 32;
 
-/** Limits how often one connection leaves a late endpoint. */
-export class Switches {
+/** Limits how often one connection leaves an endpoint for one cause. */
+class Allowance {
   #count = 0;
   #lateAt = -Infinity;
 
@@ -31,6 +31,17 @@ export class Switches {
     this.#lateAt = Date.now();
     return this.#count++ < SWITCHES_MAX;
   }
+}
+
+/**
+ * A connection's allowances. There are two, so that the late answers of a busy shard do not use up
+ * the switches that get a client away from a hung replica.
+ */
+export class Switches {
+  /** For an endpoint whose socket, probe or cut is late. */
+  readonly stalled = new Allowance();
+  /** For an endpoint whose answer to any other request is late. */
+  readonly slow = new Allowance();
 }
 
 /** Watches one socket. Its times are milliseconds since the socket's creation, counted in ticks. */
@@ -80,9 +91,10 @@ export class Watchdog {
     // A request to the faucet cannot be repeated elsewhere, so it keeps its socket.
     if (!(pending.length > 0 || hasSubscriptions || this.#wasUsed) || awaits("smt_faucet"))
       return "wait";
-    const isCutLate = this.#epochAgeMs >= this.#epochMs + LATE_MS;
-    if ((isCutLate || pending.some(({ due }) => this.#now > due)) && this.#switches.take())
-      return "leave";
+    const late = pending.filter(({ due }) => this.#now > due).map(({ method }) => method);
+    const isStalled = late.includes("smt_nodeInfo") || this.#epochAgeMs >= this.#epochMs + LATE_MS;
+    const allowance = isStalled ? this.#switches.stalled : this.#switches.slow;
+    if ((isStalled || late.length > 0) && allowance.take()) return "leave";
     if (awaits("smt_nodeInfo") || this.#now < this.#probedAt + PROBE_MS) return "wait";
     this.#probedAt = this.#now;
     this.#wasUsed = false;

@@ -140,7 +140,8 @@ impl Connection {
         &self,
         attempt: impl Fn() -> F,
     ) -> Result<T> {
-        let (mut left, mut spare) = (self.endpoint_count(), SWITCHES_MAX);
+        // The watchdog has two allowances of switches.
+        let (mut left, mut spare) = (self.endpoint_count(), 2 * SWITCHES_MAX);
         loop {
             left -= 1;
             let turn = self.turn();
