@@ -11,7 +11,7 @@ from pathlib import Path
 
 from ..launcher import run
 from . import archives, health, plan
-from .actor import same
+from .actor import Actor, same
 from .applications import Arena, Cards, Chat, History, Probe, Queue, publish
 from .crowd import Crowd
 from .faults import Faults
@@ -71,6 +71,23 @@ def waits_of(users, started):
         for what, began, ended in user.waits
         if began >= started
     ]
+
+
+class Progress(Actor):
+    """Prints the longest wait of each minute, so that a run which has failed can be ended early."""
+
+    pause_seconds = 60
+
+    def __init__(self, users, started, outages):
+        super().__init__("progress")
+        self._users, self._started, self._outages, self._reported = users, started, outages, 0
+
+    def step(self):
+        waits = [wait for wait in waits_of(self._users, self._started) if wait[2] > self._reported]
+        if waits:
+            self._reported = max(ended for *_, ended in waits)
+            *_, seen = health.wait_verdict(waits, self._outages)
+            say(f"  users have waited {seen}")
 
 
 def finish(actors):
@@ -151,7 +168,8 @@ def rehearse(stack, options, report):
         return time.monotonic() - started
 
     faults, monitors = Faults(net, clock), [Monitor(node, clock) for node in net.nodes]
-    actors = [*users, history, rivals, auditor, *probes, *monitors]
+    progress = Progress([*users, history], started, faults.outages)
+    actors = [*users, history, rivals, auditor, *probes, *monitors, progress]
     for actor in actors:
         actor.start()
     report.collect("faults", inject(net, faults, clock, report))
@@ -186,6 +204,7 @@ def main():
     for name in ("release", "checker", "cells", "work", "report"):
         parser.add_argument(f"--{name}", type=Path, required=True)
     parser.add_argument("--seconds", type=int, required=True)
+    parser.add_argument("--payments", type=int, required=True)
     parser.add_argument("--previous", type=Path)
     parser.add_argument("--keys", type=Path)
     options, report = parser.parse_args(), Report()
@@ -194,7 +213,7 @@ def main():
         signal.signal(number, lambda *_: sys.exit(f"Interrupted. The logs are in {options.work}."))
     with contextlib.ExitStack() as stack:
         report.collect("the rehearsal", rehearse(stack, options, report))
-    options.report.write_text(report.text(options.seconds, *versions))
+    options.report.write_text(report.text(options.seconds, options.payments, *versions))
     say(
         f"The rehearsal has {'passed' if report.has_passed else 'FAILED'}. Its report is {options.report}, and the logs are in {options.work}."
     )

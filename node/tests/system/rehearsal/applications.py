@@ -243,14 +243,18 @@ class History(Actor):
 
     def finish(self):
         self._work.stop()
-        self.waits = [
-            (call["method"], call["start"] / 1e9, call["end"] / 1e9)
-            for call in self._work.operations
-        ]
         super().finish()
+        self._copy_waits()
 
     def step(self):
+        self._copy_waits()
         self._copy_log(random.choice(self._nodes).call)
+
+    def _copy_waits(self):
+        self.waits += [
+            (call["method"], call["start"] / 1e9, call["end"] / 1e9)
+            for call in self._work.operations[len(self.waits) :]
+        ]
 
     def _copy_log(self, call):
         while (

@@ -29,7 +29,7 @@ class Crowd:
         self._attackers = net.attackers.spawn(
             "attack", f"{net.bench} attack {flags} {duration}", ready="armed"
         )
-        load = f"--accounts {plan.PAYERS} --rate {plan.PAYMENTS_PER_SECOND} --cross-share 0.2 --live-signed --warm-up 0 {duration}"
+        load = f"--accounts {plan.PAYERS} --rate {net.options.payments} --cross-share 0.2 --live-signed --warm-up 0 {duration}"
         checks = f"--all-readers --give-up {LONG_SECONDS} --every-receipt 1 --json payments.json"
         self._generator = net.users.spawn(
             "tps",

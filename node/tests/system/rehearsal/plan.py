@@ -26,8 +26,8 @@ GAS_AMOUNT, GAS_RATE = 100_000_000, LIMITS["fuel_per_second"]
 #: The attacked chat gives all its guests together a tenth of that, so that its gas lasts.
 GUESTS_RATE = GAS_RATE // 10
 
-#: Of the load generator, in each shard.
-PAYMENTS_PER_SECOND, PAYERS = 10, 500
+#: The number of the load generator's accounts in each shard.
+PAYERS = 500
 #: The accounts that `smt-bench attack` needs, and the balance of every funded account.
 ATTACKERS, BALANCE = 32, 1 << 44
 ATTACKED_SHARD, LIARS_SHARD, ARCHIVED_SHARD = 0, 0, 1
