@@ -412,7 +412,7 @@ impl Bench<'_> {
     fn arm(&self, honest: &Honest, follower: SocketAddr) -> Result<Siege> {
         let (mut attacks, tally, [chat, _]) = (self.victim.arm()?, Tally::default(), honest.chats);
         let crowds = crowds::arm(&self.victim, chat, Some(&honest.forger), &tally)?;
-        let strangers = strangers::arm(&self.victim, follower, chat)?;
+        let strangers = strangers::arm(&self.victim, follower, chat, None)?;
         let names = |attacks: &[Armed]| {
             attacks.iter().map(|attack| attack.name).collect::<Vec<_>>().join(", ")
         };

@@ -47,6 +47,10 @@ pub struct Options {
     slower: u32,
 }
 
+/// The most entries of the chat that a stranger asks for. The chat grows during a rehearsal, and
+/// ever longer answers would look like a leak at the nodes that serve them.
+const ENTRIES_MAX: u32 = 300;
+
 /// A shard and its users.
 pub(super) struct Victim {
     pub(super) genesis: Genesis,
@@ -162,7 +166,7 @@ pub fn run(options: &Options) -> Result<()> {
     let (_, chat) = Address::parse(&options.chat).context("--chat")?;
     let mut armed = victim.arm()?;
     armed.extend(crowds::arm(victim, chat, None, &Tally::default())?);
-    armed.extend(strangers::arm(victim, options.follower, chat)?);
+    armed.extend(strangers::arm(victim, options.follower, chat, Some(ENTRIES_MAX))?);
     armed.push(victim.refills(victim.fund(&armed)?));
     println!("armed");
     let rounds = std::thread::scope(|scope| {
