@@ -19,6 +19,7 @@ use smt_base::durable;
 use smt_base::output::{Exit, Failure, one_line, say};
 use smt_client::blocking::{Connection, SharedObject, block_on};
 use smt_client::{Error, Key, OpenCall, Outcome, Simulation};
+use smt_ledger::objects::RegistryMethod;
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Digest};
@@ -140,7 +141,7 @@ impl Signing {
 
     /// Calls a mutator, given by its id and its CBOR arguments, and waits for the outcome. If an
     /// earlier command left an identical call open, this continues that call instead. The key's
-    /// other open calls to the object are finished first. `timeout` applies to each call.
+    /// other open calls to the object are awaited first. `timeout` applies to each call.
     pub(super) fn operate(
         &self,
         call: (Address, u32, &[u8]),
@@ -161,7 +162,7 @@ impl Signing {
         let equal =
             earlier.iter().position(|call| call.method == method && call.arguments == arguments);
         let equal = equal.map(|place| earlier.remove(place));
-        self.finish(&earlier, timeout)?;
+        self.await_earlier(&earlier, timeout)?;
         let outcome = if let Some(call) = equal {
             say("This goes on with the same call of an earlier command, whose outcome was not \
                  known.");
@@ -191,7 +192,13 @@ impl Signing {
     /// Uploads the compiled program `module` to a registry, unless it is published already. Returns
     /// the program's hash.
     pub(super) fn publish(&self, registry: &Address, module: &[u8]) -> Result<Digest, Failure> {
-        self.finish(&self.open_calls(registry)?, CALL_TIMEOUT)?;
+        // No command comes back for the steps of an earlier upload, so close them here. The next
+        // statement reports any that remain open.
+        let steps = [RegistryMethod::Upload as u32, RegistryMethod::Publish as u32];
+        for call in self.open_calls(registry)?.iter().filter(|call| steps.contains(&call.method)) {
+            drop(self.connection.with_timeout(CALL_TIMEOUT).finish_call(call));
+        }
+        self.await_earlier(&self.open_calls(registry)?, CALL_TIMEOUT)?;
         let (connection, registry) = (
             self.connection.with_timeout(UPLOAD_TIMEOUT),
             smt_client::Address::new(self.hrp, *registry),
@@ -215,17 +222,20 @@ impl Signing {
     }
 
     /// Waits for the outcomes of earlier open calls and prints them, so that none of these calls
-    /// runs after a new call. Fails only if a call is still open afterwards.
-    fn finish(&self, calls: &[OpenCall], timeout: Duration) -> Result<(), Failure> {
+    /// runs after a new call. Fails only if a call has no outcome yet.
+    ///
+    /// A call that has succeeded stays open, because the user was told to repeat its command.
+    fn await_earlier(&self, calls: &[OpenCall], timeout: Duration) -> Result<(), Failure> {
         for call in calls {
             let earlier =
                 format!("This key's earlier call of method {} of {}", call.method, call.object);
-            say(&format!(
-                "{earlier} has an unknown outcome. Waiting up to {} s for it first.",
-                timeout.as_secs()
-            ));
-            match self.connection.with_timeout(timeout).finish_call(call) {
-                Ok(done) => say(&format!("{earlier} has run as operation {}.", done.ordinal)),
+            say(&format!("{earlier} is open. Waiting up to {} s for it first.", timeout.as_secs()));
+            match block_on(self.connection.with_timeout(timeout).as_async().await_call(call)) {
+                Ok(done) => say(&format!(
+                    "{earlier} has run as operation {}. Repeat its command once to get the answer \
+                     and close the call; it will not run again.",
+                    done.ordinal
+                )),
                 Err(error) if self.is_open(&error) => {
                     let text = format!(
                         "{earlier} has no outcome yet, so the new call was not sent. Repeat the \

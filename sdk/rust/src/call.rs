@@ -148,6 +148,15 @@ impl Connection {
         sent.report(record)
     }
 
+    /// Works like [`finish_call`](Self::finish_call), but leaves a call open if it has succeeded.
+    /// Use it to wait for a call whose own caller may still come back for the outcome.
+    pub async fn await_call(&self, call: &OpenCall) -> Result<Outcome> {
+        match self.resend(call).await {
+            (Sent::Settled(Ok(outcome)), _) => Ok(outcome),
+            (sent, record) => sent.report(record),
+        }
+    }
+
     /// Finishes all [open calls](Self::open_calls), oldest first, and returns each with its
     /// outcome.
     pub async fn finish_calls(&self) -> Result<Vec<(OpenCall, Result<Outcome>)>> {
