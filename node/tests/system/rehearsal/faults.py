@@ -14,6 +14,8 @@ from .testnet import find
 
 #: The port of a replica with new keys. A thief may still be listening at the old one.
 NEW_PORT = 9450
+#: The pause between the restarts of two replicas that the book asks for.
+UPGRADE_PAUSE_EPOCHS = 10
 
 
 class Faults:
@@ -33,10 +35,10 @@ class Faults:
         return [
             (0.01, "the archivist is killed", self.kill_archivist),
             (0.02, "the operators upgrade in two rounds, and approve new rules", self.upgrade),
-            (0.05, "each shard's sequencer is killed", lambda: self.kill(self.sequencers())),
-            (0.07, "Eve's clock is an hour ahead", lambda: self.set_clock(eve, 3600)),
-            (0.09, "Ada's machine reboots without its volume", lambda: self.unmount(ada)),
-            (0.11, "Joe's replica lies, and its seat gets new keys", lambda: self.lie(joe)),
+            (0.06, "each shard's sequencer is killed", lambda: self.kill(self.sequencers())),
+            (0.08, "Eve's clock is an hour ahead", lambda: self.set_clock(eve, 3600)),
+            (0.10, "Ada's machine reboots without its volume", lambda: self.unmount(ada)),
+            (0.12, "Joe's replica lies, and its seat gets new keys", lambda: self.lie(joe)),
             (
                 0.18,
                 "Bob loses a disk after pruning has begun, and the seat gets new keys",
@@ -223,6 +225,7 @@ class Faults:
                 operator.install(net.program)
                 self._restart(operator, **settings)
                 wait_until_ready(net.replicas)
+                time.sleep(UPGRADE_PAUSE_EPOCHS * plan.EPOCH_MS / 1000)
         rules = net.replicas[0].insist("smt_getSeats")["rules_known"]
         for shard in net.shards:
             for node in shard[: plan.QUORUM]:
