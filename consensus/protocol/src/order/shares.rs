@@ -44,6 +44,10 @@
 //! shares, one at a time. If a share with rank r causes the surprise, the promoted share gets rank
 //! r − 1, and so goes before the attacker's next payer. Shares with a still lower rank are not
 //! delayed, unless they cause surprises too.
+//!
+//! One promotion per surprise is slow if many shares are overdue, and cheap items need no such
+//! rationing. So a surprise of a quantum or more also *lifts* all overdue shares that are cheap and
+//! weigh more than the surprising one, to rank r / 2.
 
 use crate::budget::{Share, scale};
 use smt_types::Address;
@@ -143,6 +147,8 @@ pub(super) struct Shares {
     overtaken: BTreeMap<Share, (u64, u64)>,
     /// An overdue share, and the rank that it has until it is served.
     promoted: Option<(Share, u64)>,
+    /// The overdue shares that a surprise has lifted, and their ranks until they are served.
+    lifted: BTreeMap<Share, u64>,
     /// The sum of the surprises since the last promotion. The next promotion happens when this
     /// reaches a quantum.
     small_surprises_ns: u64,
@@ -197,9 +203,9 @@ impl Shares {
             let lost_ns = scale(lead_ns, demand, demand.saturating_add(load(1, HALF_LEAD_UNITS)));
             own = own.saturating_add(lost_ns);
         }
-        self.promoted
-            .filter(|(promoted, _)| promoted == share)
-            .map_or(own, |(_, rank)| rank.min(own))
+        let promoted =
+            self.promoted.filter(|(promoted, _)| promoted == share).map(|(_, rank)| rank);
+        promoted.into_iter().chain(self.lifted.get(share).copied()).fold(own, u64::min)
     }
 
     /// Updates the debts, estimates and promotions after an entry has run. `contenders` are the
@@ -214,7 +220,7 @@ impl Shares {
         let weights = weights(contenders, &units);
         let is_deep = charges.iter().any(|charge| self.debt_ns(&charge.line.0) > DEEP_NS);
         let (mut spent_ns, mut surprise_ns) = (0u64, 0u64);
-        let mut abused_rank = None;
+        let (mut abused_rank, mut largest_surprise) = (None, None);
         // An entry does not show what else its shares had waiting, so assume the least demand.
         let ranks: Vec<u64> = charges
             .iter()
@@ -227,6 +233,7 @@ impl Shares {
             spent_ns = spent_ns.saturating_add(charge.time_ns);
             let excess_ns = self.update_estimates(charge);
             surprise_ns = surprise_ns.saturating_add(excess_ns);
+            largest_surprise = largest_surprise.max(Some((excess_ns, share, rank)));
             if self.earns_promotion(share, excess_ns) {
                 abused_rank.get_or_insert(rank);
             }
@@ -235,6 +242,10 @@ impl Shares {
         if let Some(rank) = abused_rank {
             self.promote(rank);
         }
+        if let Some((QUANTUM_NS.., share, rank)) = largest_surprise {
+            self.lift(&share, weights.get(&share).copied().unwrap_or(1), rank);
+        }
+        self.lifted.retain(|share, _| self.overtaken.contains_key(share));
         // Forgive three quarters of the entry's cost. If the entry has served a share that was deep
         // in debt, forgive the rest to the shares that are deep in debt.
         let all = weights.values().copied().fold(0, u64::saturating_add);
@@ -313,6 +324,25 @@ impl Shares {
         let halved = self.promoted.map_or(u64::MAX, |(_, rank)| rank / 2);
         self.promoted =
             self.most_overdue().map(|share| (share, abused_rank.saturating_sub(1).min(halved)));
+    }
+
+    /// Lifts the cheap overdue shares that weigh more than a share which has caused a surprise.
+    ///
+    /// They get half of that share's rank, because the ranks of the attacker's other payers fall
+    /// meanwhile, as their debts are forgiven. If the surprising share was lifted itself, all lifts
+    /// end instead, so that attackers cannot lift each other further and further.
+    fn lift(&mut self, surprising: &Share, its_weight: u64, its_rank: u64) {
+        if self.lifted.contains_key(surprising) {
+            self.lifted.clear();
+            return;
+        }
+        self.lifted = self
+            .overtaken
+            .iter()
+            .filter(|(_, (time_ns, weight))| *time_ns >= OVERDUE_NS && *weight > its_weight)
+            .filter(|(share, _)| self.estimate_ns(share, QUANTUM_NS) < QUANTUM_NS)
+            .map(|(share, _)| (*share, its_rank / 2))
+            .collect();
     }
 
     /// Updates the estimates with an item's actual cost. Returns the surprise: by how much that
@@ -526,6 +556,34 @@ mod tests {
             });
             assert!(passed.is_some_and(|count| count as u64 * surprise <= 800 * MS), "{passed:?}");
         }
+    }
+
+    /// Returns shares whose first items have cost so much, and whose debts are gone.
+    fn accustomed_to(calls: &[(Share, u64)]) -> Shares {
+        let mut shares = Shares::default();
+        for call in calls.iter().flat_map(|call| [*call; 12]) {
+            serve(&mut shares, &[call]);
+        }
+        Shares { debts: BTreeMap::new(), ..shares }
+    }
+
+    #[test]
+    fn small_payers_that_turn_expensive_hold_up_all_cheap_shares_for_one_item() {
+        let strangers = |cost| (0..15).map(move |number| (quota(9, number), cost));
+        let honest = (0..5).map(|number| (quota(250, number), 5 * MS));
+        let calls = |cost| strangers(cost).chain(honest.clone()).collect::<Vec<_>>();
+        let (mut shares, waiting) = (accustomed_to(&calls(3 * MS)), calls(770 * MS));
+        assert_eq!([(); 6].map(|()| serve(&mut shares, &waiting)), [0, 15, 16, 17, 18, 19]);
+    }
+
+    #[test]
+    fn strangers_that_lift_each_other_hold_up_a_promoted_share_for_one_more_item() {
+        let calls = |cost| {
+            let strangers = (1..=50).map(|units| (quota(units, 0), cost));
+            strangers.chain([(quota(250, 0), 50 * MS)]).collect::<Vec<_>>()
+        };
+        let (mut shares, waiting) = (accustomed_to(&calls(3 * MS)), calls(770 * MS));
+        assert_eq!([(); 3].map(|()| serve(&mut shares, &waiting)), [0, 1, 50]);
     }
 
     #[test]
