@@ -204,7 +204,7 @@ def main():
     for name in ("release", "checker", "cells", "work", "report"):
         parser.add_argument(f"--{name}", type=Path, required=True)
     parser.add_argument("--seconds", type=int, required=True)
-    parser.add_argument("--payments", type=int, required=True)
+    parser.add_argument("--slower", type=int, required=True)
     parser.add_argument("--previous", type=Path)
     parser.add_argument("--keys", type=Path)
     options, report = parser.parse_args(), Report()
@@ -213,7 +213,7 @@ def main():
         signal.signal(number, lambda *_: sys.exit(f"Interrupted. The logs are in {options.work}."))
     with contextlib.ExitStack() as stack:
         report.collect("the rehearsal", rehearse(stack, options, report))
-    options.report.write_text(report.text(options.seconds, options.payments, *versions))
+    options.report.write_text(report.text(options.seconds, options.slower, *versions))
     say(
         f"The rehearsal has {'passed' if report.has_passed else 'FAILED'}. Its report is {options.report}, and the logs are in {options.work}."
     )

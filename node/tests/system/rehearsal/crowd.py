@@ -24,12 +24,12 @@ class Crowd:
     def start(self, chat):
         """Returns when both are at work. `chat` is the address of the chat to attack."""
         net, duration = self._net, f"--duration {self._net.options.seconds}"
-        flags = f"--endpoints {_endpoints(net.shards[plan.ATTACKED_SHARD])} --first-account {plan.PAYERS} --slower {plan.ATTACKS_SLOWER}"
+        flags = f"--endpoints {_endpoints(net.shards[plan.ATTACKED_SHARD])} --first-account {plan.PAYERS} --slower {plan.attacks_slower(net.options.slower)}"
         flags += f" --chat {chat} --follower {net.follower.endpoint}"
         self._attackers = net.attackers.spawn(
             "attack", f"{net.bench} attack {flags} {duration}", ready="armed"
         )
-        load = f"--accounts {plan.PAYERS} --rate {net.options.payments} --cross-share 0.2 --live-signed --warm-up 0 {duration}"
+        load = f"--accounts {plan.PAYERS} --rate {plan.payments_per_second(net.options.slower)} --cross-share 0.2 --live-signed --warm-up 0 {duration}"
         checks = f"--all-readers --give-up {LONG_SECONDS} --every-receipt 1 --json payments.json"
         self._generator = net.users.spawn(
             "tps",

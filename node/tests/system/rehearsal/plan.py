@@ -31,13 +31,21 @@ PAYERS = 500
 #: The accounts that `smt-bench attack` needs, and the balance of every funded account.
 ATTACKERS, BALANCE = 32, 1 << 44
 ATTACKED_SHARD, LIARS_SHARD, ARCHIVED_SHARD = 0, 0, 1
-#: The attackers' requests come so many times as seldom as in `scripts/bench hostile`. Their
-#: scheduled calls take the whole budget anyway.
-ATTACKS_SLOWER = 8
 
 #: All users share one address, and all attackers another. With a rate limit at the replicas, the
 #: attack on getters would silence the other attacks.
 REPLICA_SETTINGS = {"SMT_RPC_CONNECTIONS_PER_ADDRESS_MAX": "256", "SMT_RPC_RATE_PER_S": "0"}
+
+
+def payments_per_second(slower):
+    """Returns the load generator's rate in each shard."""
+    return 10 // slower
+
+
+def attacks_slower(slower):
+    """Returns how many times as seldom the attackers' requests come as in `scripts/bench hostile`.
+    Their scheduled calls take the whole budget anyway."""
+    return 8 * slower
 
 
 def settings(seconds):

@@ -75,7 +75,7 @@ class Report:
             _table(("node", "memory", "disk", "cores"), rows),
         ]
 
-    def text(self, seconds, payments, version, previous):
+    def text(self, seconds, slower, version, previous):
         outcome = "passed" if self.has_passed else "failed"
         too_short = (
             " It was too short to judge growth." if seconds < health.GROWTH_SECONDS_MIN else ""
@@ -92,10 +92,10 @@ class Report:
             ),
             ("delay", f"{plan.DELAY_MS} to {plan.DELAY_MS + plan.JITTER_MS} ms each way"),
             ("limits", ", ".join(f"`{name}` {value:,}" for name, value in plan.LIMITS.items())),
-            ("payments", f"{payments} a second in each shard"),
+            ("payments", f"{plan.payments_per_second(slower)} a second in each shard"),
             (
                 "attacks",
-                f"on shard {plan.ATTACKED_SHARD}, with requests at 1/{plan.ATTACKS_SLOWER} of the rate of `scripts/bench hostile`",
+                f"on shard {plan.ATTACKED_SHARD}, with requests at 1/{plan.attacks_slower(slower)} of the rate of `scripts/bench hostile`",
             ),
             ("faults", f"a kill, a cut or a wrong clock lasts {plan.fault_seconds(seconds)} s"),
         ]
