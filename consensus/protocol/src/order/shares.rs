@@ -46,11 +46,13 @@
 //! delayed, unless they cause surprises too.
 //!
 //! One promotion per surprise is slow if many shares are overdue, and cheap items need no such
-//! rationing. So a surprise of a quantum or more also *lifts* all overdue shares that are cheap and
-//! weigh more than the surprising one, to rank r / 2.
+//! rationing. So a surprise of a quantum or more also *lifts* overdue shares that are cheap and
+//! weigh more than the surprising one, to about rank r / 2. The heaviest go first, and together
+//! they get half as much time as the surprise has taken.
 
 use crate::budget::{Share, scale};
 use smt_types::Address;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The *quantum*, in nanoseconds. The expected cost of a share's next item adds at most this much
@@ -242,8 +244,8 @@ impl Shares {
         if let Some(rank) = abused_rank {
             self.promote(rank);
         }
-        if let Some((QUANTUM_NS.., share, rank)) = largest_surprise {
-            self.lift(&share, weights.get(&share).copied().unwrap_or(1), rank);
+        if let Some((excess_ns @ QUANTUM_NS.., share, rank)) = largest_surprise {
+            self.lift(&share, weights.get(&share).copied().unwrap_or(1), rank, excess_ns);
         }
         self.lifted.retain(|share, _| self.overtaken.contains_key(share));
         // Forgive three quarters of the entry's cost. If the entry has served a share that was deep
@@ -331,18 +333,28 @@ impl Shares {
     /// They get half of that share's rank, because the ranks of the attacker's other payers fall
     /// meanwhile, as their debts are forgiven. If the surprising share was lifted itself, all lifts
     /// end instead, so that attackers cannot lift each other further and further.
-    fn lift(&mut self, surprising: &Share, its_weight: u64, its_rank: u64) {
+    ///
+    /// Heavier shares get lower ranks, so that a lighter attacker cannot end their lifts before
+    /// they are served. The lifted items may cost half of `surprise_ns` in total, because an
+    /// attacker's own cheap payers could otherwise hold up all shares that are not lifted.
+    fn lift(&mut self, surprising: &Share, its_weight: u64, its_rank: u64, surprise_ns: u64) {
         if self.lifted.contains_key(surprising) {
             self.lifted.clear();
             return;
         }
-        self.lifted = self
+        let heaviest_first: BTreeSet<_> = self
             .overtaken
             .iter()
             .filter(|(_, (time_ns, weight))| *time_ns >= OVERDUE_NS && *weight > its_weight)
             .filter(|(share, _)| self.estimate_ns(share, QUANTUM_NS) < QUANTUM_NS)
-            .map(|(share, _)| (*share, its_rank / 2))
+            .map(|(share, (_, weight))| (Reverse(*weight), *share))
             .collect();
+        let mut left_ns = surprise_ns / 2;
+        let fitting = heaviest_first.into_iter().map_while(|(_, share)| {
+            left_ns = left_ns.checked_sub(self.estimate_ns(&share, QUANTUM_NS))?;
+            Some(share)
+        });
+        self.lifted = fitting.zip(its_rank / 2..).collect();
     }
 
     /// Updates the estimates with an item's actual cost. Returns the surprise: by how much that
@@ -583,7 +595,28 @@ mod tests {
             strangers.chain([(quota(250, 0), 50 * MS)]).collect::<Vec<_>>()
         };
         let (mut shares, waiting) = (accustomed_to(&calls(3 * MS)), calls(770 * MS));
-        assert_eq!([(); 3].map(|()| serve(&mut shares, &waiting)), [0, 1, 50]);
+        assert_eq!([(); 3].map(|()| serve(&mut shares, &waiting)), [0, 49, 50]);
+    }
+
+    #[test]
+    fn a_lifted_stranger_cannot_end_the_lifts_of_heavier_shares() {
+        let strangers = |cost| (0..20).map(move |number| (quota(100 + number / 10, number), cost));
+        let honest = (0..5).map(|number| (quota(250, number), 3 * MS));
+        let calls = |cost| strangers(cost).chain(honest.clone()).collect::<Vec<_>>();
+        let (mut shares, waiting) = (accustomed_to(&calls(MS)), calls(770 * MS));
+        assert_eq!([(); 6].map(|()| serve(&mut shares, &waiting)), [0, 20, 21, 22, 23, 24]);
+    }
+
+    #[test]
+    fn a_crowd_of_lifted_shares_takes_at_most_half_as_long_as_the_surprise() {
+        let calls = |cost| {
+            let crowd = (0..200).map(|number| (quota(10, number), 9 * MS));
+            [(quota(9, 0), cost), (quota(5, 0), MS)].into_iter().chain(crowd).collect::<Vec<_>>()
+        };
+        let (mut shares, waiting) = (accustomed_to(&calls(MS / 10)), calls(600 * MS));
+        assert_eq!(serve(&mut shares, &waiting), 0);
+        let passed = (0..200).position(|_| serve(&mut shares, &waiting) == 1);
+        assert_eq!(passed, Some(300 / 9 + 1), "the lifted shares and the promoted one");
     }
 
     #[test]
