@@ -224,14 +224,18 @@ impl Signing {
     /// Waits for the outcomes of earlier open calls and prints them, so that none of these calls
     /// runs after a new call. Fails only if a call has no outcome yet.
     ///
-    /// A call that has succeeded stays open, because the user was told to repeat its command.
+    /// A call that may have succeeded stays open, because the user was told to repeat its command.
     fn await_earlier(&self, calls: &[OpenCall], timeout: Duration) -> Result<(), Failure> {
         for call in calls {
             let earlier =
                 format!("This key's earlier call of method {} of {}", call.method, call.object);
             say(&format!("{earlier} is open. Waiting up to {} s for it first.", timeout.as_secs()));
-            match block_on(self.connection.with_timeout(timeout).as_async().await_call(call)) {
-                Ok(done) => say(&format!(
+            match self.connection.with_timeout(timeout).await_call(call) {
+                Ok(None) => say(&format!(
+                    "{earlier} may have run, but the nodes have forgotten its outcome. Repeat its \
+                     command once to close the call; it will not run again."
+                )),
+                Ok(Some(done)) => say(&format!(
                     "{earlier} has run as operation {}. Repeat its command once to get the answer \
                      and close the call; it will not run again.",
                     done.ordinal

@@ -148,12 +148,14 @@ impl Connection {
         sent.report(record)
     }
 
-    /// Works like [`finish_call`](Self::finish_call), but leaves a call open if it has succeeded.
-    /// Use it to wait for a call whose own caller may still come back for the outcome.
-    pub async fn await_call(&self, call: &OpenCall) -> Result<Outcome> {
+    /// Works like [`finish_call`](Self::finish_call), but closes the call only if it has failed.
+    /// Use it to wait for a call whose own caller may still come back for the outcome. Returns
+    /// `None` if the endpoints have forgotten the outcome, so that the call may have succeeded.
+    pub async fn await_call(&self, call: &OpenCall) -> Result<Option<Outcome>> {
         match self.resend(call).await {
-            (Sent::Settled(Ok(outcome)), _) => Ok(outcome),
-            (sent, record) => sent.report(record),
+            (Sent::Settled(Ok(outcome)), _) => Ok(Some(outcome)),
+            (Sent::Settled(Err(error)), _) if error.is(&["outcome_unknown"]) => Ok(None),
+            (sent, record) => sent.report(record).map(Some),
         }
     }
 

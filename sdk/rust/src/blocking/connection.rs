@@ -107,6 +107,12 @@ impl Connection {
         block_on(self.0.finish_call(call))
     }
 
+    /// Resends an open call, and closes it only if it has failed. See
+    /// [`crate::Connection::await_call`].
+    pub fn await_call(&self, call: &OpenCall) -> Result<Option<Outcome>> {
+        block_on(self.0.await_call(call))
+    }
+
     /// Resends all open calls, and returns each with its outcome. See
     /// [`crate::Connection::finish_calls`].
     pub fn finish_calls(&self) -> Result<Vec<(OpenCall, Result<Outcome>)>> {

@@ -122,6 +122,26 @@ async fn a_cancelled_call_is_finished_from_the_journal() {
 }
 
 #[tokio::test]
+async fn awaiting_a_call_whose_outcome_is_pruned_leaves_it_to_its_caller() {
+    let pruned = |call: &Value| vec![error(call, json!({ "kind": "pruned", "retryable": false }))];
+    let forgetful =
+        StandIn::new(move |call| (call["method"] == SUBMIT).then(|| pruned(call))).await;
+    let (folder, silent) = (tempfile::tempdir().unwrap(), silent().await);
+    let [before, after] = [&silent, &forgetful]
+        .map(|at| Connection::builder([&at.url]).journal(folder.path()).build().unwrap());
+    let call = tokio::spawn(object(&before).change::<(u8,)>(1, &[&5u8]));
+    silent.sees(SUBMIT, 1).await;
+    call.abort();
+    assert!(call.await.is_err());
+
+    let open = after.open_calls().await.unwrap();
+    assert_eq!(after.await_call(&open[0]).await, Ok(None));
+    assert_eq!(after.open_calls().await.unwrap(), open);
+    assert_eq!(after.finish_call(&open[0]).await.unwrap_err().kind, "outcome_unknown");
+    assert_eq!(after.open_calls().await, Ok(Vec::new()));
+}
+
+#[tokio::test]
 async fn a_wrong_signature_is_not_sent() {
     #[derive(Clone)]
     struct Wrong(Key);
