@@ -240,6 +240,13 @@ pub(super) fn deploy(
     if session.prices().is_some() || session.hrp != Hrp::Dev {
         check_created(session, signer, &object, program)?;
     }
+    if session.prices().is_some() {
+        // A user who interrupts the command now needs the address to get the supplies back.
+        say(&format!(
+            "Created {}, which now gets its storage and gas.",
+            session.format_address(&object)
+        ));
+    }
     // The registry's `create` has already given the object enough of the key's units for the state
     // that `init` wrote, so pass on only the rest.
     let moved =
