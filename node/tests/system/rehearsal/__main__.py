@@ -80,12 +80,12 @@ class Progress(Actor):
 
     def __init__(self, users, started, outages):
         super().__init__("progress")
-        self._users, self._started, self._outages, self._reported = users, started, outages, 0
+        self._users, self._started, self._outages = users, started, outages
+        self._reported = set()
 
     def step(self):
-        waits = [wait for wait in waits_of(self._users, self._started) if wait[2] > self._reported]
-        if waits:
-            self._reported = max(ended for *_, ended in waits)
+        if waits := set(waits_of(self._users, self._started)) - self._reported:
+            self._reported |= waits
             *_, seen = health.wait_verdict(waits, self._outages)
             say(f"  users have waited {seen}")
 
@@ -189,6 +189,7 @@ def rehearse(stack, options, report):
     for part in [*users, rivals, crowd, history, auditor]:
         report.collect(part.name, part.verdicts())
     report.collect("archives", archives.verdicts(net, customers))
+    time.sleep(max(0, options.seconds + plan.ATTACKS_END_SECONDS - clock()))
     yield from check_stores(net)
     say("restarting the network with nine shards")
     for promise, holds, seen in restart(net, users):

@@ -11,6 +11,9 @@ EPOCH_MS = 1000
 RESTARTED_EPOCH_MS = 2000
 #: How long the users go on after the restart.
 RESTARTED_SECONDS = 60
+#: The attackers' scheduled calls go on after the load, until their gas is spent. The restart waits
+#: this long for that, because two cores cannot run both those calls and 36 replicas.
+ATTACKS_END_SECONDS = 300
 #: One way between two machines.
 DELAY_MS, JITTER_MS = 20, 5
 LIMITS = {
