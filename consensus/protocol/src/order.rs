@@ -263,14 +263,14 @@ impl Order {
             cx.send(from, Message::LogCertificate(Box::new(certificate)));
         }
         for entry in stored::answer_entries(cx.reader, term, position, cx.id.params.answer_bytes) {
-            // Our vote may be the one that the requester lacks.
             let point = Link::of(&entry.signed.header).point;
-            let votes = stored::log_votes(cx.reader, term, point.position);
             cx.send(from, Message::Entry(Box::new(entry), None));
-            for vote in votes
-                .into_iter()
-                .filter(|vote| point.position > self.log.cut().end.position && vote.point == point)
-            {
+            // Our vote may be the one that the requester lacks, but an entry in a cut needs none.
+            if point.position <= self.log.cut().end.position {
+                continue;
+            }
+            let votes = stored::log_votes(cx.reader, term, point.position);
+            for vote in votes.into_iter().filter(|vote| vote.point == point) {
                 cx.send(from, Message::LogVote(Box::new(vote)));
             }
         }
