@@ -26,7 +26,7 @@ import itertools
 import secrets
 import struct
 import time
-from collections.abc import Callable
+from collections.abc import AsyncGenerator, Callable
 from dataclasses import dataclass, field
 
 from .endpoints import Endpoints, Deadline, is_retryable_or_unproven
@@ -57,8 +57,10 @@ OUTCOME_SECONDS = CALL_SECONDS + 30
 CONFIRM_SECONDS = 4
 #: The pause after an endpoint that could not confirm a failure, and will be asked again.
 CONFIRM_PAUSE_SECONDS = 0.2
-#: How much of that time one endpoint gets, unless it is the last.
+#: How long to wait for one endpoint's confirmation before the next endpoint is asked.
 ASIDE_SECONDS = 1.5
+#: How long a request to confirm a conclusive failure stays open, while others are asked too.
+PATIENT_SECONDS = 10
 #: The maximum lead of a shard's time over this machine's clock. A day covers a clock that was set
 #: to the wrong time zone. There is a limit because we compute a call's expiry from the shard's
 #: time, so a node that lies about that time could hold the call back for this long.
@@ -466,15 +468,12 @@ class Calls:
         is_patient = len(others) > 1 and is_disputed
         limit = Deadline(CONFIRM_SECONDS)
         limit.end = deadline.end if is_patient else min(limit.end, deadline.end)
+        requests = self._ask_in_turn(call, others, is_patient)
         with contextlib.suppress(SmtError):
-            async with endpoints.within(limit):
-                for turn, url in enumerate(others, 1):
-                    is_hurried = turn < min(len(others), len(urls))
-                    seconds = ASIDE_SECONDS if is_hurried else CONFIRM_SECONDS
+            async with endpoints.within(limit), contextlib.aclosing(requests):
+                async for url, request in requests:
                     try:
-                        reply = await endpoints.ask_aside(
-                            url, "smt_submitOperation", seconds, operation=call.signed.hex()
-                        )
+                        reply = request.result()
                         ordinal, answer = reply.number("ordinal"), reply.hex("answer")
                     except SmtError as error:
                         is_alone &= error.kind in ("timeout", "unreachable") and not error.refused
@@ -504,6 +503,34 @@ class Calls:
                         seen.append((ordinal, answer))
                         is_in_doubt, is_alone = True, False
         return _outcome_unknown(call, failure, False, is_alone=is_alone)
+
+    async def _ask_in_turn(
+        self, call: OpenCall, urls: list[str], is_patient: bool
+    ) -> AsyncGenerator[tuple[str, asyncio.Task[Reply]], None]:
+        """Takes one URL after another from `urls`, submits the call there, and yields each request
+        when it has ended. If `is_patient`, a late request stays open beside the next, because all
+        endpoints of a busy shard are late."""
+        asked: dict[asyncio.Task[Reply], str] = {}
+        try:
+            while urls or asked:
+                if urls:
+                    url = urls.pop(0)
+                    hurried = ASIDE_SECONDS if urls else CONFIRM_SECONDS
+                    seconds = PATIENT_SECONDS if is_patient else hurried
+                    asking = self._endpoints.ask_aside(
+                        url, "smt_submitOperation", seconds, operation=call.signed.hex()
+                    )
+                    asked[asyncio.create_task(asking)] = url
+                ended, _ = await asyncio.wait(
+                    asked,
+                    timeout=ASIDE_SECONDS if is_patient and urls else None,
+                    return_when=asyncio.FIRST_COMPLETED,
+                )
+                for request in ended:
+                    yield asked.pop(request), request
+        finally:
+            for request in asked:
+                request.cancel()
 
     async def _new_lane(self, address: Address, own_gas: bool, deadline: Deadline) -> _Lane:
         """Creates a lane with a random number, and fetches the shard's time for its expiries."""

@@ -30,6 +30,7 @@ use crate::key::random;
 use crate::lane::{Lane, now_us};
 use crate::signer::Checked;
 use crate::{Address, Connection, Error, Network, Result, lock};
+use futures::stream::{FuturesUnordered, StreamExt as _};
 use journal::{Journal, Record};
 use serde_json::{Value, json};
 use smt_types::operation::{CALL_US, MAX_ARGUMENT_BYTES};
@@ -58,8 +59,10 @@ const CONFIRM_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The pause after an endpoint that could not confirm a failure, and will be asked again.
 const CONFIRM_PAUSE: Duration = Duration::from_millis(200);
-/// How much of that time one endpoint gets, unless it is the last.
+/// How long to wait for one endpoint's confirmation before the next endpoint is asked.
 const ASIDE_TIMEOUT: Duration = Duration::from_millis(1_500);
+/// How long a request to confirm a conclusive failure stays open, while others are asked too.
+const PATIENT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The error kinds that tell a user that nothing was sent. They are never reported for a signed
 /// call, even if the endpoint returns them.
 const UNSENT: &[&str] = &[
@@ -431,8 +434,7 @@ impl Connection {
         silent: Option<usize>,
         deadline: Instant,
     ) -> Sent {
-        let mut others: VecDeque<_> =
-            self.other_endpoints(index).into_iter().map(|other| (other, false)).collect();
+        let mut others: VecDeque<_> = self.other_endpoints(index).into_iter().collect();
         if others.is_empty() {
             return Sent::Settled(Err(failure.clone()));
         }
@@ -446,17 +448,25 @@ impl Connection {
         let mut is_in_doubt = silent.is_none() || is_disputed;
         let (mut seen, mut silent) = (vec![verdict(&Err(reported))], silent.unwrap_or(0));
         let mut is_alone = true;
-        while let Some((other, is_repeated)) = others.pop_front() {
-            let left = end.saturating_duration_since(Instant::now());
-            if left.is_zero() {
-                break;
+        let mut asked = FuturesUnordered::new();
+        while Instant::now() < end {
+            if let Some(other) = others.pop_front() {
+                let left = end.saturating_duration_since(Instant::now());
+                let hurried = if others.is_empty() { CONFIRM_TIMEOUT } else { ASIDE_TIMEOUT };
+                let limit = left.min(if is_patient { PATIENT_TIMEOUT } else { hurried });
+                let reply = self.call_aside(other, "smt_submitOperation", &params, limit);
+                asked.push(async move { (other, reply.await) });
             }
-            let limit = left.min(if others.is_empty() || is_repeated {
-                CONFIRM_TIMEOUT
+            let next = if is_patient && !others.is_empty() {
+                // All endpoints of a busy shard are late, so a late reply has to count too.
+                let Ok(next) = tokio::time::timeout(ASIDE_TIMEOUT, asked.next()).await else {
+                    continue;
+                };
+                next
             } else {
-                ASIDE_TIMEOUT
-            });
-            let reply = self.call_aside(other, "smt_submitOperation", &params, limit).await;
+                asked.next().await
+            };
+            let Some((other, reply)) = next else { break };
             let outcome = reply.and_then(&read);
             let (error, found) = (outcome.as_ref().err(), verdict(&outcome));
             if error.is_none() && !is_disputed {
@@ -464,7 +474,7 @@ impl Connection {
             }
             is_alone &= error.is_some_and(|error| error.is(&["timeout", "unreachable"]));
             if is_patient && error.is_some_and(|error| error.retryable) {
-                others.push_back((other, true));
+                others.push_back(other);
                 tokio::time::sleep(CONFIRM_PAUSE).await;
                 continue;
             }

@@ -159,8 +159,10 @@ const CALL_LIFETIME_MS = 120_000;
 const CONFIRM_MS = 4_000;
 /** The pause after an endpoint that could not confirm a failure, and will be asked again. */
 const CONFIRM_PAUSE_MS = 200;
-/** How much of that time one endpoint gets, unless it is the last. */
+/** How long to wait for one endpoint's confirmation before the next endpoint is asked. */
 const ASIDE_MS = 1_500;
+/** How long a request to confirm a conclusive failure stays open, while others are asked too. */
+const PATIENT_MS = 10_000;
 /**
  * The limit on how far a shard's time is ahead of this device's clock. A day covers a clock that is
  * set to the wrong time zone. There must be a limit because a call's expiry is computed from the
@@ -605,20 +607,10 @@ export class Calls {
     // One fault cannot silence two other endpoints, so their silence is an outage. A conclusive
     // failure is still there after it, so keep asking until the deadline.
     const isPatient = others.length > 1 && isConclusive(report.error);
-    const limit = isPatient ? deadline : new Deadline({}, CONFIRM_MS);
-    const params = { operation: call.operation };
     let isDisputed = isConclusive(report.error);
     let isInDoubt = (wasInDoubt && !silent) || isDisputed;
     let isAlone = true;
-    for (const [turn, url] of others.entries()) {
-      if (this.#link.isClosed || deadline.signal?.aborted || !deadline.leftMs || !limit.leftMs)
-        break;
-      const isHurried = turn < Math.min(others.length - 1, report.others.length);
-      const share = new Deadline({}, Math.min(isHurried ? ASIDE_MS : CONFIRM_MS, limit.leftMs));
-      const outcome = await deadline
-        .race(this.#link.askAside(url, "smt_submitOperation", params, share))
-        .then((reply) => readOutcome(reply, call.id))
-        .catch((error) => (error instanceof SmtError ? error : badReply("it is malformed")));
+    for await (const [url, outcome] of this.#askInTurn(call, others, isPatient, deadline)) {
       const at = seen.indexOf(verdict(outcome));
       isAlone &&= outcome instanceof SmtError && outcome.is("timeout", "unreachable");
       if (outcome instanceof SmtError) {
@@ -644,6 +636,41 @@ export class Calls {
       isInDoubt ||= !(outcome instanceof SmtError && isRejection(outcome));
     }
     throw outcomeUnknown(call, failure, isAlone);
+  }
+
+  /**
+   * Takes one URL after another from `urls`, submits the call there, and yields each outcome with
+   * its URL. If `isPatient`, a late request stays open beside the next, because all endpoints of a
+   * busy shard are late.
+   */
+  async *#askInTurn(call: OpenCall, urls: string[], isPatient: boolean, deadline: Deadline) {
+    const limit = isPatient ? deadline : new Deadline({}, CONFIRM_MS);
+    const [params, ending] = [{ operation: call.operation }, new AbortController()];
+    const ask = async (url: string, ms: number) => {
+      const share = new Deadline({ signal: ending.signal }, Math.min(ms, limit.leftMs));
+      const outcome = await deadline
+        .race(this.#link.askAside(url, "smt_submitOperation", params, share))
+        .then((reply) => readOutcome(reply, call.id))
+        .catch((error) => (error instanceof SmtError ? error : badReply("it is malformed")));
+      return [url, outcome] as const;
+    };
+    const asked = new Map<string, ReturnType<typeof ask>>();
+    try {
+      while (urls.length || asked.size) {
+        if (this.#link.isClosed || deadline.signal?.aborted || !deadline.leftMs || !limit.leftMs)
+          break;
+        const url = urls.shift();
+        const hurried = urls.length ? ASIDE_MS : CONFIRM_MS;
+        if (url) asked.set(url, ask(url, isPatient ? PATIENT_MS : hurried));
+        const turn = new Deadline({}, isPatient && urls.length ? ASIDE_MS : Infinity);
+        const ended = await turn.race(Promise.race(asked.values())).catch(() => undefined);
+        if (!ended) continue;
+        asked.delete(ended[0]);
+        yield ended;
+      }
+    } finally {
+      ending.abort();
+    }
   }
 
   /**
