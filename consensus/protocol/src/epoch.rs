@@ -171,6 +171,9 @@ pub(crate) struct EpochState {
     /// its cut. Members retransmit their reports until the cut is decided, so this tells which of
     /// them are still signing, even in a shard without a quorum.
     pub(crate) reported_at: BTreeMap<ReplicaIndex, u64>,
+    /// When each peer last sent a report for a recent cut. A proposer waits only for these peers,
+    /// because one that is replaying an outage cannot report for the current cut in time.
+    kept_up_at: BTreeMap<ReplicaIndex, u64>,
     /// The reconfiguration that a cut has announced and that has not taken effect yet.
     pub(crate) announced: Option<Reconfiguration>,
     /// Whether a fork has stopped the shard's cuts.
@@ -208,6 +211,7 @@ impl EpochState {
             approved: Vec::new(),
             reported: BTreeMap::new(),
             reported_at: BTreeMap::new(),
+            kept_up_at: BTreeMap::new(),
             announced: None,
             forked: false,
             diverged: false,
@@ -252,6 +256,7 @@ impl EpochState {
         self.early.clear();
         self.reported.clear();
         self.reported_at.clear();
+        self.kept_up_at.clear();
         // Reload the announcement rather than clearing it. If this replica has fetched its state
         // from peers, its newest cut may be later than the closing cut, and may have announced
         // another reconfiguration.

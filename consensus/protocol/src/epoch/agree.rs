@@ -27,7 +27,7 @@ use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
 use smt_types::report::Report;
-use smt_types::{Bounded, CutValue, Digest, LogHead, ReplicaIndex, Signature, View};
+use smt_types::{Bounded, CutValue, Digest, Epoch, LogHead, ReplicaIndex, Signature, View};
 
 /// How long a proposer waits for further reports beyond the first q, in microseconds.
 const REPORT_GRACE_US: u64 = 10_000;
@@ -40,7 +40,21 @@ const QUORUM_GRACE_US: u64 = 2_000_000;
 /// A replica counts as up if it has sent a report within one epoch plus this time, in microseconds.
 const UP_US: u64 = 5_000_000;
 
+/// A peer is catching up if it is behind by more than `QUORUM_GRACE_US` and this many further cuts.
+/// The margin allows for early cuts, which follow each other faster than epochs do.
+const LAG_CUTS_MAX: u64 = 4;
+
 impl EpochState {
+    /// Records that `peer` has just sent a report for the cut of `epoch`, which may be long decided.
+    pub(super) fn note_report(&mut self, cx: &Cx<'_>, peer: ReplicaIndex, epoch: Epoch) {
+        self.reported_at.insert(peer, cx.now);
+        let lag_cuts = self.current().0.saturating_sub(epoch.0);
+        let lag_us = lag_cuts.saturating_sub(LAG_CUTS_MAX).saturating_mul(cx.id.params.epoch_us);
+        if lag_us <= QUORUM_GRACE_US {
+            self.kept_up_at.insert(peer, cx.now);
+        }
+    }
+
     /// Returns whether the proposer should wait for more reports than it has in `backed`. Those are
     /// the reports whose batches and log entries it holds.
     ///
@@ -54,11 +68,9 @@ impl EpochState {
         // Whether we can expect a report from a peer. A seat is *left out* if it is being replaced
         // and has no vote on that.
         let is_up = |replica| {
-            let reported_at = self
-                .reported_at
-                .get(&replica)
-                .filter(|_| Some(replica) != self.left_out(cx.id) && replica != cx.me().replica);
-            reported_at.is_some_and(|at| {
+            let kept_up_at =
+                self.kept_up_at.get(&replica).filter(|_| Some(replica) != self.left_out(cx.id));
+            kept_up_at.is_some_and(|at| {
                 cx.now.saturating_sub(*at) <= UP_US.saturating_add(cx.id.params.epoch_us)
             })
         };

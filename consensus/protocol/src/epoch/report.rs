@@ -180,7 +180,7 @@ impl Parts {
             }
             return;
         }
-        epoch.reported_at.insert(from.replica, cx.now);
+        epoch.note_report(cx, from.replica, report.epoch);
         // Keep the report of a peer that is one cut ahead, until we get there.
         if report.epoch.0 == epoch.current().0.saturating_add(1) {
             epoch.early.insert(report.replica, report.clone());

@@ -96,3 +96,24 @@ fn a_lasting_suspicion_brings_few_early_cuts() {
     }
     assert!((65..=95).contains(&epoch(&lab, 0)), "{} cuts in 60 s", epoch(&lab, 0));
 }
+
+/// Replica 3 replays an outage, and so sends only old reports. When replicas 1 and 2 suspect the
+/// sequencer, the log rests until the next cut, whose proposer must not wait for a third suspicion.
+#[test]
+fn no_proposer_waits_for_a_replica_that_is_far_behind() {
+    for seconds in 20..24 {
+        let mut lab = Lab::with(0, 4);
+        lab.live(3 * SECOND, |_| true);
+        let old = stored::report(&lab.places[3].store, Epoch(1), View(0)).expect("it has reported");
+        lab.stop(3);
+        lab.live(seconds * SECOND, |_| true);
+        (0..3).for_each(|to| lab.hand(3, to, Message::Report(Box::new(old.clone()))));
+        lab.operate(1, 1, &call(&lab, 0, 0));
+        lab.live(400_000, |mail| mail.message.kind() != "entry");
+        // Only if replica 3 is the proposer may the cut take a second view.
+        let next = Epoch(epoch(&lab, 0) + 1);
+        let is_absent = lab.replica(0).committee().proposer(next, View(0)) == ReplicaIndex(3);
+        lab.live(if is_absent { SECOND } else { 200_000 }, |_| true);
+        assert!(is_answered(&lab, 1), "after {seconds} s");
+    }
+}
