@@ -96,6 +96,9 @@ pub(crate) struct Order {
     /// The epoch of the newest cut, and whether this replica was voting, at the last check for due
     /// tasks. The check is repeated when either changes.
     tasks_checked_for: Option<(Epoch, bool)>,
+    /// The epoch and the log position of the ledger at the last check for objects that have closed
+    /// or opened. Only a cut or an entry can change that.
+    objects_checked_for: Option<(Epoch, u64)>,
     pace: Pace,
     /// The operations of this replica's clients that have not been sent to peers yet.
     fresh: Vec<SignedOperation>,
@@ -130,6 +133,7 @@ impl Order {
             shares: Shares::default(),
             delays: Delays::default(),
             tasks_checked_for: None,
+            objects_checked_for: None,
             pace: Pace::default(),
             fresh: Vec::new(),
             confirming: Vec::new(),

@@ -281,7 +281,9 @@ impl Order {
         self.is_waiting_check_armed = false;
         // An object accepts no operations during an upgrade. Check whether an upgrade has begun or
         // ended.
-        if self.mempool.refresh_objects(cx.now, |lane| cx.ledger.lane(lane)) {
+        let version = (cx.ledger.epoch(), cx.ledger.ran());
+        let has_changed = self.objects_checked_for.replace(version) != Some(version);
+        if has_changed && self.mempool.refresh_objects(cx.now, |lane| cx.ledger.lane(lane)) {
             self.flush_soon(cx);
         }
         // The sequencer may never have received an operation that waits here, so we must resend it

@@ -82,9 +82,17 @@ const KEEP_US: u64 = 20_000_000;
 /// How far the sequencer's time may differ from this replica's, in microseconds.
 const MARGIN_US: u64 = 2 * MAX_DRIFT_US;
 
-/// The pause between two sweeps, in microseconds per operation in the mempool. Sweeps then take
-/// about 2 % of a core at any size.
+/// The pause between two sweeps, in microseconds per operation in the mempool. Sweeps of a large
+/// mempool then take about 2 % of a core.
 const SWEEP_US: u64 = 32;
+
+/// The least pause between two sweeps, in microseconds per lane. A sweep looks up each payer in the
+/// ledger, and in a small mempool that is most of its cost.
+const SWEEP_LANE_US: u64 = 2_000;
+
+/// The number of lanes that count for `SWEEP_LANE_US`. It keeps that pause shorter than
+/// [`Wait::Resend`].
+const SWEEP_LANES_MAX: usize = 50;
 
 /// An operation in the mempool.
 #[derive(Clone, Debug)]
@@ -716,9 +724,11 @@ impl Mempool {
         let is_due =
             now >= self.sweep_at || urgent_at.is_some_and(|at| self.swept_at < at && at <= now);
         if is_due {
+            let lanes = self.lanes.len().min(SWEEP_LANES_MAX);
+            let for_lanes = SWEEP_LANE_US.saturating_mul(lanes as u64);
+            let for_operations = SWEEP_US.saturating_mul(self.count as u64);
             self.swept_at = now;
-            self.sweep_at =
-                now.saturating_add(SWEEP_US.saturating_mul(u64::try_from(self.count).unwrap_or(0)));
+            self.sweep_at = now.saturating_add(for_lanes.max(for_operations));
         }
         is_due
     }
