@@ -67,8 +67,9 @@ pub(super) async fn start(
     let addresses = choose_addresses(settings, &files)?;
     let is_first_start = first_start::is_permitted(&state);
     check_store_is_not_lost(&files, &state, is_first_start)?;
-    // Bind the port first, so that a busy port is reported before a store is created.
-    let listener = server::bind(addresses.rpc)?;
+    // Report a busy port before a store is created. The port then stays closed while the store
+    // opens, so that clients go on to their next endpoints instead of waiting here.
+    drop(server::bind(addresses.rpc)?);
 
     let ReplicaFiles {
         genesis,
@@ -116,7 +117,7 @@ pub(super) async fn start(
     let (node, secrets, candidate) = (opened.node(), opened.secrets().clone(), opened.candidate());
 
     let faucet = open_faucet(settings, faucet_key, development_faucet_key, &view.genesis, &state)?;
-    let listener = add_admin_token(listener, &state)?;
+    let listener = add_admin_token(server::bind(addresses.rpc)?, &state)?;
     // The *front* is the side of the member that clients use.
     let front = Front { listener, config: settings.rpc.clone(), faucet };
     let retention = choose_retention(settings, &view.genesis);
