@@ -1,12 +1,15 @@
 """Machines, which are network namespaces with a home folder each, and the nodes that run on
 them."""
 
+import contextlib
 import os
 import shlex
 import signal
+from pathlib import Path
 
 from .. import launcher
 from ..launcher import LONG_SECONDS, until
+from . import plan
 
 
 class Machine:
@@ -47,19 +50,28 @@ class Machine:
             )
         return done.stdout
 
-    def spawn(self, name, command, ready=None, **settings):
+    def spawn(self, name, command, ready=None, nice=plan.NICE, **settings):
         """Starts a program with its output in NAME.log, and waits until it has printed the word
-        `ready`."""
+        `ready`.
+
+        The program gets a session of its own, because Linux divides busy cores among sessions by
+        their `nice` (see "The autogroup feature" in sched(7)). Otherwise, a replica that catches up
+        on all its threads would starve the nodes of other machines.
+        """
         # SIGTERM, because the shaper has to delete its namespaces.
         options = {
             "log": self.home / f"{name}.log",
             "ending": signal.SIGTERM,
             "cwd": self.home,
             "env": self.env | settings,
+            "start_new_session": True,
         }
         process = self._stack.enter_context(
             launcher.Process(*self._enter, *shlex.split(command), **options)
         )
+        # Not every kernel has this feature.
+        with contextlib.suppress(FileNotFoundError):
+            Path(f"/proc/{process.pid}/autogroup").write_text(str(nice))
         if ready:
             process.wait_for(ready)
         return process
@@ -80,6 +92,7 @@ class Node:
         self.url = f"http://{self.endpoint}"
         #: Its variables, beside those of its machine.
         self.settings = {}
+        self.nice = plan.NICE
         #: None while it is meant to be down.
         self.process = None
 
@@ -87,6 +100,7 @@ class Node:
         self.process = self.machine.spawn(
             self.name,
             f"{self.command} --state {self.state} --rpc 0.0.0.0:{self.port}",
+            nice=self.nice,
             **self.settings | settings,
         )
 

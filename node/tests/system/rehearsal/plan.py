@@ -35,6 +35,10 @@ PAYERS = 500
 ATTACKERS, BALANCE = 32, 1 << 44
 ATTACKED_SHARD, LIARS_SHARD, ARCHIVED_SHARD = 0, 0, 1
 
+#: The nice values by which programs share busy cores. An attacked replica has twice the work of
+#: another node, and gets twice the share. The users' script has 0, because it times their calls.
+NICE, ATTACKED_NICE = 8, 5
+
 #: All users share one address, and all attackers another. With a rate limit at the replicas, the
 #: attack on getters would silence the other attacks.
 REPLICA_SETTINGS = {"SMT_RPC_CONNECTIONS_PER_ADDRESS_MAX": "256", "SMT_RPC_RATE_PER_S": "0"}

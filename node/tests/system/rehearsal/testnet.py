@@ -111,9 +111,12 @@ class Testnet:
 
     def connect(self, address, first=0, via=None):
         """Connects to the replicas of an address's shard. The client begins at the node `via`, or
-        else at the replica with the index `first`."""
+        else at the replica with the index `first`. As the book advises, it has one endpoint on each
+        machine."""
         nodes = self.replicas_of(address)
-        urls = [node.url for node in [via, *nodes[first:], *nodes[:first]] if node]
+        if via:
+            nodes = [via, *(node for node in nodes if node.machine is not via.machine)]
+        urls = [node.url for node in [*nodes[first:], *nodes[:first]]]
         self._connections.append(Connection(urls, self.genesis))
         return self._connections[-1]
 
@@ -174,6 +177,8 @@ class Testnet:
             command = f"{_run(page)} --keys keys/{seat['keys']} {archive}"
             node = Node(name, machine, command, f"state/{name}", int(find(r":(\d+)", seat["rpc"])))
             node.settings = plan.REPLICA_SETTINGS
+            if name.startswith(f"{plan.ATTACKED_SHARD}-"):
+                node.nice = plan.ATTACKED_NICE
             node.admin(find(r"smt-node (init --first-start) --state", page))
             shards.setdefault(seat["shard"], []).append(node)
             self.bootnodes[name] = f"{seat['multiaddr']}/p2p/{seat['peer_id']}"
