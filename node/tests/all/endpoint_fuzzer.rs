@@ -30,6 +30,9 @@ const CLIENTS: [&str; 4] = ["192.0.2.1", "2001:db8::1", "2001:db8:0:1::1", "2001
 /// Connections that each fuzzer keeps open.
 const OPEN_MAX: usize = 40;
 
+/// The highest nice value.
+const LOWEST_PRIORITY: i32 = 19;
+
 /// Makes requests.
 struct Fuzzer {
     rng: Rng,
@@ -150,6 +153,9 @@ impl Fuzzer {
     /// Sends requests until `end`. A third of the connections read all replies, a third a few
     /// bytes, and the rest nothing.
     fn run(mut self, host: &str, client: &str, end: Instant) {
+        // A real attacker makes its requests on another machine. The endpoint's threads have a low
+        // priority, so fuzzers with a normal one would take most of their CPU time away.
+        rustix::process::setpriority_process(None, LOWEST_PRIORITY).unwrap();
         let mut open: VecDeque<Line> = VecDeque::new();
         let mut buffer = vec![0; 1 << 20];
         while Instant::now() < end {
