@@ -18,7 +18,7 @@ use crate::behaviour::transport;
 use crate::handle::Shared;
 use crate::messages::tests::raw::Raw;
 use crate::messages::tests::{connections, encoded};
-use crate::{PeerAddr, SwarmConfig, SwarmEvent};
+use crate::{OTHER_PEER_REQUESTS_MAX, PeerAddr, SwarmConfig, SwarmEvent};
 
 mod members;
 mod other_peers;
@@ -360,7 +360,8 @@ async fn a_peer_that_reads_nothing_cannot_keep_a_connection_from_closing() {
     tokio::time::timeout(LIMIT, closed).await.expect("the connection closes").unwrap();
 }
 
-/// Opens 16 streams without naming a protocol; true if the peer disconnects within `limit`.
+/// Opens a few more streams than a non-member may, without naming a protocol. Returns whether the
+/// peer disconnects within `limit`.
 async fn is_disconnected(word: &'static str, seed: u8, to: &PeerAddr, limit: Duration) -> bool {
     let config = SwarmConfig { admission: Arc::new(Claim(word)), ..config(seed, &[]) };
     let shared = Arc::new(Shared::new(
@@ -373,7 +374,7 @@ async fn is_disconnected(word: &'static str, seed: u8, to: &PeerAddr, limit: Dur
     let options = DialOpts { role: Endpoint::Dialer, port_use: PortUse::New };
     let (_, mut muxer) = transport.dial(to.addr.clone(), options).unwrap().await.unwrap();
     let mut streams = Vec::new();
-    for _ in 0..16 {
+    for _ in 0..4 * OTHER_PEER_REQUESTS_MAX {
         let Ok(mut stream) = poll_fn(|cx| muxer.poll_outbound_unpin(cx)).await else { return true };
         stream.write_all(&[19]).await.unwrap();
         streams.push(stream);
@@ -393,8 +394,17 @@ async fn is_disconnected(word: &'static str, seed: u8, to: &PeerAddr, limit: Dur
 #[tokio::test]
 async fn another_peer_has_few_streams_and_a_member_many() {
     let b = start(config(2, &[])).await;
-    assert!(is_disconnected("", 9, &b.entry(), LIMIT).await);
-    assert!(!is_disconnected("member", 10, &b.entry(), Duration::from_secs(2)).await);
+    let to = b.entry();
+    // Neither peer answers pings, so both are disconnected in the end. The non-member connects
+    // later, so only the limit on streams can make it the first to go.
+    let other_peer = async {
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        is_disconnected("", 9, &to, LIMIT).await
+    };
+    tokio::select! {
+        is_gone = other_peer => assert!(is_gone),
+        _ = is_disconnected("member", 10, &to, NEVER) => panic!("the member has gone first"),
+    }
 }
 
 #[tokio::test]
