@@ -87,8 +87,8 @@ nextest() {
   return "$status"
 }
 
-# with_node_results COMMAND…: runs a command that starts Node's test runner once, and keeps the
-# results for the report.
+# with_node_results COMMAND…: runs a command that starts Node's test runner, and keeps the results
+# for the report.
 with_node_results() {
   local reporters="--test-reporter=spec --test-reporter-destination=stdout"
   if [[ -n "${SMT_TEST_RESULTS:-}" ]]; then
