@@ -108,7 +108,7 @@ def main():
     launcher.exit_on_signals()
     # The kernel fills up huge pages for an hour, which would look like growth with traffic.
     os.environ["MIMALLOC_ALLOW_THP"] = "0"
-    # By default the allocator holds some 40 MiB of freed memory. That amount rises and falls by
+    # By default the allocator holds 40 to 60 MiB of freed memory. That amount rises and falls by
     # more than the bound on growth, so it could both hide a leak and look like one.
     os.environ["MIMALLOC_PURGE_DELAY"] = "0"
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
