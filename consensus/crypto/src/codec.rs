@@ -5,6 +5,10 @@
 //! Decoding refuses trailing bytes, any list that is longer than its bound (before allocating for
 //! it), and any value that breaks its type's own rules. So `to_bytes(from_bytes(b)) == b` for every
 //! accepted `b`.
+//!
+//! A length in untrusted bytes may be false, so memory must grow only as the data arrives. Borsh's
+//! own decoders for `Vec<u8>` and `String` allocate up to 1 MiB before they read anything. In a value
+//! that comes from another party, decode such fields with [`read_bytes`] and [`read_text`] instead.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io::{Error, ErrorKind, Read, Write};
@@ -186,19 +190,62 @@ impl<T: BorshSerialize, const MAX: usize> BorshSerialize for Bounded<T, MAX> {
 
 impl<T: BorshDeserialize, const MAX: usize> BorshDeserialize for Bounded<T, MAX> {
     fn deserialize_reader<R: Read>(reader: &mut R) -> std::io::Result<Self> {
-        let count = u32::deserialize_reader(reader)?;
-        let count = usize::try_from(count).map_err(|_| invalid("list count"))?;
-        if count > MAX {
-            return Err(invalid("list longer than its bound"));
-        }
-        // The count is untrusted, so reserve little and grow as items are actually decoded. A false
-        // count then costs at most this first allocation.
-        let mut items = Vec::with_capacity(count.min(64));
-        for _ in 0..count {
-            items.push(T::deserialize_reader(reader)?);
-        }
-        Ok(Bounded(items))
+        read_list(reader, MAX, T::deserialize_reader).map(Bounded)
     }
+}
+
+/// Decodes a list of at most `max` items, each with `read_item`.
+///
+/// # Errors
+/// The list is longer than `max`, or an item is missing or malformed.
+pub fn read_list<R: Read, T>(
+    reader: &mut R,
+    max: usize,
+    read_item: impl Fn(&mut R) -> std::io::Result<T>,
+) -> std::io::Result<Vec<T>> {
+    let count = read_length(reader)?;
+    if count > max {
+        return Err(invalid("list longer than its bound"));
+    }
+    // The count is untrusted, so reserve little and grow as items are actually decoded. A false
+    // count then costs at most this first allocation.
+    let mut items = Vec::with_capacity(count.min(64));
+    for _ in 0..count {
+        items.push(read_item(reader)?);
+    }
+    Ok(items)
+}
+
+/// The most memory that [`read_bytes`] allocates before it has read any of a string's bytes.
+const FIRST_READ_BYTES: usize = 16 << 10;
+
+/// Decodes a byte string without trusting its length. The buffer starts at no more than 16 KiB and
+/// at most doubles each time that the input has filled it. The result has no spare capacity.
+///
+/// # Errors
+/// The input ends before the string does.
+pub fn read_bytes<R: Read>(reader: &mut R) -> std::io::Result<Vec<u8>> {
+    let (length, mut bytes) = (read_length(reader)?, Vec::new());
+    while bytes.len() < length {
+        let more = length.saturating_sub(bytes.len()).min(bytes.len().max(FIRST_READ_BYTES));
+        bytes.reserve_exact(more);
+        if reader.take(more as u64).read_to_end(&mut bytes)? < more {
+            return Err(invalid("the input ends within a string"));
+        }
+    }
+    Ok(bytes)
+}
+
+/// Decodes a text without trusting its length, as [`read_bytes`] does for bytes.
+///
+/// # Errors
+/// The input ends before the text does, or the text is not UTF-8.
+pub fn read_text<R: Read>(reader: &mut R) -> std::io::Result<String> {
+    String::from_utf8(read_bytes(reader)?).map_err(|_| invalid("a text is not UTF-8"))
+}
+
+fn read_length(reader: &mut impl Read) -> std::io::Result<usize> {
+    usize::try_from(u32::deserialize_reader(reader)?).map_err(|_| invalid("list count"))
 }
 
 #[cfg(test)]
@@ -210,6 +257,24 @@ mod tests {
         let bytes = vec![1u8, 2, 3].to_bytes();
         assert!(Bounded::<u8, 2>::from_bytes(&bytes, 100).is_err());
         assert_eq!(&*Bounded::<u8, 3>::from_bytes(&bytes, 100).unwrap(), [1, 2, 3]);
+    }
+
+    #[test]
+    fn byte_strings_are_read_as_borsh_writes_them() {
+        for length in [0, 1, FIRST_READ_BYTES, FIRST_READ_BYTES + 1, 5 * FIRST_READ_BYTES] {
+            let string: Vec<u8> = (0..=250).cycle().take(length).collect();
+            let encoded = to_bytes(&(&string, 7u8));
+            let mut rest = encoded.as_slice();
+            let read = read_bytes(&mut rest).unwrap();
+            assert_eq!((&read, read.capacity(), rest), (&string, length, &[7][..]));
+            assert!(read_bytes(&mut &encoded[..encoded.len() - 2]).is_err());
+        }
+    }
+
+    #[test]
+    fn a_text_must_be_utf8() {
+        assert_eq!(read_text(&mut to_bytes("café").as_slice()).unwrap(), "café");
+        assert!(read_text(&mut vec![0xffu8].to_bytes().as_slice()).is_err());
     }
 
     #[test]

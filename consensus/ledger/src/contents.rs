@@ -7,8 +7,10 @@ use crate::ledger::ShardLedger;
 use crate::objects::StateEntry;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::codec::ascends;
+use smt_types::codec::{read_bytes, read_list};
 use smt_types::genesis::StartState;
 use smt_types::{Address, Genesis, ShardAddress};
+use std::io;
 
 /// All accounts and objects of a shard.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -16,7 +18,12 @@ pub struct Contents {
     /// The accounts, ascending by address.
     pub accounts: Vec<(Address, Account)>,
     /// The key-value pairs (*rows*) that make up the state of all objects, ascending by key.
+    #[borsh(deserialize_with = "read_rows")]
     pub rows: Vec<StateEntry>,
+}
+
+fn read_rows<R: io::Read>(reader: &mut R) -> io::Result<Vec<StateEntry>> {
+    read_list(reader, usize::MAX, |reader| Ok((read_bytes(reader)?, read_bytes(reader)?)))
 }
 
 impl ShardLedger {

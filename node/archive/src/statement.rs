@@ -204,6 +204,7 @@ impl Boundary {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Statement {
     /// The genesis file, so that an auditor needs only its hash.
+    #[borsh(deserialize_with = "smt_types::codec::read_bytes")]
     pub genesis: Vec<u8>,
     /// The address of the account that the statement is about.
     pub account: Address,

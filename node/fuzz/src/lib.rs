@@ -40,4 +40,4 @@ mod fuzz_bodies;
 #[path = "../../../trie/proof/tests/all/reference.rs"]
 mod reference;
 
-pub use targets::{Answer, TARGETS, Target};
+pub use targets::{Answer, STRICT, TARGETS, Target};

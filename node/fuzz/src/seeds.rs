@@ -2,6 +2,7 @@
 
 use crate::targets::files::with_file;
 use crate::targets::wire::{SEED, dev};
+use smt_api::example;
 use smt_archive::Span;
 use smt_consensus::{Ledger as _, Write, links, stored};
 use smt_genesis::address_book::Place;
@@ -13,7 +14,7 @@ use smt_ledger::history::{Body, StoredHistory};
 use smt_ledger::light;
 use smt_ledger::objects::built_in;
 use smt_ledger::snapshot::{Head, Outbox, StateChunk, Tree};
-use smt_replica::peers::Records;
+use smt_replica::peers::{Records, forwarded};
 use smt_replica::sync;
 use smt_replica::sync::file::{Part, Writer};
 use smt_sim::callers::{COUNT, add};
@@ -28,10 +29,11 @@ use smt_types::crypto::Field;
 use smt_types::evidence::{Evidence, SignedBatchHeader};
 use smt_types::hierarchy::global_root;
 use smt_types::message::{self, Message, NodeId};
+use smt_types::proof::{HistoryReceipt, RanOperation, Record};
 use smt_types::receipt::{AppliedPart, Receipt};
 use smt_types::{
-    Address, Bounded, Canonical, Digest, Epoch, NetworkId, ReplicaIndex, Seq, ShardAddress,
-    SignedPayment, Signer as _, SnapshotHeader, Succession,
+    Address, Bounded, Canonical, Digest, Epoch, NetworkId, OperationId, ReplicaIndex, Seq,
+    ShardAddress, SignedPayment, Signer as _, SnapshotHeader, Succession,
 };
 use smt_wallet::keystore::{Cost, Keystore};
 use smt_wallet::secret::{Passphrase, Seed};
@@ -201,12 +203,14 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "sync-ask" => asks().iter().map(|ask| ask.encode().to_vec()).chain([candidate()]).collect(),
         "sync-answer" => answers().iter().map(Canonical::to_bytes).collect(),
         "chunk" => state.chunks.iter().map(Canonical::to_bytes).collect(),
+        "forwarded" => forwarded_call_and_answer(),
         "address-record" => records().page(smt_types::ShardAddress::ROOT, None),
         "rpc" => RPC.iter().map(|body| body.as_bytes().to_vec()).collect(),
         "payment" => vec![payment().to_bytes()],
         // The counter, which needs a compiler for WebAssembly.
         "module" => crate::corpus::read("module"),
         "receipt" => vec![receipt().to_bytes()],
+        "history-receipt" => history_receipts().iter().map(Canonical::to_bytes).collect(),
         "genesis" => vec![shape().genesis.to_bytes()],
         "address-book" => vec![book().to_toml().into_bytes()],
         "operator-file" => vec![operator().to_toml().into_bytes()],
@@ -229,7 +233,7 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "proof-file" => vec![proof_file()],
         "path" => state.paths.clone(),
         "seq-proof" => {
-            let (_, paid, void) = smt_api::example::seq_proofs();
+            let (_, paid, void) = example::seq_proofs();
             vec![paid.to_bytes(), void.to_bytes()]
         }
         "verifying-key" => {
@@ -350,6 +354,21 @@ fn answers() -> Vec<sync::Answer> {
     ]
 }
 
+fn forwarded_call_and_answer() -> Vec<Vec<u8>> {
+    let call = forwarded::Call {
+        id: 1,
+        method: forwarded::ACTIVITY.to_owned(),
+        params: b"{}".to_vec(),
+        timeout_ms: 5_000,
+        load: 2,
+        client: 3,
+        viewer: Some(Address([7; 32])),
+    };
+    let outcome = br#"{"Err":{"code":-32603,"message":"it failed"}}"#.to_vec();
+    let answer = forwarded::Answer { id: 1, outcome, is_behind: false, spent_us: 40 };
+    vec![forwarded::encode_request(vec![call]).to_vec(), vec![answer].to_bytes()]
+}
+
 /// The first replica's outbox for the second shard, and its parcels, as if none of them were
 /// consumed.
 fn backlog() -> (Box<Outbox>, Stretch) {
@@ -405,6 +424,28 @@ fn receipt() -> Receipt {
         applied,
         hand_overs: smt_types::Bounded::default(),
     }
+}
+
+/// Returns unsigned receipts for a payment, an operation's answer and an operation's failure. All
+/// have the payment's path, so the other two decode but do not verify.
+fn history_receipts() -> [HistoryReceipt; 3] {
+    let (parts, proof, _) = example::seq_proofs();
+    let header = SnapshotHeader::genesis(&example::committee(), parts.digest(), parts.supply);
+    let operation = |outcome| {
+        let events = vec![(Address([7; 32]), "sold".to_owned(), vec![1, 2])];
+        let id = OperationId(Digest([8; 32]));
+        Record::Operation(RanOperation { id, ordinal: 9, outcome, events })
+    };
+    let payment = Record::Payment(example::signed_payment());
+    [payment, operation(Ok(vec![3])), operation(Err("sold_out".to_owned()))].map(|record| {
+        HistoryReceipt {
+            header: SnapshotHeader { epoch: Epoch(3), ..header.clone() },
+            signatures: Bounded::default(),
+            hand_overs: Bounded::default(),
+            proof: proof.clone(),
+            record,
+        }
+    })
 }
 
 fn book() -> AddressBook {

@@ -49,9 +49,12 @@ impl Session {
     /// Starts a session by running the target's corpus unchanged. It panics as [`check`] does.
     #[must_use]
     pub fn new(target: &'static Target, time_max: Duration) -> Session {
-        // Targets build their shared state on first use. That must not count against an input.
-        drop(catch_unwind(|| (target.read)(&[])));
         let corpus = corpus::read(target.name);
+        // Targets build their shared state on first use, and some only once an input has decoded.
+        // That must not count against an input, so each runs once without being measured.
+        for input in &corpus {
+            drop(catch_unwind(|| (target.read)(input)));
+        }
         let valid = corpus.iter().filter(|input| check(target, input, time_max).is_ok()).count();
         assert!(valid > 0, "the corpus of {} has no valid input", target.name);
         Session { target, time_max, pool: corpus, answers: BTreeSet::new(), runs: 0 }

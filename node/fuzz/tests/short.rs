@@ -5,8 +5,8 @@
 use smt_attacks::{Source, WORK, deep_stack};
 use smt_fuzz::memory::{most_held, scarce};
 use smt_fuzz::programs::{self, Measured, Meter};
-use smt_fuzz::session::{Session, TIME_MAX};
-use smt_fuzz::{Answer, TARGETS, Target, corpus};
+use smt_fuzz::session::{Session, TIME_MAX, check};
+use smt_fuzz::{Answer, STRICT, TARGETS, Target, corpus};
 use smt_ledger::objects::Trial;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
@@ -55,6 +55,38 @@ fn mutations_find_a_planted_panic_and_a_trusted_length() {
     for read in decoders {
         let mut session = Session::new(Box::leak(Box::new(Target { read, ..*payment })), LONG);
         assert!(catch_unwind(move || session.mutate(1_000_000, LONG)).is_err());
+    }
+}
+
+#[test]
+fn no_decoder_of_borsh_trusts_a_length() {
+    TARGETS.iter().filter(|target| target.held_max == STRICT).for_each(falsify_lengths);
+}
+
+#[test]
+#[should_panic(expected = "the decoder holds")]
+fn false_lengths_find_a_string_that_borsh_decodes_itself() {
+    /// The fields of a forwarded answer, without the attribute that protects its string.
+    type Careless = Vec<(u64, Vec<u8>, bool, u32)>;
+    let read = |bytes: &[u8]| {
+        let answers = <Careless as smt_types::Canonical>::from_bytes(bytes, usize::MAX);
+        answers.map(|_| String::new()).map_err(|error| error.to_string())
+    };
+    let forwarded = TARGETS.iter().find(|target| target.name == "forwarded").unwrap();
+    falsify_lengths(&Target { read, ..*forwarded });
+}
+
+/// Adds 1 MiB to everything in the target's corpus that could be a 32-bit length, one at a time.
+/// Random mutations would find each of these inputs only by luck.
+fn falsify_lengths(target: &Target) {
+    for input in corpus::read(target.name) {
+        // Let the target build its shared state before anything is measured.
+        drop((target.read)(&input));
+        for (at, _) in input.windows(2).enumerate().filter(|(_, high)| *high == [0, 0]) {
+            let mut altered = input.clone();
+            altered.splice(at..=at, [0x10]);
+            drop(check(target, &altered, LONG));
+        }
     }
 }
 

@@ -8,6 +8,8 @@ use crate::objects::StateEntry;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie::CHUNK_ENTRIES_MAX;
 use smt_types::Bounded;
+use smt_types::codec::{read_bytes, read_list};
+use std::io;
 
 /// The maximum size of an encoded [`StateChunk`], in bytes.
 pub const MAX_CHUNK_BYTES: usize = 6 << 20;
@@ -32,9 +34,16 @@ pub struct StateChunk {
     /// The trie to which the leaves belong.
     pub tree: Tree,
     /// An encoded [`smt_trie::Chunk`], which has the leaves and their proof against the root.
+    #[borsh(deserialize_with = "read_bytes")]
     pub leaves: Vec<u8>,
     /// For objects, the row of each leaf, in the same order. Empty for accounts.
+    #[borsh(deserialize_with = "read_rows")]
     pub rows: Bounded<StateEntry, CHUNK_ENTRIES_MAX>,
+}
+
+fn read_rows<R: io::Read>(reader: &mut R) -> io::Result<Bounded<StateEntry, CHUNK_ENTRIES_MAX>> {
+    read_list(reader, CHUNK_ENTRIES_MAX, |reader| Ok((read_bytes(reader)?, read_bytes(reader)?)))
+        .map(Bounded::truncated)
 }
 
 impl StateChunk {

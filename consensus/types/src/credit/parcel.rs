@@ -8,7 +8,7 @@
 
 use super::Credit;
 use crate::Bounded;
-use crate::codec::invalid;
+use crate::codec::{invalid, read_bytes};
 use crate::hash::{self, Digest, Domain};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
@@ -127,7 +127,7 @@ impl BorshSerialize for Parcel {
 impl BorshDeserialize for Parcel {
     /// Decodes a parcel's body, validates it, and computes the channel's state after the parcel.
     fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Parcel> {
-        let body = Vec::<u8>::deserialize_reader(reader)?;
+        let body = read_bytes(reader)?;
         let (before, credits) =
             borsh::from_slice::<(Channel, Bounded<Credit, MAX_PARCEL_CREDITS>)>(&body)?;
         let parcel = Parcel::with_body(before, credits.into_inner(), body);

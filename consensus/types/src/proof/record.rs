@@ -8,7 +8,7 @@
 
 use super::seq::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key};
 use super::state::StateParts;
-use crate::codec::Label;
+use crate::codec::{Label, read_bytes, read_list, read_text};
 use crate::committee::MAX_REPLICAS;
 use crate::credit::Credit;
 use crate::header::{HeaderError, HeaderSignature};
@@ -17,8 +17,8 @@ use crate::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
 use crate::seat::{MAX_HAND_OVERS, SeatError};
 use crate::signer::Checker;
 use crate::{
-    Bounded, Canonical as _, Committee, Domain, Epoch, HandOver, OperationId, SignedPayment,
-    SnapshotHeader, Succession, hash,
+    Address, Bounded, Canonical as _, Committee, Domain, Epoch, HandOver, OperationId,
+    SignedPayment, SnapshotHeader, Succession, hash,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie_proof::Key;
@@ -61,9 +61,23 @@ pub struct RanOperation {
     /// The operation's number in the log.
     pub ordinal: u64,
     /// The answer, or the machine-readable name of the failure. The failure's text is left out.
+    #[borsh(deserialize_with = "read_outcome")]
     pub outcome: Result<Vec<u8>, String>,
     /// The events of all objects that the operation has called.
+    #[borsh(deserialize_with = "read_events")]
     pub events: Vec<Event>,
+}
+
+fn read_outcome<R: io::Read>(reader: &mut R) -> io::Result<Result<Vec<u8>, String>> {
+    // Borsh gives `Ok` the tag 1 and `Err` the tag 0, which are also its encodings of booleans.
+    let is_ok = bool::deserialize_reader(reader)?;
+    if is_ok { read_bytes(reader).map(Ok) } else { read_text(reader).map(Err) }
+}
+
+fn read_events<R: io::Read>(reader: &mut R) -> io::Result<Vec<Event>> {
+    read_list(reader, usize::MAX, |reader| {
+        Ok((Address::deserialize_reader(reader)?, read_text(reader)?, read_bytes(reader)?))
+    })
 }
 
 impl RanOperation {

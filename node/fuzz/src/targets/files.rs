@@ -16,6 +16,7 @@ use smt_replica::sync::state::ShardState;
 use smt_sim::keys::StandIn;
 use smt_sim::store::Store;
 use smt_types::genesis::MAX_GENESIS_BYTES;
+use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES};
 use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
 use smt_types::{Epoch, Genesis, NetworkId, Seq};
 use smt_wallet::keystore::Keystore;
@@ -51,6 +52,12 @@ pub(crate) fn receipt(bytes: &[u8]) -> Answer {
     let receipt: Receipt = exact(bytes, MAX_RECEIPT_BYTES)?;
     let committee = shape().network.committee(shape().shards[0]).unwrap();
     receipt.verify(committee, &CHECKER).map(|_| "final".to_owned()).map_err(text)
+}
+
+/// Checks only the path to the record, because other targets cover the signatures of headers.
+pub(crate) fn history_receipt(bytes: &[u8]) -> Answer {
+    let receipt: HistoryReceipt = exact(bytes, MAX_HISTORY_RECEIPT_BYTES)?;
+    receipt.check_path().map(|()| "recorded".to_owned()).map_err(text)
 }
 
 /// Skips the proofs of possession, which cost a millisecond each and are decoded by then.

@@ -8,7 +8,7 @@ use smt_genesis::{Shape, network_of};
 use smt_gossip::{NetworkTag, PeerId, keypair_from_seed};
 use smt_hierarchy::{self as hierarchy, Hierarchy, Input, Params};
 use smt_ledger::snapshot::{Assembly, MAX_CHUNK_BYTES, StateChunk};
-use smt_replica::peers::{Authenticator, PeerBook, Records, tag};
+use smt_replica::peers::{Authenticator, PeerBook, Records, forwarded, tag};
 use smt_replica::sync;
 use smt_sim::keys::StandIn;
 use smt_types::message::{MAX_MESSAGE_BYTES, Message, NodeId};
@@ -142,6 +142,18 @@ pub(crate) fn sync_answer(bytes: &[u8]) -> Answer {
         head.verify(&smt_types::Succession::new(committee.clone()), &CHECKER).map_err(text)?;
     }
     Ok(variant(&answer))
+}
+
+/// Reads the same bytes as a request with forwarded calls, and as a response with their answers.
+pub(crate) fn forwarded(bytes: &[u8]) -> Answer {
+    if let Some(calls) = forwarded::decode_request(bytes) {
+        let again = forwarded::encode_request(calls.into_inner());
+        assert!(again == bytes, "one request has two byte forms");
+        return Ok("calls".into());
+    }
+    let answers = forwarded::decode_response(bytes).ok_or("neither calls nor answers")?;
+    assert!(answers.to_bytes() == bytes, "one response has two byte forms");
+    Ok(format!("{} errors", answers.iter().filter_map(forwarded::Answer::error).count()))
 }
 
 pub(crate) fn chunk(bytes: &[u8]) -> Answer {

@@ -18,6 +18,7 @@ use smt_api::memory::CALL_BYTES;
 use smt_api::schema::WaitFor;
 use smt_api::wire::HexBytes;
 use smt_gossip::{Bytes, REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX};
+use smt_types::codec::{read_bytes, read_text};
 use smt_types::{Address, Bounded, Canonical as _, SignedPayment};
 use std::time::Duration;
 
@@ -73,8 +74,10 @@ pub struct Call {
     /// The caller's number for the call, which its answer repeats.
     pub id: u64,
     /// Name of the method.
+    #[borsh(deserialize_with = "read_text")]
     pub method: String,
     /// The method's parameters, in JSON unless the method's description above specifies otherwise.
+    #[borsh(deserialize_with = "read_bytes")]
     pub params: Vec<u8>,
     /// The time that is left until the client's deadline.
     pub timeout_ms: u32,
@@ -107,6 +110,7 @@ pub struct Answer {
     /// The id of the call.
     pub id: u64,
     /// A `Result` with the reply or an [`RpcError`], in JSON.
+    #[borsh(deserialize_with = "read_bytes")]
     pub outcome: Vec<u8>,
     /// Whether the replica is behind its shard, in which case the answer may be stale.
     pub is_behind: bool,

@@ -10,6 +10,7 @@ use smt_archive::Span;
 use smt_gossip::{Bytes, RESPONSE_BYTES_MAX};
 use smt_ledger::snapshot::{Head, Outbox, StateChunk, Tree};
 use smt_trie::{KeyPath, PATH_BYTES};
+use smt_types::codec::read_bytes;
 use smt_types::credit::Stretch;
 use smt_types::header::CertifiedHeader;
 use smt_types::limits::MAX_SOURCES;
@@ -96,7 +97,7 @@ pub enum Answer {
     Cuts(Vec<CutPart>, Option<Box<CertifiedHeader>>),
     /// The answer to `Segment`, with the segment's next bytes (its checksum is never sent), and the
     /// span and offset to request next if more bytes follow.
-    Segment(Vec<u8>, Option<(Span, u64)>),
+    Segment(#[borsh(deserialize_with = "read_bytes")] Vec<u8>, Option<(Span, u64)>),
 }
 
 impl Ask {
