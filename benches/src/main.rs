@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, ensure};
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory as _, Parser, Subcommand};
 use smt_bench::load::options::{Options, Output};
 use smt_bench::load::{funding, tps};
 use smt_bench::network::access::Access;
@@ -101,7 +101,7 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    let outcome = match Cli::parse().command {
+    let outcome = match smt_base::command_line::parse::<Cli>(Cli::command()).command {
         Command::Tps(options) => on_a_thread(*options),
         Command::Merge { files, output } => merge(&files, &output),
         Command::Refund(access) => funding::refund(&access).map(|()| ExitCode::SUCCESS),
@@ -134,7 +134,7 @@ fn main() -> ExitCode {
     };
     outcome.unwrap_or_else(|error| {
         // Errors quote endpoints, which must not be able to control the terminal.
-        format!("error: {error:#}")
+        smt_base::text::without_passwords(&format!("error: {error:#}"))
             .lines()
             .for_each(|line| eprintln!("{}", smt_base::output::one_line(line)));
         ExitCode::FAILURE

@@ -125,7 +125,8 @@ async fn behind_tls(url: &str) -> String {
 #[ignore = "slow: scripts/test networks"]
 fn one_key_funds_two_runs_over_tls_and_loses_only_the_fees() {
     let mut network = Network::start("--accounts 1 --public-limits", &[]);
-    let target = Target::at(&network.urls, None).unwrap();
+    let urls = Vec::from_iter(network.urls.iter().map(|url| url.parse().unwrap()));
+    let target = Target::at(&urls, None).unwrap();
     let runtime = tokio::runtime::Runtime::new().unwrap();
     network.urls = network.urls.iter().map(|url| runtime.block_on(behind_tls(url))).collect();
     let (key, fee) =
@@ -184,8 +185,10 @@ fn a_rate_limit_is_named_first_and_an_exempt_generator_meets_none() {
 #[ignore = "slow: scripts/test networks"]
 fn the_load_calls_an_object() {
     let network = Network::start("--accounts 30", &[]);
-    let table =
-        smt_api::Client::new(&network.urls[0]).call::<GetNodeInfo>(&Empty {}).unwrap().object;
+    let table = smt_api::Client::new(network.urls[0].parse().unwrap())
+        .call::<GetNodeInfo>(&Empty {})
+        .unwrap()
+        .object;
     let flags = format!(
         "--accounts 30 --rate 5 --warm-up 0 --duration 3 --give-up 60 --call-rate 20 --call \
          {table}"

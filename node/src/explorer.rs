@@ -4,6 +4,7 @@
 use anyhow::{Context as _, ensure};
 use clap::Args;
 use smt_base::output;
+use smt_client::EndpointUrl;
 use smt_server::http::pages;
 use smt_types::Digest;
 use std::fs;
@@ -20,7 +21,7 @@ pub struct ExplorerCommand {
     dir: PathBuf,
     /// The endpoint that the page uses [default: the page asks for one]
     #[arg(long, value_name = "URL", value_parser = endpoint)]
-    endpoint: Option<String>,
+    endpoint: Option<EndpointUrl>,
     /// The genesis hash that the page verifies against [default: each visitor pins one]
     #[arg(long, value_name = "HASH", value_parser = hash)]
     genesis_hash: Option<Digest>,
@@ -37,7 +38,11 @@ impl ExplorerCommand {
         let is_empty = opened.with_context(|| format!("cannot create {dir}"))?.next().is_none();
         ensure!(is_empty, "{dir} is not empty, and nothing is overwritten: name a new directory");
         // `None` selects the ordinary explorer, and not the workbench for one object.
-        let page = pages::standalone_page(self.endpoint.as_deref(), self.genesis_hash, None);
+        let page = pages::standalone_page(
+            self.endpoint.as_ref().map(EndpointUrl::as_str),
+            self.genesis_hash,
+            None,
+        );
         for file in pages::FILES.iter() {
             let bytes = if file.name == pages::INDEX { page.as_bytes() } else { file.bytes };
             fs::write(self.dir.join(file.name), bytes)
@@ -49,20 +54,14 @@ impl ExplorerCommand {
     }
 }
 
-/// Validates `--endpoint`. It must be an HTTP or HTTPS URL without credentials, because it is
-/// embedded in a public page.
-fn endpoint(text: &str) -> Result<String, &'static str> {
-    let url = text
-        .parse::<axum::http::Uri>()
-        .ok()
-        .filter(|url| matches!(url.scheme_str(), Some("http" | "https")));
-    match url.as_ref().and_then(|url| url.authority()) {
-        None => Err("expected a URL such as https://rpc.example.org"),
-        Some(place) if place.as_str().contains('@') => {
-            Err("every visitor can read the URL, so it must have no user name or password")
-        }
-        Some(_) => Ok(text.to_owned()),
-    }
+/// Parses `--endpoint`, which is embedded in a public page.
+fn endpoint(text: &str) -> anyhow::Result<EndpointUrl> {
+    let url: EndpointUrl = text.parse()?;
+    ensure!(
+        !url.has_credentials(),
+        "every visitor can read the URL, so it must have no user name or password"
+    );
+    Ok(url)
 }
 
 fn hash(text: &str) -> Result<Digest, &'static str> {

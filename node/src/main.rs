@@ -1,11 +1,10 @@
 //! The entry point, which parses the command line, sets up logging and runs the command.
 
-use clap::error::{ContextKind, ContextValue};
-use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 use smt_base::config::{self, ConfigError, Layered, Settings};
 use smt_base::logging;
 use smt_base::output::say;
-use smt_base::text::unless_secret;
+use smt_base::text::without_passwords;
 use smt_node::admin::{
     BudgetsCommand, ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, RulesCommand,
     SeatCommand, SnapshotCommand, StatusCommand,
@@ -105,10 +104,7 @@ enum Command {
 
 fn main() -> ExitCode {
     keep_unused_memory();
-    let matches = without_empty_variables(Cli::command())
-        .try_get_matches()
-        .unwrap_or_else(|error| without_secrets(error).exit());
-    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let cli: Cli = smt_base::command_line::parse(Cli::command());
     let log = cli.log.as_deref();
     match cli.command {
         Command::Dev(dev) => with_settings(
@@ -175,35 +171,6 @@ fn main() -> ExitCode {
             exit_code(reference.run(Cli::command()).map(|()| ExitCode::SUCCESS))
         }
     }
-}
-
-/// Removes anything that looks like a secret from a command-line error, in case the user has pasted
-/// one in the wrong place.
-fn without_secrets(mut error: clap::Error) -> clap::Error {
-    for kind in [ContextKind::InvalidValue, ContextKind::InvalidArg, ContextKind::InvalidSubcommand]
-    {
-        if let Some(ContextValue::String(word)) = error.get(kind)
-            && unless_secret(word) != word
-        {
-            error.insert(kind, ContextValue::String(unless_secret(word).to_owned()));
-            // Clap's suggestion would repeat the secret.
-            error.remove(ContextKind::Suggested);
-        }
-    }
-    error
-}
-
-/// Makes `command` and all its subcommands treat an empty environment variable as unset.
-fn without_empty_variables(command: clap::Command) -> clap::Command {
-    let is_empty = |arg: &clap::Arg| {
-        arg.get_env().and_then(std::env::var_os).is_some_and(|value| value.is_empty())
-    };
-    let names: Vec<String> =
-        command.get_subcommands().map(|inner| inner.get_name().to_owned()).collect();
-    let command = command.mut_args(|arg| if is_empty(&arg) { arg.env(None::<&str>) } else { arg });
-    names
-        .into_iter()
-        .fold(command, |command, name| command.mut_subcommand(name, without_empty_variables))
 }
 
 /// Sets up logging and runs a command that starts nodes (`dev`, `run` or `join`). Such a command
@@ -284,6 +251,6 @@ fn chain(error: ConfigError) -> String {
 /// Reports a mistake in the command line, the environment or the configuration file, and returns
 /// exit code 2.
 fn usage_error(text: &str) -> ExitCode {
-    say(&format!("error: {text}"));
+    say(&format!("error: {}", without_passwords(text)));
     ExitCode::from(2)
 }

@@ -9,6 +9,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, finish, say};
+use smt_client::EndpointUrl;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::{Canonical as _, Digest};
 use smt_wallet::names::{self, Named, Names, NetworkName};
@@ -57,8 +58,8 @@ struct Add {
     name: NetworkName,
     /// The network's endpoints, http:// or https://. Commands use the first one that is ready, and
     /// switch to the next if it fails
-    #[arg(value_name = "URL", required_unless_present = "genesis", value_parser = names::endpoint)]
-    endpoints: Vec<String>,
+    #[arg(value_name = "URL", required_unless_present = "genesis")]
+    endpoints: Vec<EndpointUrl>,
     /// The genesis hash, from a source you trust
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
     genesis_hash: Digest,

@@ -147,7 +147,7 @@ impl Victim {
 /// # Errors
 /// The endpoints are not those of one shard, or an attack cannot be prepared.
 pub fn run(options: &Options) -> Result<()> {
-    let urls: Vec<String> = options.endpoints.iter().map(|rpc| format!("http://{rpc}")).collect();
+    let urls: Vec<_> = options.endpoints.iter().map(|rpc| (*rpc).into()).collect();
     let Target { genesis, endpoints, .. } = Target::at(&urls, None)?;
     let index = endpoints.first().context("no endpoints")?.shard;
     ensure!(

@@ -76,7 +76,7 @@ impl Caller {
         let connect = |url| Connection::builder([url]).network(network.clone()).build();
         let connections: Vec<Connection> = target
             .of_shard(shard)
-            .map(|endpoint| connect(endpoint.client.url()))
+            .map(|endpoint| connect(endpoint.client.endpoint().expose_secret()))
             .collect::<Result<_, _>>()?;
         let keys = accounts.keys().iter().take(CALLERS).map(|key| Key::from(key.clone()));
         let objects: Vec<SharedObject> = keys

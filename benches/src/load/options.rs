@@ -446,7 +446,10 @@ mod tests {
             "--network aurora --endpoints a.example:1,https://b.example --rate 10 --part 2/4",
         )
         .unwrap();
-        assert_eq!(remote.access.endpoints, ["http://a.example:1", "https://b.example"]);
+        assert_eq!(
+            remote.access.endpoints,
+            ["http://a.example:1", "https://b.example"].map(|url| url.parse().unwrap())
+        );
         assert_eq!(
             (remote.budget(), remote.own_accounts(), remote.part().account(2)),
             (350, 12_500, 9)

@@ -11,25 +11,14 @@ use std::time::{Duration, Instant};
 
 use futures::stream::{SplitSink, SplitStream};
 use futures::{SinkExt, StreamExt};
-use rustls_platform_verifier::BuilderVerifierExt as _;
 use smt_api::error::ErrorKind;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
+use smt_client::{EndpointUrl, WebSocket as Socket, open_websocket};
 use tokio::sync::mpsc as queue;
 use tokio_tungstenite::tungstenite::Message;
-use tokio_tungstenite::tungstenite::http::Uri;
-use tokio_tungstenite::{WebSocketStream, client_async};
 
 use super::engine::{Event, Wire};
 use super::wire::{Notice, Stage, answer, notice, subscribe};
 use crate::network::target::Endpoint;
-
-/// TCP, with or without TLS.
-trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
-
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
-
-type Socket = WebSocketStream<Box<dyn Transport>>;
 
 /// Calls waiting for one connection.
 const QUEUE: usize = 64;
@@ -108,7 +97,7 @@ impl Sockets {
                 let open = |_| {
                     let (sender, receiver) = queue::channel(QUEUE);
                     tokio::spawn(submit(
-                        endpoint.client.url().to_owned(),
+                        endpoint.client.endpoint().clone(),
                         receiver,
                         events.clone(),
                         pressure.connection(),
@@ -158,50 +147,16 @@ impl Wire for Sockets {
     }
 }
 
-async fn connect(url: &str) -> Result<Socket, String> {
-    match tokio::time::timeout(CONNECT, handshake(url)).await {
+async fn connect(url: &EndpointUrl) -> Result<Socket, String> {
+    match tokio::time::timeout(CONNECT, open_websocket(url)).await {
         Ok(socket) => socket.map_err(|error| error.to_string()),
         Err(_) => Err(format!("no connection within {} s", CONNECT.as_secs())),
     }
 }
 
-/// Opens the WebSocket of the endpoint with this `http` or `https` URL.
-async fn handshake(url: &str) -> anyhow::Result<Socket> {
-    let url: Uri = url.replacen("http", "ws", 1).parse()?;
-    let (host, has_tls) =
-        (url.host().unwrap_or_default().trim_matches(['[', ']']), url.scheme_str() == Some("wss"));
-    let tcp = TcpStream::connect((host, url.port_u16().unwrap_or(if has_tls { 443 } else { 80 })))
-        .await?;
-    // Nagle's algorithm would hold small calls back for the delayed acknowledgement of the one
-    // before.
-    tcp.set_nodelay(true)?;
-    let transport: Box<dyn Transport> = if has_tls {
-        #[allow(
-            deprecated,
-            reason = "newer versions of rustls recommend aws-lc-rs, which takes much longer to \
-                      build"
-        )]
-        let config = rustls::ClientConfig::builder_with_provider(Arc::new(
-            rustls::crypto::ring::default_provider(),
-        ));
-        let config = config
-            .with_safe_default_protocol_versions()?
-            .with_platform_verifier()?
-            .with_no_client_auth();
-        Box::new(
-            tokio_rustls::TlsConnector::from(Arc::new(config))
-                .connect(host.to_owned().try_into()?, tcp)
-                .await?,
-        )
-    } else {
-        Box::new(tcp)
-    };
-    Ok(client_async(url, transport).await?.0)
-}
-
 /// One connection to a gateway, made again for as long as there may be calls.
 async fn submit(
-    url: String,
+    url: EndpointUrl,
     mut calls: queue::Receiver<(u64, String)>,
     events: mpsc::Sender<Event>,
     wait: Arc<AtomicU64>,
@@ -279,7 +234,7 @@ async fn listen(
 ) {
     let (mut subscribed, began) = (Some(subscribed), Instant::now());
     loop {
-        let reason = match connect(endpoint.client.url()).await {
+        let reason = match connect(endpoint.client.endpoint()).await {
             Ok(socket) => hear(socket, &endpoint, &events, &mut subscribed).await,
             Err(reason) => reason,
         };

@@ -362,7 +362,7 @@ fn drive(
         report.flood = Some(flood(dir, session, &step, measured.certified_per_second(), frames)?);
     }
     if let Some(circuits) = &options.prove {
-        let url = target.first(0)?.client.url();
+        let url = target.first(0)?.client.endpoint();
         let prover = Prover::start(&program(options.node.as_deref())?, url, circuits, dir)?;
         report.prover = Some(prove(prover, session, &again, &measured)?);
     }

@@ -6,6 +6,7 @@ use anyhow::{Context, Result, ensure};
 use clap::{ArgGroup, Args};
 use serde::Serialize;
 use smt_client::journal::folder::default_folder;
+use smt_client::{EndpointUrl, InvalidUrl};
 use smt_types::crypto::SecretKey;
 use smt_wallet::keystore::{KeyName, Keystore};
 use smt_wallet::names::{Names, NetworkName};
@@ -24,7 +25,7 @@ pub struct Access {
     /// Use the running network with these endpoints: at least two replicas of each shard, and best
     /// all. With --network, they replace the wallet's endpoints.
     #[arg(long, value_name = "URL,…", value_delimiter = ',', value_parser = url)]
-    pub endpoints: Vec<String>,
+    pub endpoints: Vec<EndpointUrl>,
     /// Genesis file of that network [default: requested from the first endpoint]
     #[serde(skip)]
     #[arg(long, value_name = "FILE", requires = "endpoints", conflicts_with = "network")]
@@ -100,8 +101,7 @@ impl Access {
 }
 
 /// Reads an endpoint. `HOST:PORT` stands for plain HTTP.
-fn url(text: &str) -> Result<String, &'static str> {
-    let url = if text.contains("://") { text.to_owned() } else { format!("http://{text}") };
-    let is_valid = text.contains(':') && smt_client::Connection::new([&url]).is_ok();
-    is_valid.then_some(url).ok_or("expected http://HOST:PORT, https://HOST or HOST:PORT")
+fn url(text: &str) -> Result<EndpointUrl, InvalidUrl> {
+    let is_bare = text.contains(':') && !text.contains("://");
+    if is_bare { format!("http://{text}").parse() } else { text.parse() }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use serde_json::Value;
+use smt_client::EndpointUrl;
 use smt_harness::Process;
 
 /// How long it may take to read its circuit and to make the key, which takes minutes the first
@@ -23,9 +24,11 @@ impl Prover {
     ///
     /// # Errors
     /// A program that cannot be started; a network that this prover cannot prove.
-    pub fn start(node: &Path, url: &str, circuits: &Path, dir: &Path) -> Result<Prover> {
+    pub fn start(node: &Path, url: &EndpointUrl, circuits: &Path, dir: &Path) -> Result<Prover> {
         let mut command = Command::new(node);
-        command.args(["prove", "--json", "--rpc", url, "--circuits"]).arg(circuits);
+        command.args(["prove", "--json", "--circuits"]).arg(circuits);
+        // Other users can read the arguments of a process, but not its environment.
+        command.env("SMT_RPC", url.expose_secret());
         let running = Process::spawn("the prover", command, Some(&dir.join("prover.log")))?;
         running.wait_for(OPENED, |line| field(line, "opened"))?;
         Ok(Prover(running))
@@ -54,9 +57,13 @@ mod tests {
     #[test]
     fn a_prover_that_cannot_work_is_told() {
         let dir = tempfile::tempdir().unwrap();
-        let error =
-            Prover::start(Path::new("/bin/false"), "http://127.0.0.1:1", dir.path(), dir.path())
-                .unwrap_err();
+        let error = Prover::start(
+            Path::new("/bin/false"),
+            &"http://127.0.0.1:1".parse().unwrap(),
+            dir.path(),
+            dir.path(),
+        )
+        .unwrap_err();
         assert!(error.to_string().contains("the prover ended before it was ready"), "{error}");
         assert_eq!(field(r#"{"number":3}"#, "number"), Some(3.into()));
         assert_eq!(field("noise", "number"), None);

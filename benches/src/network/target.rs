@@ -14,8 +14,8 @@ use smt_api::error::ErrorKind;
 use smt_api::methods::{GetAccount, GetNodeInfo, MethodDef as _, SubmitTransactions};
 use smt_api::schema::{self, Account, ByAddress, Empty, WaitFor};
 use smt_base::output::one_line;
-use smt_client::Connection;
 use smt_client::blocking::block_on;
+use smt_client::{Connection, EndpointUrl};
 use smt_types::address::Hrp;
 use smt_types::{Address, Canonical as _, Committee, Digest, Genesis, ShardAddress, SignedPayment};
 
@@ -85,8 +85,8 @@ impl Target {
     /// # Errors
     /// As [`Target::at`].
     pub fn of(processes: &Processes) -> Result<Target> {
-        let urls: Vec<String> =
-            processes.endpoints().iter().map(|local| format!("http://{}", local.rpc)).collect();
+        let urls: Vec<EndpointUrl> =
+            processes.endpoints().iter().map(|local| local.rpc.into()).collect();
         Target::at(&urls, Some(&processes.genesis_file()))
     }
 
@@ -96,10 +96,10 @@ impl Target {
     ///
     /// # Errors
     /// No replica that answers, replicas of different networks, a genesis that cannot be had.
-    pub fn at(urls: &[String], file: Option<&Path>) -> Result<Target> {
+    pub fn at(urls: &[EndpointUrl], file: Option<&Path>) -> Result<Target> {
         let (mut endpoints, mut hash) = (Vec::new(), None);
         for url in urls {
-            let client = Client::new(url);
+            let client = Client::new(url.clone());
             let ask = || client.call::<GetNodeInfo>(&Empty {});
             // An earlier run may have used up our rate. Any other failure is reported at once.
             let info = match ask() {
@@ -204,7 +204,8 @@ impl Target {
     /// # Errors
     /// A shard does not answer, or the run is interrupted.
     pub fn accounts(&self, addresses: &[Address], progress: &mut Progress) -> Result<Vec<Held>> {
-        let connect = |shard| Ok(Connection::new([self.first(shard)?.client.url()])?);
+        let connect =
+            |shard| Ok(Connection::new([self.first(shard)?.client.endpoint().expose_secret()])?);
         let connections: &[Connection] =
             &(0..self.shards()).map(connect).collect::<Result<Vec<_>>>()?;
         let read = async |address: &Address| {
@@ -255,7 +256,7 @@ impl Target {
 
 /// A client of an endpoint.
 pub fn client(rpc: SocketAddr) -> Client {
-    Client::new(format!("http://{rpc}"))
+    Client::new(rpc.into())
 }
 
 /// Repeats a call after retryable errors, such as those of a replica that is still catching up.

@@ -6,7 +6,7 @@ use std::thread::sleep;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Result, ensure};
-use smt_api::client::{Client, ClientError};
+use smt_api::client::Client;
 use smt_api::methods::GetGlobalCut;
 use smt_api::schema::{GlobalCut, GlobalCutQuery};
 use smt_api::wire::Decimal;
@@ -93,7 +93,7 @@ pub(super) fn same_cuts(urls: &[String]) -> Result<()> {
     Ok(())
 }
 
-fn cut(rpc: &str, round: Option<u64>) -> Result<GlobalCut, ClientError> {
-    Client::new(rpc)
-        .call::<GetGlobalCut>(&GlobalCutQuery { round: round.map(Decimal), triangle: None })
+fn cut(rpc: &str, round: Option<u64>) -> Result<GlobalCut> {
+    let query = GlobalCutQuery { round: round.map(Decimal), triangle: None };
+    Ok(Client::new(rpc.parse()?).call::<GetGlobalCut>(&query)?)
 }

@@ -7,6 +7,7 @@ use std::process::Command;
 use std::time::Instant;
 
 use anyhow::{Context, Result};
+use smt_api::Client;
 use smt_genesis::Shape;
 use smt_harness::{Home, Process, Ready, home, output, probe};
 use smt_replica::peers::PROTOCOL_VERSION_MIN;
@@ -105,6 +106,11 @@ impl Network<'_> {
 
     fn host(&self, index: usize) -> String {
         if self.shaper.is_some() { namespaces::host(index) } else { "127.0.0.1".into() }
+    }
+
+    /// A client of a node's endpoint.
+    pub(super) fn client(&self, index: usize) -> Client {
+        Client::new(self.url(index).parse().expect("a node listens there"))
     }
 
     /// A node's endpoint, which stays the same after a restart.

@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
-use smt_api::client::Client;
 use smt_api::methods::{GetNodeInfo, GetSnapshot};
 use smt_api::schema::{Empty, SnapshotQuery};
 use smt_api::wire::ShardWord;
@@ -65,9 +64,7 @@ pub(super) fn late(network: &mut Network<'_>) -> Result<()> {
     let header = |index, epoch| {
         let query =
             SnapshotQuery { shard: ShardWord(network.first_shard().into()), epoch, round: None };
-        eventually("a header", 10 * SECOND, || {
-            Client::new(network.url(index)).call::<GetSnapshot>(&query)
-        })
+        eventually("a header", 10 * SECOND, || network.client(index).call::<GetSnapshot>(&query))
     };
     let first = header(0, None)?;
     for index in [replica, follower] {
@@ -203,7 +200,7 @@ fn replace_seat(network: &mut Network<'_>, end: Instant) -> Result<()> {
 /// Makes a payment and an operation in the first shard. Writes `NAME.receipt` and returns the
 /// payment's id.
 fn pay_and_add(network: &Network<'_>, name: &str, sum: &str) -> Result<String> {
-    let client = Client::new(network.url(2));
+    let client = network.client(2);
     let address = client.call::<GetNodeInfo>(&Empty {})?.object;
     let paid = client
         .call_value("smt_faucet", json!({ "address": address, "amount": "1", "wait": "final" }))?;
@@ -222,7 +219,7 @@ fn pay_and_add(network: &Network<'_>, name: &str, sum: &str) -> Result<String> {
 /// hash alone.
 fn verify_proof(network: &Network<'_>, prover: &mut Process, flags: &str) -> Result<()> {
     eprintln!("waiting for a proof {flags}");
-    let hash = Client::new(network.url(2)).call::<GetNodeInfo>(&Empty {})?.genesis_hash;
+    let hash = network.client(2).call::<GetNodeInfo>(&Empty {})?.genesis_hash;
     eventually("a proof", 15 * LONG, || {
         sleep(SECOND);
         let fetched =

@@ -12,11 +12,13 @@ use crate::methods::{GetChallenge, GetGenesis, GetNodeInfo, MethodDef};
 use crate::schema::{Empty, GenesisQuery, GenesisReply};
 use serde_json::{Value, json};
 use smt_base::output::one_line;
+use smt_client::EndpointUrl;
 use smt_types::crypto::SecretKey;
 use smt_types::genesis::{GENESIS_PART_BYTES, MAX_GENESIS_BYTES};
 use smt_types::login::{CHALLENGE_BYTES, Challenge, Login};
 use smt_types::{Canonical as _, Digest};
 use std::fmt;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
@@ -80,39 +82,39 @@ impl ClientError {
 }
 
 /// Default endpoints of `smt-node dev` and `smt-node run`.
-pub const DEFAULTS: [&str; 2] = ["http://127.0.0.1:9100", "http://127.0.0.1:9401"];
+pub const DEFAULTS: [SocketAddr; 2] = [
+    SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9100),
+    SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9401),
+];
 
 /// No endpoint was given, and none answers at the default ports.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "no node answers at {} or {}; set the node's URL with --rpc or SMT_RPC",
+    "no node answers at http://{} or http://{}; set the node's URL with --rpc or SMT_RPC",
     DEFAULTS[0],
     DEFAULTS[1]
 )]
 pub struct NoNode;
 
-/// Returns the endpoint's URL, which is `named` if that is given. Otherwise this tries the default
-/// ports of this machine, and picks the node that was started last.
+/// Tries the default ports of this machine, and returns a client of the node that was started last.
 ///
 /// # Errors
 /// [`NoNode`].
-pub fn find(named: Option<&str>) -> Result<String, NoNode> {
-    let named = named.filter(|url| !url.is_empty());
-    named.or_else(|| last_started(&DEFAULTS)).map(str::to_owned).ok_or(NoNode)
-}
-
-/// Queries each of `urls`, and returns the one whose node has the shortest uptime.
-fn last_started<'a>(urls: &[&'a str]) -> Option<&'a str> {
-    let info = |url: &str| Client::new(url).call::<GetNodeInfo>(&Empty {}).ok();
-    urls.iter().filter_map(|url| Some((info(url)?.uptime_ms, *url))).min().map(|(_, url)| url)
+pub fn last_started() -> Result<Client, NoNode> {
+    let with_uptime =
+        |client: Client| Some((client.call::<GetNodeInfo>(&Empty {}).ok()?.uptime_ms, client));
+    let running =
+        DEFAULTS.into_iter().filter_map(|address| with_uptime(Client::new(address.into())));
+    running.min_by_key(|(uptime, _)| *uptime).map(|(_, client)| client).ok_or(NoNode)
 }
 
 /// A client of one endpoint. Clones are cheap and share connections.
 #[derive(Clone)]
 pub struct Client {
-    url: String,
+    url: EndpointUrl,
     agent: ureq::Agent,
-    /// The value of the `Authorization` header, which carries the token for `admin_*` methods.
+    /// The value of the `Authorization` header: the URL's password, or the token for `admin_*`
+    /// methods.
     authorization: Option<String>,
     /// The id of the next JSON-RPC request.
     next_id: Arc<AtomicU64>,
@@ -146,10 +148,9 @@ pub fn tls() -> TlsConfig {
 }
 
 impl Client {
-    /// Creates a client for `url`, which has the form `http://host:port` or `https://host`. The
-    /// client connects at its first call.
+    /// Creates a client for `url`, which connects at its first call.
     #[must_use]
-    pub fn new(url: impl Into<String>) -> Client {
+    pub fn new(url: EndpointUrl) -> Client {
         // Ignore the proxy settings in the environment, because a proxy would also receive calls to
         // this machine.
         let config = ureq::Agent::config_builder()
@@ -159,18 +160,10 @@ impl Client {
             .tls_config(tls())
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .build();
-        // Accept WebSocket URLs too, because users of the client libraries know an endpoint by that
-        // URL.
-        let url: String = url.into();
-        let url = match url.split_once("://") {
-            Some(("ws", rest)) => format!("http://{rest}"),
-            Some(("wss", rest)) => format!("https://{rest}"),
-            _ => url,
-        };
         Client {
+            authorization: url.authorization(),
             url,
             agent: config.new_agent(),
-            authorization: None,
             next_id: Arc::default(),
             user: OnceLock::new(),
         }
@@ -204,24 +197,26 @@ impl Client {
             let bytes = hex::decode(reply.get("challenge")?.as_str()?).ok()?;
             let challenge = Challenge::from_bytes(&bytes, CHALLENGE_BYTES).ok()?;
             // The login names the host that we have dialled, so that other hosts reject it.
-            let login = Login::new(
-                challenge,
-                key.public(),
-                self.url.parse::<ureq::http::Uri>().ok()?.host()?,
-            )?;
+            let login = Login::new(challenge, key.public(), self.url.host())?;
             (challenge.genesis == genesis_hash.0).then(|| hex::encode(login.sign(key).to_bytes()))
         };
         let text = "it is no challenge of this network".to_owned();
         login().ok_or_else(|| ClientError::Protocol {
-            url: self.url.clone(),
+            url: self.url.to_string(),
             method: GetChallenge::NAME,
             text,
         })
     }
 
-    /// Returns the endpoint's URL.
+    /// Returns the endpoint's URL without its password, for messages.
     #[must_use]
     pub fn url(&self) -> &str {
+        self.url.as_str()
+    }
+
+    /// Returns the endpoint, for opening another connection to it.
+    #[must_use]
+    pub fn endpoint(&self) -> &EndpointUrl {
         &self.url
     }
 
@@ -231,8 +226,11 @@ impl Client {
     /// [`ClientError::Rpc`] if the server has answered with an error. The other variants mean that
     /// no valid answer has arrived.
     pub fn call<M: MethodDef>(&self, params: &M::Params) -> Result<M::Reply, ClientError> {
-        let protocol =
-            |text: String| ClientError::Protocol { url: self.url.clone(), method: M::NAME, text };
+        let protocol = |text: String| ClientError::Protocol {
+            url: self.url.to_string(),
+            method: M::NAME,
+            text,
+        };
         let params = serde_json::to_value(params).map_err(|error| protocol(error.to_string()))?;
         let reply = self.call_value(M::NAME, params)?;
         serde_json::from_value(reply).map_err(|error| protocol(error.to_string()))
@@ -287,10 +285,17 @@ impl Client {
     /// proxy hides that path.
     #[must_use]
     pub fn metrics(&self) -> Option<String> {
-        let request = self.agent.get(format!("{}/metrics", self.url.trim_end_matches('/')));
+        let request = self.authorized(self.agent.get(self.url.join("metrics")));
         let mut response =
             request.config().timeout_global(Some(TIMEOUT_MARGIN)).build().call().ok()?;
         response.body_mut().read_to_string().ok().filter(|_| response.status().is_success())
+    }
+
+    fn authorized<B>(&self, request: ureq::RequestBuilder<B>) -> ureq::RequestBuilder<B> {
+        match &self.authorization {
+            Some(authorization) => request.header("authorization", authorization),
+            None => request,
+        }
     }
 
     /// Sends one JSON-RPC request and returns its result. The time limit is the request's
@@ -302,9 +307,10 @@ impl Client {
         params: &Value,
         login: Option<String>,
     ) -> Result<Value, ClientError> {
-        let protocol = |text: String| ClientError::Protocol { url: self.url.clone(), method, text };
+        let protocol =
+            |text: String| ClientError::Protocol { url: self.url.to_string(), method, text };
         let transport = |source: ureq::Error| ClientError::Transport {
-            url: self.url.clone(),
+            url: self.url.to_string(),
             source: Box::new(source),
         };
         let wait = params
@@ -317,17 +323,14 @@ impl Client {
         if let Some((fields, login)) = request.as_object_mut().zip(login) {
             fields.insert("login".to_owned(), login.into());
         }
-        let mut call = self
+        let call = self
             .agent
-            .post(&self.url)
+            .post(self.url())
             .config()
             .timeout_global(Some(Duration::from_millis(wait).saturating_add(TIMEOUT_MARGIN)))
             .build()
             .header("content-type", "application/json");
-        if let Some(authorization) = &self.authorization {
-            call = call.header("authorization", authorization);
-        }
-        let mut response = call.send(request.to_string()).map_err(transport)?;
+        let mut response = self.authorized(call).send(request.to_string()).map_err(transport)?;
         let body = response
             .body_mut()
             .with_config()
@@ -335,6 +338,10 @@ impl Client {
             .read_to_vec()
             .map_err(transport)?;
         let Ok(Value::Object(mut reply)) = serde_json::from_slice(&body) else {
+            if response.status() == 401 {
+                let text = "status 401, so the URL's user or password is missing or wrong";
+                return Err(protocol(text.into()));
+            }
             return Err(protocol(format!(
                 "status {}, {} bytes that are no JSON object",
                 response.status(),

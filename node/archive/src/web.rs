@@ -13,6 +13,7 @@ use crate::head::Head;
 use crate::listing::{INDEX, Listing, checkpoint_name, segment_name};
 use crate::span::Span;
 use smt_base::durable::read_from;
+use smt_client::EndpointUrl;
 use smt_types::ShardAddress;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use std::io::{self, Read};
@@ -31,28 +32,19 @@ const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(1800);
 /// An HTTP client for one published archive.
 #[derive(Clone, Debug)]
 pub struct Mirror {
-    url: String,
+    url: EndpointUrl,
     agent: ureq::Agent,
 }
 
 impl Mirror {
     /// Creates a client for the archive whose `genesis.bin` is directly under `url`.
-    ///
-    /// # Errors
-    /// A description of the expected form, if the URL is invalid.
-    pub fn new(url: &str) -> Result<Mirror, &'static str> {
-        let parsed = url
-            .parse::<ureq::http::Uri>()
-            .ok()
-            .filter(|uri| uri.host().is_some() && uri.query().is_none());
-        if !parsed.is_some_and(|uri| matches!(uri.scheme_str(), Some("http" | "https"))) {
-            return Err("must be the URL of a folder, such as https://example.org/archive");
-        }
+    #[must_use]
+    pub fn new(url: EndpointUrl) -> Mirror {
         let config = ureq::Agent::config_builder()
             .tls_config(smt_api::client::tls())
             .timeout_connect(Some(TIMEOUT))
             .timeout_recv_response(Some(TIMEOUT));
-        Ok(Mirror { url: url.trim_end_matches('/').to_owned(), agent: config.build().new_agent() })
+        Mirror { url, agent: config.build().new_agent() }
     }
 
     /// Downloads the mirror's genesis file without verifying it.
@@ -60,7 +52,7 @@ impl Mirror {
     /// # Errors
     /// [`ArchiveError::Fetch`].
     pub fn genesis(&self) -> Result<Vec<u8>, ArchiveError> {
-        self.get_all(&format!("{}/{GENESIS}", self.url), MAX_GENESIS_BYTES, DOWNLOAD_TIMEOUT)
+        self.get_all(&self.url.join(GENESIS), MAX_GENESIS_BYTES, DOWNLOAD_TIMEOUT)
     }
 
     /// Downloads the list of files that the mirror claims to have for a shard. Returns `None` if
@@ -125,7 +117,7 @@ impl Mirror {
 
     /// Returns the URL of the file `name` in the folder of `shard`.
     fn url_of(&self, shard: ShardAddress, name: &str) -> String {
-        format!("{}/{shard}/{name}", self.url)
+        self.url.join(&format!("{shard}/{name}"))
     }
 
     /// Downloads a whole file into memory, and fails if it has more than `bytes_max` bytes.
@@ -141,7 +133,11 @@ impl Mirror {
     /// Sends a GET request, and returns a reader for the response's body, which must arrive within
     /// `timeout`. A missing file is reported as an I/O error of the kind `NotFound`.
     fn get(&self, url: &str, timeout: Duration) -> Result<impl Read + use<>, ArchiveError> {
-        let response = self.agent.get(url).config().timeout_recv_body(Some(timeout)).build().call();
+        let mut request = self.agent.get(url);
+        if let Some(authorization) = self.url.authorization() {
+            request = request.header("authorization", authorization);
+        }
+        let response = request.config().timeout_recv_body(Some(timeout)).build().call();
         let response = response.map_err(|error| match error {
             // Object stores answer 403 for a file that does not exist.
             ureq::Error::StatusCode(403 | 404) => io::Error::new(io::ErrorKind::NotFound, error),
@@ -153,6 +149,6 @@ impl Mirror {
 
 impl std::fmt::Display for Mirror {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.url)
+        f.write_str(self.url.as_str())
     }
 }

@@ -2,6 +2,7 @@
 //! settings, and the output of commands.
 
 pub mod clock;
+pub mod command_line;
 pub mod config;
 pub mod durable;
 pub mod host;

@@ -108,7 +108,7 @@ impl Failure {
         Failure(Box::new(FailureParts {
             exit,
             kind: kind.to_owned(),
-            message: message.into(),
+            message: crate::text::without_passwords(&message.into()),
             fields: Map::new(),
             reported: None,
         }))

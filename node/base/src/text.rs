@@ -40,6 +40,7 @@ pub fn without_0x(text: &str) -> &str {
 ///
 /// - a secret key (32 or more hex digits in a row);
 /// - a viewing key, which reveals a wallet's private payments (`smt…view1…`);
+/// - a URL or a piece of one, which may have a password;
 /// - a recovery phrase (six or more words).
 ///
 /// Error messages do not quote such a text, because the user may have pasted a secret into the
@@ -53,7 +54,9 @@ pub fn may_be_secret(text: &str) -> bool {
         .to_ascii_lowercase()
         .split_once("view1")
         .is_some_and(|(prefix, key)| prefix.contains("smt") && key.len() >= 32);
-    has_key || has_viewing_key || text.split_whitespace().count() >= 6
+    let has_password = text.contains("://")
+        || text.rsplit_once('@').is_some_and(|(before, _)| before.contains(':'));
+    has_key || has_viewing_key || has_password || text.split_whitespace().count() >= 6
 }
 
 /// Returns a name or path for use in an error message, or a placeholder if it [may be a
@@ -61,6 +64,19 @@ pub fn may_be_secret(text: &str) -> bool {
 #[must_use]
 pub fn unless_secret(text: &str) -> &str {
     if may_be_secret(text) { "<not shown: it may be a secret>" } else { text }
+}
+
+/// Hides the user and the password of each URL in an error message that quotes unparsed input.
+#[must_use]
+pub fn without_passwords(message: &str) -> String {
+    let hide = |after_scheme: &str| {
+        let end = after_scheme.lines().next()?.rfind('@')?;
+        Some(format!("…{}", after_scheme.get(end..)?))
+    };
+    let mut parts = message.split("://");
+    let first = parts.next().map(str::to_owned);
+    let others = parts.map(|part| hide(part).unwrap_or_else(|| part.to_owned()));
+    Vec::from_iter(first.into_iter().chain(others)).join("://")
 }
 
 /// Parses a number of bytes, which may end in `KiB`, `MiB`, `GiB` or `TiB`.

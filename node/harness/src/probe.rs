@@ -39,7 +39,7 @@ pub fn metrics(rpc: &str, prefix: &str) -> Result<Vec<(String, f64)>> {
 
 /// Waits until the node has caught up with its shard. Fails at once if it will never vote again.
 pub fn wait_ready(rpc: &str, limit: Duration) -> Result<()> {
-    let client = Client::new(rpc);
+    let client = Client::new(rpc.parse()?);
     eventually(&format!("{rpc} is ready"), limit, || {
         let info = client.call::<GetNodeInfo>(&Empty {})?;
         match info.readiness {
@@ -56,7 +56,7 @@ pub fn wait_ready(rpc: &str, limit: Duration) -> Result<()> {
 
 /// Waits until the node is connected to `count` replicas or more.
 pub fn wait_connected(rpc: &str, count: usize, limit: Duration) -> Result<()> {
-    let client = Client::new(rpc);
+    let client = Client::new(rpc.parse()?);
     eventually(&format!("{rpc} is connected to {count} replicas"), limit, || {
         let peers = client.call::<GetPeers>(&Empty {})?.peers;
         let replicas = peers.iter().filter(|peer| peer.connected && peer.replica.is_some()).count();
@@ -67,7 +67,7 @@ pub fn wait_connected(rpc: &str, count: usize, limit: Duration) -> Result<()> {
 
 /// The wire version of each of the node's connections.
 pub fn wire_versions(rpc: &str) -> Result<Vec<Option<u16>>> {
-    let peers = Client::new(rpc).call::<GetPeers>(&Empty {})?.peers;
+    let peers = Client::new(rpc.parse()?).call::<GetPeers>(&Empty {})?.peers;
     Ok(peers.iter().filter(|peer| peer.connected).map(|peer| peer.wire_version).collect())
 }
 
@@ -79,7 +79,7 @@ pub fn check_blames_nobody(rpc: &str) -> Result<()> {
         !faults.is_empty() && faults.iter().all(|(_, count)| *count == 0.0),
         "{rpc} counts faults: {faults:?}"
     );
-    let evidence = Client::new(rpc).call::<GetEvidence>(&Empty {})?.records;
+    let evidence = Client::new(rpc.parse()?).call::<GetEvidence>(&Empty {})?.records;
     ensure!(evidence.is_empty(), "{rpc} has evidence: {evidence:?}");
     Ok(())
 }

@@ -27,7 +27,7 @@ impl LogLevelCommand {
     /// The node does not answer, or refuses.
     pub fn run(&self) -> anyhow::Result<ExitCode> {
         let admin = Admin::read(&self.state)?;
-        let client = Client::new(admin.rpc.clone()).with_token(&admin.token);
+        let client = Client::new(admin.rpc.parse()?).with_token(&admin.token);
         let set = client.call::<SetLogLevel>(&LogFilter { filter: self.filter.clone() })?;
         output::print(&format!("{} (it was {})", self.filter, output::one_line(&set.before)))?;
         Ok(ExitCode::SUCCESS)

@@ -6,7 +6,7 @@ use super::table::columns;
 use clap::Args;
 use serde_json::json;
 use smt_api::admin::Admin;
-use smt_api::client::{Client, find};
+use smt_api::client::{Client, last_started};
 use smt_api::methods::GetSeats;
 use smt_api::methods::{GetCounters, GetGlobalCut, GetNodeInfo, GetPeers};
 use smt_api::schema::Seats;
@@ -14,6 +14,7 @@ use smt_api::schema::{
     Counters, Empty, GlobalCut, GlobalCutQuery, NodeInfo, Peer, Peers, Readiness,
 };
 use smt_base::output::{duration, print};
+use smt_client::EndpointUrl;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -30,7 +31,7 @@ pub struct Asked {
     /// URL of the node's endpoint [default: the node last started on this machine at port 9100 or
     /// 9401]
     #[arg(long, value_name = "URL", env = "SMT_RPC")]
-    pub rpc: Option<String>,
+    pub rpc: Option<EndpointUrl>,
     /// Print one line of JSON instead of text
     #[arg(long)]
     pub json: bool,
@@ -40,11 +41,11 @@ impl Asked {
     /// Returns an RPC client for the node that `--state` or `--rpc` names, or by default for a node
     /// on this machine.
     pub(super) fn client(&self) -> anyhow::Result<Client> {
-        let url = match &self.state {
-            Some(state) => Admin::read(state)?.rpc.clone(),
-            None => find(self.rpc.as_deref())?,
-        };
-        Ok(Client::new(url))
+        Ok(match (&self.state, &self.rpc) {
+            (Some(state), _) => Client::new(Admin::read(state)?.rpc.parse()?),
+            (None, Some(url)) => Client::new(url.clone()),
+            (None, None) => last_started()?,
+        })
     }
 }
 

@@ -32,7 +32,7 @@ const PASSES: usize = 3;
 #[derive(Debug, Args)]
 pub(super) struct Fetch {
     /// The published archive, which has genesis.bin directly under it
-    #[arg(value_name = "URL", value_parser = Mirror::new)]
+    #[arg(value_name = "URL", value_parser = |url: &str| url.parse().map(Mirror::new))]
     mirror: Mirror,
     /// The directory to copy to. It is created if it does not exist
     dir: PathBuf,

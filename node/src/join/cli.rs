@@ -19,6 +19,7 @@ use smt_api::schema::GenesisQuery;
 use smt_base::config::{ConfigError, Layered};
 use smt_base::durable;
 use smt_base::output::{chain, say};
+use smt_client::EndpointUrl;
 use smt_genesis::{GENESIS_FILE, LightKey};
 use smt_replica::peers::records;
 use smt_replica::start;
@@ -50,8 +51,8 @@ const RETAIN_BYTES: u64 = 4 << 30;
 pub struct JoinCommand {
     /// Any endpoint of the network, such as https://testnet.example.org
     #[allow(rustdoc::bare_urls, reason = "this is the help text")]
-    #[arg(env = "SMT_JOIN_URL", hide_env_values = true, value_parser = names::endpoint)]
-    url: String,
+    #[arg(env = "SMT_JOIN_URL")]
+    url: EndpointUrl,
     /// The network's genesis hash, from a source that you trust
     #[arg(long, value_name = "HASH", env = "SMT_GENESIS_HASH", value_parser = parse_digest)]
     genesis_hash: Digest,
@@ -88,7 +89,7 @@ impl JoinCommand {
                 wallet.with_file_name("nodes").join(format!("{:.16}", self.genesis_hash.to_hex()))
             }
         };
-        let (client, kept_file) = (Client::new(&self.url), state.join(GENESIS_FILE));
+        let (client, kept_file) = (Client::new(self.url.clone()), state.join(GENESIS_FILE));
         let kept = kept_file.exists().then(|| self.read(&kept_file)).transpose()?;
         let is_kept = kept.is_some();
         let given = settings.genesis.as_deref().map(|file| self.read(file)).transpose()?;
@@ -100,7 +101,7 @@ impl JoinCommand {
             client.genesis()
         };
         // Prefer the genesis from an earlier run, then the user's file, and then the endpoint's.
-        let verified = endpoint::genesis(&self.url, reply, self.genesis_hash, kept, given)?;
+        let verified = endpoint::genesis(client.url(), reply, self.genesis_hash, kept, given)?;
         describe(&verified, &state)?;
         // Refuse settings that cannot work, such as a follower without a saved identity on a closed
         // network.
@@ -174,7 +175,7 @@ impl JoinCommand {
             if addr.ip().is_unspecified() {
                 addr.set_ip(Ipv4Addr::LOCALHOST.into());
             }
-            format!("http://{addr}")
+            EndpointUrl::from(addr)
         });
         let saved = wallet_dir(self.wallet_dir.clone())
             .map_err(|failure| failure.message.clone())
@@ -182,7 +183,7 @@ impl JoinCommand {
                 let saved =
                     names::save(&dir, self.name.as_ref(), verified.hash, &verified.file, &[])
                         .map_err(|error| chain(&error))?;
-                let is_listed = names::add_joined(&dir, &saved.name, &self.url, own.as_deref())
+                let is_listed = names::add_joined(&dir, &saved.name, self.url.clone(), own.clone())
                     .map_err(|error| chain(&error))?;
                 if !is_listed && own.is_some() {
                     say("warning: the wallet has no room for more endpoints of this network");

@@ -19,6 +19,7 @@ use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes};
 use smt_api::{Client, ClientError, methods};
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report};
+use smt_client::EndpointUrl;
 use smt_types::address::Hrp;
 use smt_types::{Address, Digest, ShardAddress};
 use smt_verify::{Header, PROOF_FILE_BYTES, ProofFile, Shown, State};
@@ -155,7 +156,7 @@ impl Subject {
 /// file. `choice` selects the wallet and the network, and `rpc` is the endpoint from `--rpc`.
 pub(super) fn fetch(
     choice: &Choice,
-    rpc: Option<String>,
+    rpc: Option<EndpointUrl>,
     flags: &Fetch,
 ) -> Result<Report, Failure> {
     let earlier = flags.after.as_deref().map(earlier).transpose()?;
@@ -168,7 +169,7 @@ pub(super) fn fetch(
                     another file";
         return Err(Failure::text(Exit::Failed, "not_fetched", text));
     }
-    let client = Client::new(choice.remote(rpc)?.url()?);
+    let client = Client::new(choice.remote(rpc)?.url()?.clone());
     // Always request the global proof first, because its errors explain why a network has no proof.
     let newest = client.call::<methods::GetGlobalProof>(&Empty {}).map_err(failed)?;
     let subject = match (Subject::of_flags(choice, flags, &client)?, &earlier) {

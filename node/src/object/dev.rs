@@ -70,7 +70,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     // Tells the web pages where the object is and which methods it has. `version` counts upgrades.
     let show = |version: u32| -> Result<(), Failure> {
         let found = session.find(&session.format_address(&object))?;
-        let url = session.remote.url()?.replacen("http", "ws", 1);
+        let url = session.remote.url()?.as_str().replacen("http", "ws", 1);
         let description: Value = serde_json::from_str(&found.info.description).unwrap_or_default();
         let page = json!({
             "endpoints": [url], "genesis": session.info.genesis_hash, "object": found.info.object,
@@ -178,8 +178,11 @@ fn site(
     // never accepts an endpoint's genesis unverified.
     let is_known = is_own || session.remote.name().is_some() || !pinned.genesis().is_development();
     let pin = is_known.then_some(genesis_hash);
+    if session.remote.url()?.has_credentials() {
+        say("note: pages do not get the endpoint's password. Log in there with your browser first");
+    }
     let workbench = pages::standalone_page(
-        Some(session.remote.url()?),
+        Some(session.remote.url()?.as_str()),
         pin,
         Some(&session.format_address(&object)),
     );

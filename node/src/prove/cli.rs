@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use smt_base::output;
 use smt_base::process::Interrupts;
 use smt_base::usage::Usage;
+use smt_client::EndpointUrl;
 use smt_genesis::CircuitKey;
 use smt_proofs::{Action, Job, Settings, Worker};
 use smt_types::ShardAddress;
@@ -51,7 +52,7 @@ const REPORT: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
 pub struct ProveCommand {
     /// URL of a node of the network.
     #[arg(long, value_name = "URL", env = "SMT_RPC", default_value = "http://127.0.0.1:9100")]
-    rpc: String,
+    rpc: EndpointUrl,
     /// Directory with the network's proving keys. A development key is made there at the first
     /// start. Compiled circuits in it are used instead of the installed ones [default:
     /// $XDG_CACHE_HOME/smt-node]

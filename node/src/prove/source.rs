@@ -16,6 +16,7 @@ use smt_api::schema::{
 };
 use smt_api::wire::{Decimal, HexBytes};
 use smt_api::{Client, ClientError};
+use smt_client::EndpointUrl;
 use smt_genesis::NetworkKey;
 use smt_ledger::StateParts;
 use smt_proofs::{RoundProof, Rounds, WorkError};
@@ -112,8 +113,8 @@ impl Source {
     ///
     /// # Errors
     /// The node does not answer, no circuit fits the network, or the genesis hash does not match.
-    pub fn contact(url: &str) -> anyhow::Result<Source> {
-        let client = Client::new(url);
+    pub fn contact(url: &EndpointUrl) -> anyhow::Result<Source> {
+        let client = Client::new(url.clone());
         let reply = client.call::<methods::GetGenesis>(&GenesisQuery::default())?;
         let replicas = reply.shards.first().map_or(0, |shard| shard.replicas.len());
         let key = match &reply.verifying_key {

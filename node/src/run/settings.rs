@@ -9,6 +9,7 @@ use smt_api::RpcConfig;
 use smt_archive::web::Mirror;
 use smt_base::config::{Broken, Settings};
 use smt_base::host::{is_place, socket_addr};
+use smt_client::EndpointUrl;
 use smt_consensus::prune::RETAINED_MIN;
 use smt_gossip::{PeerAddr, PeerId};
 use smt_replica::archiver::ArchiveSettings;
@@ -57,7 +58,7 @@ pub struct RunSettings {
     /// about old ones from it.
     pub archive: Option<PathBuf>,
     /// Published archives, from which the node fetches the epochs that its peers do not have.
-    pub archive_urls: Vec<String>,
+    pub archive_urls: Vec<EndpointUrl>,
     /// Whether to index the payments of each account. Without the index, a node uses less CPU time
     /// and disk space, and forwards such queries to a replica.
     pub account_histories: bool,
@@ -84,7 +85,7 @@ pub struct RunSettings {
     #[serde(default, deserialize_with = "amount")]
     pub faucet_daily: Option<NonZeroU64>,
     /// The endpoint of the network's faucet, to which a node without one refers its clients.
-    pub faucet_url: Option<String>,
+    pub faucet_url: Option<EndpointUrl>,
     /// The log filter, such as `info` or `smt_node=debug,info`.
     pub log: String,
     /// Limits of the endpoint.
@@ -206,39 +207,39 @@ impl RunSettings {
     /// node keeps no archive.
     ///
     /// An archive holds the shard's history as files. A node has one if `archive` is set, or if no
-    /// `retain_*` setting limits its history. Fails if `archive_urls` has an invalid URL, or is set
-    /// for a node without an archive.
+    /// `retain_*` setting limits its history. Fails if `archive_urls` is set for a node without an
+    /// archive.
     pub(crate) fn archive(&self, state: &Path) -> Result<Option<ArchiveSettings>, Broken> {
-        let broken = |url: &String, rule| Broken::new("archive_urls", format!("{url:?}"), rule);
-        let mirrors =
-            self.archive_urls.iter().map(|url| Mirror::new(url).map_err(|rule| broken(url, rule)));
         let keeps_all = (self.retain_epochs, self.retain_bytes) == (0, 0);
         let chosen = ArchiveSettings::choose(
             self.archive.clone(),
             state,
             keeps_all,
-            mirrors.collect::<Result<_, _>>()?,
+            self.archive_urls.iter().cloned().map(Mirror::new).collect(),
         );
         match self.archive_urls.first().filter(|_| chosen.is_none()) {
-            Some(url) => Err(broken(
-                url,
+            Some(url) => Err(Broken::new(
+                "archive_urls",
+                format!("{url:?}"),
                 "needs archive, because a node with a retention has no other place for old epochs",
             )),
             None => Ok(chosen),
         }
     }
 
-    /// Checks the faucet's settings. `faucet_url` must be valid, and excludes `faucet_key`. The
+    /// Checks the faucet's settings. `faucet_url` must be public, and excludes `faucet_key`. The
     /// limits require `faucet_key`, and those that are set must satisfy `faucet_amount` ≤
     /// `faucet_client_daily` ≤ `faucet_daily`.
     fn check_faucet(&self) -> Result<(), Broken> {
         if let Some(url) = &self.faucet_url {
-            let broken = |rule: String| Broken::new("faucet_url", format!("{url:?}"), rule);
-            smt_wallet::names::endpoint(url).map_err(|error| broken(error.to_string()))?;
-            if self.faucet_key.is_some() {
+            let broken = |rule: &str| Broken::new("faucet_url", format!("{url:?}"), rule);
+            if url.has_credentials() {
                 return Err(broken(
-                    "cannot be combined with faucet_key: this node is the faucet".to_owned(),
+                    "every client can read it, so it must have no user or password",
                 ));
+            }
+            if self.faucet_key.is_some() {
+                return Err(broken("cannot be combined with faucet_key: this node is the faucet"));
             }
         }
         let limits = [

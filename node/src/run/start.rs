@@ -360,7 +360,7 @@ fn open_faucet(
             Faucet::Paying(Box::new(Purse::open(key, allowance, state)?))
         }
         (None, Some(key)) => Faucet::Paying(Box::new(Purse::development(key, genesis))),
-        (None, None) => Faucet::None { url: settings.faucet_url.clone() },
+        (None, None) => Faucet::None { url: settings.faucet_url.as_ref().map(ToString::to_string) },
     })
 }
 

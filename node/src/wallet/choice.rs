@@ -15,6 +15,7 @@
 
 use clap::Args;
 use smt_base::output::{Exit, Failure};
+use smt_client::EndpointUrl;
 use smt_types::Digest;
 use smt_wallet::names::{Named, Names, NetworkName};
 use smt_wallet::network::{Network, NetworkError};
@@ -54,13 +55,7 @@ impl Choice {
 
     /// Returns the endpoints to call, as in the table at the top of this file, without contacting
     /// them yet. `rpc` is the value of `--rpc`.
-    pub(crate) fn remote(&self, rpc: Option<String>) -> Result<Remote, Failure> {
-        // Creating a connection only validates the URL.
-        if let Some(Err(error)) =
-            rpc.as_ref().filter(|url| !url.is_empty()).map(|url| smt_client::Connection::new([url]))
-        {
-            return Err(Failure::text(Exit::Usage, "bad_url", format!("--rpc: {}", error.message)));
-        }
+    pub(crate) fn remote(&self, rpc: Option<EndpointUrl>) -> Result<Remote, Failure> {
         let named = if rpc.is_some() && self.network.is_none() { None } else { self.named()? };
         Ok(match named {
             // Without a URL, this is the development network on this machine.

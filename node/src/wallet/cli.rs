@@ -9,6 +9,7 @@ pub mod private;
 
 use super::choice::Choice;
 use clap::{Args, Subcommand, ValueEnum};
+use smt_client::EndpointUrl;
 use smt_client::send::Progress;
 use smt_types::{Amount, Digest, NetworkKind, ShardAddress};
 use smt_wallet::keystore::KeyName;
@@ -39,7 +40,7 @@ pub struct Common {
     /// URL of a node, http:// or https://. Without --network, use whichever network it belongs to
     /// [default: the network's endpoints]
     #[arg(long, global = true, value_name = "URL", env = "SMT_RPC")]
-    pub rpc: Option<String>,
+    pub rpc: Option<EndpointUrl>,
     /// Print one line of JSON instead of text
     #[arg(long, global = true)]
     pub json: bool,

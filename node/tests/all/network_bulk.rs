@@ -304,7 +304,7 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
         let floods: Vec<_> = (0..CONNECTIONS)
             .map(|_| {
                 scope.spawn(|| {
-                    let client = smt_api::Client::new(entry.client.url());
+                    let client = smt_api::Client::new(entry.client.endpoint().clone());
                     let mine = Endpoint { node: entry.node, client };
                     loop {
                         let turn = next.fetch_add(1_000, Ordering::Relaxed);
@@ -402,8 +402,10 @@ fn timed_payments_in_order_outlast_a_process_that_stands_still() {
         let clients: Vec<_> = payments
             .iter()
             .map(|payments| {
-                let mine =
-                    Endpoint { node: entry.node, client: smt_api::Client::new(entry.client.url()) };
+                let mine = Endpoint {
+                    node: entry.node,
+                    client: smt_api::Client::new(entry.client.endpoint().clone()),
+                };
                 scope.spawn(move || {
                     let mut open: Vec<&SignedPayment> = payments.iter().collect();
                     while !open.is_empty() {

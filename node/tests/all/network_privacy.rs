@@ -71,7 +71,7 @@ impl User {
 }
 
 fn client(at: &Endpoint, key: Option<&SecretKey>) -> Client {
-    let client = Client::new(at.client.url());
+    let client = Client::new(at.client.endpoint().clone());
     key.inspect(|key| client.log_in(key, Digest(at.info().unwrap().genesis_hash.0)).unwrap());
     client
 }

@@ -1167,7 +1167,7 @@ async fn shutdown_lets_calls_finish_and_tells_subscribers() {
     let addr = server.local_addr();
     let mut socket = socket(addr).await;
     ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await;
-    let client = Client::new(format!("http://{addr}"));
+    let client = Client::new(addr.into());
     let params = schema::SubmitTransaction {
         payment: HexBytes(vec![0]),
         wait: Some(WaitFor::Credited),
@@ -1189,7 +1189,7 @@ async fn shutdown_lets_calls_finish_and_tells_subscribers() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn shutdown_cuts_off_at_its_deadline() {
     let (server, backend) = start(patient());
-    let client = Client::new(format!("http://{}", server.local_addr()));
+    let client = Client::new(server.local_addr().into());
     let params = schema::SubmitTransaction {
         payment: HexBytes(vec![0]),
         wait: Some(WaitFor::Credited),
@@ -1207,7 +1207,7 @@ async fn shutdown_cuts_off_at_its_deadline() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn client_reads_replies_and_errors() {
     let (server, _backend) = start(patient());
-    let client = Client::new(format!("http://{}", server.local_addr()));
+    let client = Client::new(server.local_addr().into());
     let info = client.call::<GetNodeInfo>(&schema::Empty {}).unwrap();
     assert_eq!(serde_json::to_value(info).unwrap(), schema::NodeInfo::example());
     let unknown = client
@@ -1237,7 +1237,7 @@ async fn client_reads_replies_and_errors() {
     assert!(outcomes[0].result.is_some() && outcomes[0].error.is_none());
     assert_eq!(outcomes[1].error.as_ref().map(|error| error.kind), Some(ErrorKind::BadEncoding));
     let listener = bind("127.0.0.1:0".parse().unwrap()).unwrap();
-    let gone = Client::new(format!("http://{}", listener.local_addr()));
+    let gone = Client::new(listener.local_addr().into());
     drop(listener);
     assert!(gone.call::<GetNodeInfo>(&schema::Empty {}).unwrap_err().retryable());
 }

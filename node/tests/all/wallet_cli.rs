@@ -57,7 +57,7 @@ impl Home {
         match Program::try_parse_from(head.chain(words)).unwrap() {
             Program::Wallet(mut command) => {
                 command.common.choice.wallet_dir = Some(wallet.into());
-                command.common.rpc.get_or_insert_with(|| self.url.clone());
+                command.common.rpc.get_or_insert_with(|| self.url.parse().unwrap());
                 commands::run(command, smt_node::object::create_pool)
             }
             Program::Receipt(ReceiptCommand {

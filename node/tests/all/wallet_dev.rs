@@ -195,7 +195,9 @@ fn with_a_fee_all_can_be_paid_and_histories_add_up() {
     let home = Home { dir: tempfile::tempdir().unwrap(), url: text(&line["rpc"][0]["url"]) };
     home.secret("key", &text(&line["keys"][0]["seed"]));
     let [payer, payee] = [0, 1].map(|key| text(&line["keys"][key]["address"]));
-    let info = smt_api::client::Client::new(&home.url).call::<GetNodeInfo>(&Empty {}).unwrap();
+    let info = smt_api::client::Client::new(home.url.parse().unwrap())
+        .call::<GetNodeInfo>(&Empty {})
+        .unwrap();
     let prices = info.limits.prices.unwrap();
     let (fee, start) = (prices.fee.0, number(&line["keys"][0]["balance"]));
     let key = Key::import(&text(&line["keys"][0]["seed"])).unwrap();

@@ -194,22 +194,16 @@ fn a_single_endpoint_that_is_down_or_no_node_fails_at_once() {
 }
 
 #[test]
-fn a_command_says_why_a_node_refuses_it_or_a_url_is_wrong() {
+fn a_command_says_why_a_node_refuses_it() {
     let (local, user) = (Local::start(1, 3, 200), User(tempfile::tempdir().unwrap()));
     let url = local.net.endpoints[0].client.url();
     let _idle: Vec<_> =
         (0..64).map(|_| TcpStream::connect(url.trim_start_matches("http://")).unwrap()).collect();
-    for (url, code, reason) in [
-        (url, 3, "too_many_connections"),
-        ("127.0.0.1:9401", 2, "no URL"),
-        ("http://127.0.0.1:99999", 2, "no URL"),
-    ] {
-        let (found, answer) = user.run(&format!("object show table --rpc {url}"));
-        assert!(
-            found == Some(code) && answer["message"].as_str().unwrap().contains(reason),
-            "{found:?}: {answer}"
-        );
-    }
+    let (found, answer) = user.run(&format!("object show table --rpc {url}"));
+    assert!(
+        found == Some(3) && answer["message"].as_str().unwrap().contains("too_many_connections"),
+        "{found:?}: {answer}"
+    );
 }
 
 #[test]

@@ -88,8 +88,9 @@ fn test_network() -> PayNode {
 #[test]
 fn local_is_never_a_joined_network() {
     let ((_, joined, _), (_, own, _)) = (served(test_network()), served(PayNode::new(7, 0)));
-    assert_eq!(smt_wallet::remote::local(&[&joined, DOWN, &own]).unwrap(), own);
-    assert!(smt_wallet::remote::local(&[&joined]).unwrap_err().to_string().contains("--network"));
+    let urls = [&joined, DOWN, &own].map(|url| url.parse().unwrap());
+    assert_eq!(smt_wallet::remote::local(&urls).unwrap().as_str(), own);
+    assert!(smt_wallet::remote::local(&urls[..1]).unwrap_err().to_string().contains("--network"));
 }
 
 #[test]
@@ -240,7 +241,7 @@ fn saving_without_a_name_finds_one_and_keeps_it() {
             None,
             hash,
             &genesis.to_bytes(),
-            &[format!("http://a:{port}")],
+            &[format!("http://a:{port}").parse().unwrap()],
         )
         .unwrap();
         (saved.name.to_string(), saved.is_default)
@@ -259,14 +260,18 @@ fn joining_keeps_the_endpoints_of_the_user() {
     let hash = smt_wallet::network::genesis_hash(&genesis).unwrap();
     for count in [4, 8] {
         let dir = tempfile::tempdir().unwrap();
-        let mut urls: Vec<String> = (0..count).map(|port| format!("http://a:{port}")).collect();
+        let mut urls: Vec<_> =
+            (0..count).map(|port| format!("http://a:{port}").parse().unwrap()).collect();
         let name = save(dir.path(), None, hash, &genesis.to_bytes(), &urls).unwrap().name;
         for port in 0..10 {
-            let own = format!("http://own:{port}");
-            assert_eq!(add_joined(dir.path(), &name, &urls[0], Some(&own)).unwrap(), count < 8);
+            let own = format!("http://own:{port}").parse().unwrap();
+            assert_eq!(
+                add_joined(dir.path(), &name, urls[0].clone(), Some(own)).unwrap(),
+                count < 8
+            );
         }
         if count < 8 {
-            urls.insert(0, "http://own:9".to_owned());
+            urls.insert(0, "http://own:9".parse().unwrap());
         }
         assert_eq!(Names::read(dir.path()).unwrap().get(&name).unwrap().unwrap().endpoints, urls);
     }

@@ -16,8 +16,10 @@ struct Wallet {
 
 impl Wallet {
     fn new(url: &str) -> Wallet {
-        let wallet =
-            Wallet { dir: tempfile::tempdir().unwrap(), remote: Remote::new(Some(url.to_owned())) };
+        let wallet = Wallet {
+            dir: tempfile::tempdir().unwrap(),
+            remote: Remote::new(Some(url.parse().unwrap())),
+        };
         wallet.remote.network(wallet.dir.path(), None).unwrap();
         wallet
     }

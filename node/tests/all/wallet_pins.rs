@@ -20,12 +20,12 @@ fn contact(
     node: &Arc<PayNode>,
     wanted: Option<Digest>,
 ) -> Result<Network, NetworkError> {
-    Remote::new(Some(serve(node))).network(dir, wanted)
+    Remote::new(Some(serve(node).parse().unwrap())).network(dir, wanted)
 }
 
 /// Pays, and returns the payment's seq.
 fn pay(dir: &Path, node: &Arc<PayNode>, amount: u64) -> Seq {
-    let remote = Remote::new(Some(serve(node)));
+    let remote = Remote::new(Some(serve(node).parse().unwrap()));
     let network = remote.network(dir, None).unwrap();
     let request = Request::new(Address([9; 32]), Amount(amount), Vec::new());
     let sender = Sender::new(&remote, &network, payer().public().address());

@@ -171,7 +171,6 @@ impl From<NamesError> for Failure {
             NamesError::Name(_) | NamesError::Local => "bad_name",
             NamesError::Unknown { .. } => "unknown_network",
             NamesError::Taken { .. } => "network_exists",
-            NamesError::Url(_) => "bad_url",
             NamesError::Version(_) => "newer_version",
             NamesError::TooMany => "too_many",
         };

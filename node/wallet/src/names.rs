@@ -18,6 +18,7 @@ use crate::network::{Network, NetworkError};
 use serde::{Deserialize, Serialize};
 use smt_base::durable;
 use smt_base::version::Version;
+use smt_client::EndpointUrl;
 use smt_types::{Digest, NetworkKind};
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -38,12 +39,9 @@ const NAMES_MAX: usize = 256;
 /// The maximum number of endpoints of a network. A command may try them all.
 const ENDPOINTS_MAX: usize = 8;
 
-/// The maximum length of an endpoint's URL, in bytes.
-const URL_BYTES_MAX: usize = 512;
-
 /// The maximum size of the file, in bytes. It fits the maximum number of names, each with the
 /// maximum number of URLs.
-const FILE_BYTES_MAX: usize = 4 << 20;
+const FILE_BYTES_MAX: usize = 32 << 20;
 
 /// A network's name: 1 to 64 characters from `a–z 0–9 - _`, starting with a letter or digit.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -70,7 +68,7 @@ impl TryFrom<String> for NetworkName {
         if crate::is_name(&text) {
             Ok(NetworkName(text))
         } else {
-            Err(NamesError::Name(text.chars().take(80).collect()))
+            Err(NamesError::Name(smt_base::text::unless_secret(&text).chars().take(80).collect()))
         }
     }
 }
@@ -98,7 +96,8 @@ pub struct Named {
     pub genesis_hash: Digest,
     /// The endpoints' URLs, in the order in which they are tried. The list is empty on a machine
     /// that only signs and verifies.
-    pub endpoints: Vec<String>,
+    #[serde(serialize_with = "with_passwords")]
+    pub endpoints: Vec<EndpointUrl>,
 }
 
 /// The content of `networks.json`: a wallet's named networks, and which of them is the default.
@@ -111,7 +110,7 @@ pub struct Names {
     networks: BTreeMap<NetworkName, Named>,
     /// The endpoint of each network that `join` has added for its own follower.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    followers: BTreeMap<NetworkName, String>,
+    followers: BTreeMap<NetworkName, EndpointUrl>,
 }
 
 /// The outcome of [`save`].
@@ -158,12 +157,6 @@ pub enum NamesError {
         /// The genesis hash that the name refers to.
         pinned: Digest,
     },
-    /// Invalid endpoint.
-    #[error(
-        "{0:?} is not the URL of an endpoint: expected http://HOST:PORT or https://HOST, of at \
-         most {URL_BYTES_MAX} bytes"
-    )]
-    Url(String),
     /// Too many names or endpoints.
     #[error(
         "a wallet has at most {NAMES_MAX} networks, and a network at most {ENDPOINTS_MAX} \
@@ -257,9 +250,8 @@ pub fn save(
     name: Option<&NetworkName>,
     hash: Digest,
     genesis_file: &[u8],
-    endpoints: &[String],
+    endpoints: &[EndpointUrl],
 ) -> Result<Saved, NamesError> {
-    let endpoints = endpoints.iter().map(|url| endpoint(url)).collect::<Result<Vec<_>, _>>()?;
     change(wallet_dir, |names| {
         if name.is_some_and(NetworkName::is_local) {
             return Err(NamesError::Local);
@@ -285,7 +277,7 @@ pub fn save(
         // A follower that the user names is no longer one that `join` may replace.
         names.followers.retain(|of, url| *of != name || !endpoints.contains(url));
         let mut merged = Vec::new();
-        for url in endpoints.into_iter().chain(known) {
+        for url in endpoints.iter().cloned().chain(known) {
             if merged.len() < ENDPOINTS_MAX && !merged.contains(&url) {
                 merged.push(url);
             }
@@ -305,10 +297,9 @@ pub fn save(
 pub fn add_joined(
     wallet_dir: &Path,
     name: &NetworkName,
-    url: &str,
-    follower: Option<&str>,
+    url: EndpointUrl,
+    follower: Option<EndpointUrl>,
 ) -> Result<bool, NamesError> {
-    let (url, follower) = (endpoint(url)?, follower.map(endpoint).transpose()?);
     change(wallet_dir, |names| {
         let mut named = names.get(name)?.ok_or(NamesError::Local)?.clone();
         if let Some(follower) = &follower {
@@ -359,19 +350,9 @@ pub fn remove(wallet_dir: &Path, name: &NetworkName) -> Result<(), NamesError> {
     })
 }
 
-/// Checks that `url` is an HTTP or HTTPS URL with a host, in printable ASCII and not too long, and
-/// returns a copy.
-///
-/// # Errors
-/// [`NamesError::Url`].
-pub fn endpoint(url: &str) -> Result<String, NamesError> {
-    let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
-    let has_host = rest.is_some_and(|rest| !rest.is_empty() && !rest.starts_with(['/', ':']));
-    if has_host && url.len() <= URL_BYTES_MAX && url.bytes().all(|byte| byte.is_ascii_graphic()) {
-        Ok(url.to_owned())
-    } else {
-        Err(NamesError::Url(url.chars().take(80).collect()))
-    }
+/// Serialises endpoints with their passwords, for a file that only its owner can read.
+fn with_passwords<S: serde::Serializer>(urls: &[EndpointUrl], to: S) -> Result<S::Ok, S::Error> {
+    to.collect_seq(urls.iter().map(EndpointUrl::expose_secret))
 }
 
 /// Reads the names file, applies `edit` and replaces the file, holding a lock that makes other

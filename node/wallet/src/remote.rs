@@ -21,7 +21,7 @@ use smt_api::schema::{
 use smt_base::output::{Exit, Failure};
 use smt_client::blocking::block_on;
 use smt_client::send::{Patience, Progress, await_reply};
-use smt_client::{Connection, Error, Key, Payment, Round};
+use smt_client::{Connection, EndpointUrl, Error, Key, Payment, Round};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Digest, Genesis, PaymentId, SnapshotHeader};
 use std::path::Path;
@@ -36,7 +36,7 @@ pub struct Remote {
     genesis_hash: Option<Digest>,
     /// The endpoints' URLs. If the user gave neither a network name nor a URL, this is unset until
     /// the development network on this machine is found.
-    endpoints: OnceLock<Vec<String>>,
+    endpoints: OnceLock<Vec<EndpointUrl>>,
     connection: OnceLock<Connection>,
     /// The key to log in with, once `log_in` has set it.
     user: OnceLock<Key>,
@@ -45,9 +45,8 @@ pub struct Remote {
 impl Remote {
     /// Targets the node at `url`, or the development network on this machine if there is no URL.
     #[must_use]
-    pub fn new(url: Option<String>) -> Remote {
-        let endpoints =
-            url.filter(|url| !url.is_empty()).map_or_else(OnceLock::new, |url| vec![url].into());
+    pub fn new(url: Option<EndpointUrl>) -> Remote {
+        let endpoints = url.map_or_else(OnceLock::new, |url| vec![url].into());
         Remote {
             name: None,
             genesis_hash: None,
@@ -124,7 +123,7 @@ impl Remote {
     ///
     /// # Errors
     /// No endpoint answers.
-    pub fn url(&self) -> Result<&str, Failure> {
+    pub fn url(&self) -> Result<&EndpointUrl, Failure> {
         let endpoints = self.endpoints().map_err(Error::into_failure)?;
         let index = match self.name {
             Some(_) => block_on(self.connection().map_err(Error::into_failure)?.endpoint_index())
@@ -271,12 +270,12 @@ impl Remote {
 
     /// Returns the endpoints' URLs. If the user gave none, looks for a development network at the
     /// default local URLs, and remembers the URL that it finds.
-    fn endpoints(&self) -> smt_client::Result<&[String]> {
+    fn endpoints(&self) -> smt_client::Result<&[EndpointUrl]> {
         if let Some(endpoints) = self.endpoints.get() {
             return Ok(endpoints);
         }
-        let url = local(&DEFAULTS)?;
-        Ok(self.endpoints.get_or_init(|| vec![url.to_owned()]))
+        let url = local(&DEFAULTS.map(EndpointUrl::from))?;
+        Ok(self.endpoints.get_or_init(|| vec![url]))
     }
 
     /// Opens a connection that prefers an endpoint that satisfies `is_wanted`. Also returns the
@@ -291,7 +290,7 @@ impl Remote {
                 format!("network {name} has no endpoint; name one with --network {name} --rpc URL");
             return Err(Error::new("not_a_node", text));
         }
-        let mut builder = Connection::builder(endpoints);
+        let mut builder = Connection::builder(endpoints.iter().map(EndpointUrl::expose_secret));
         if let Some(hash) = self.genesis_hash {
             builder = builder.genesis(hash);
         }
@@ -309,17 +308,18 @@ impl Remote {
 ///
 /// # Errors
 /// `unreachable` if there is none.
-pub fn local<'a>(urls: &[&'a str]) -> smt_client::Result<&'a str> {
-    let uptime = |url: &str| {
-        let info = Remote::new(Some(url.to_owned())).node_info().ok()?;
+pub fn local(urls: &[EndpointUrl]) -> smt_client::Result<EndpointUrl> {
+    let uptime = |url: &EndpointUrl| {
+        let info = Remote::new(Some(url.clone())).node_info().ok()?;
         (info.kind == NetworkKind::Development).then_some(info.uptime_ms)
     };
-    let last_started = urls.iter().filter_map(|url| Some((uptime(url)?, *url))).min();
-    last_started.map(|(_, url)| url).ok_or_else(|| {
+    let last_started =
+        urls.iter().filter_map(|url| Some((uptime(url)?, url))).min_by_key(|(uptime, _)| *uptime);
+    last_started.map(|(_, url)| url.clone()).ok_or_else(|| {
         let text = format!(
             "no development network answers at {}; start one with `smt-node dev`, or choose \
              another with --network NAME or --rpc URL",
-            urls.join(" or ")
+            Vec::from_iter(urls.iter().map(EndpointUrl::as_str)).join(" or ")
         );
         Error { retryable: true, ..Error::new("unreachable", text) }
     })

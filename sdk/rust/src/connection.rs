@@ -22,6 +22,7 @@ use crate::key::random;
 use crate::lane::Objects;
 use crate::signer::Checked;
 use crate::socket::{Socket, is_late};
+use crate::url::EndpointUrl;
 use crate::watchdog::{SWITCHES_MAX, Switches};
 use crate::{Address, Digest, Error, Network, Prefix, Result, Signer, lock};
 use serde_json::{Value, json};
@@ -34,7 +35,6 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{OnceCell, watch};
 use tokio::time::{self, Instant};
-use tokio_tungstenite::tungstenite::http::Uri;
 
 /// The default timeout.
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
@@ -85,7 +85,7 @@ pub struct Connection {
 
 /// The state that all clones of a connection share.
 struct Inner {
-    endpoints: Vec<Uri>,
+    endpoints: Vec<EndpointUrl>,
     /// The genesis hash that the user has configured.
     genesis: Option<Digest>,
     /// The genesis file, if the user has supplied it.
@@ -472,7 +472,7 @@ impl Connection {
     /// Returns the endpoint to try, and advances the index to the next endpoint. The index advances
     /// before the attempt is made. If it advanced afterwards, a caller with a short timeout, whose
     /// attempt is cancelled, would retry the same silent endpoint for ever.
-    fn next_endpoint(&self) -> (usize, &Uri) {
+    fn next_endpoint(&self) -> (usize, &EndpointUrl) {
         let mut route = lock(&self.inner.route);
         let index = route.next;
         route.next = (index + 1) % self.endpoint_count();
@@ -481,7 +481,12 @@ impl Connection {
 
     /// Connects to the endpoint at `url`, and asks for its genesis hash and address prefix. Fails
     /// with `wrong_network` if the connection expects another genesis.
-    async fn open(&self, index: usize, url: &Uri, switches: Option<Switches>) -> Result<Link> {
+    async fn open(
+        &self,
+        index: usize,
+        url: &EndpointUrl,
+        switches: Option<Switches>,
+    ) -> Result<Link> {
         let socket = Socket::open(url, switches).await?;
         let no_params = json!({});
         // `within_rate_limit` retries for up to five seconds if the rate limit refuses the call.
@@ -505,8 +510,7 @@ impl Connection {
             ));
         }
         let prefix = Prefix::parse(&field::<String>(&info, "address_prefix")?);
-        let (host, logins) =
-            (url.host().unwrap_or_default().to_ascii_lowercase(), Mutex::default());
+        let (host, logins) = (url.host().to_ascii_lowercase(), Mutex::default());
         let prefix = prefix.ok_or_else(|| unreadable("address_prefix"))?;
         Ok(Link { socket, host, logins, index, info, url: url.to_string(), genesis, prefix })
     }
@@ -647,7 +651,7 @@ fn closed() -> Error {
 }
 
 /// Returns the host and port of a URL, which are safe to print.
-fn host(url: &Uri) -> String {
-    let host = url.host().unwrap_or_default();
-    url.port().map_or(host.to_owned(), |port| format!("{host}:{port}"))
+fn host(url: &EndpointUrl) -> String {
+    let host = url.host();
+    url.socket().port().map_or(host.to_owned(), |port| format!("{host}:{port}"))
 }

@@ -46,6 +46,7 @@ pub mod send;
 mod signer;
 mod socket;
 mod store;
+mod url;
 mod wallet;
 mod watch;
 mod watchdog;
@@ -67,6 +68,9 @@ pub use presence::{Presence, PresenceSession};
 pub use signer::{CloneSigner, Signer, Signing};
 pub use smt_types::registry::program_hash;
 pub use smt_types::{Currency, Digest};
+#[doc(hidden)]
+pub use socket::{WebSocket, open_websocket};
+pub use url::{EndpointUrl, InvalidUrl};
 pub use wallet::{OpenPayment, Payout, Stage, Wallet};
 pub use watch::Watch;
 

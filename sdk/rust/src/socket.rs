@@ -17,7 +17,7 @@
 
 use crate::error::{bad_reply, check, field, unreadable};
 use crate::watchdog::{Action, LATE, Sent, Switches, TICK, Watchdog};
-use crate::{Error, Result, lock};
+use crate::{EndpointUrl, Error, Result, lock};
 use futures::{SinkExt as _, StreamExt as _};
 use rustls_platform_verifier::BuilderVerifierExt as _;
 use serde_json::{Value, json};
@@ -32,7 +32,7 @@ use tokio::task::AbortHandle;
 use tokio::time::{self, Instant};
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
-use tokio_tungstenite::tungstenite::{self, Message, http::Uri};
+use tokio_tungstenite::tungstenite::{self, Message, client::IntoClientRequest as _};
 
 /// The time limit for connecting.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -58,10 +58,11 @@ const EVENT_BYTES: usize = 256;
 const SUBSCRIPTION_BYTES_MAX: usize = 256;
 
 /// The byte stream under a WebSocket: TCP, with or without TLS.
-trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
+pub trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
 
-type WebSocket = WebSocketStream<Box<dyn Transport>>;
+/// A WebSocket to an endpoint.
+pub type WebSocket = WebSocketStream<Box<dyn Transport>>;
 
 /// A handle to the socket and its task. Dropping it closes the socket.
 pub(crate) struct Socket {
@@ -137,7 +138,7 @@ struct Inbox {
 impl Socket {
     /// Connects to the endpoint at `url`, and spawns the task that serves the socket.
     /// `switches` is `None` if the connection has no other endpoint.
-    pub(crate) async fn open(url: &Uri, switches: Option<Switches>) -> Result<Socket> {
+    pub(crate) async fn open(url: &EndpointUrl, switches: Option<Switches>) -> Result<Socket> {
         let give_up = async {
             time::sleep(LATE).await;
             if switches.as_ref().is_some_and(|switches| switches.stalled.take()) {
@@ -148,7 +149,7 @@ impl Socket {
         };
         let socket = tokio::select! {
             biased;
-            socket = connect(url) => socket.map_err(connect_error)?,
+            socket = open_websocket(url) => socket.map_err(connect_error)?,
             error = give_up => return Err(error),
         };
         let (outgoing, to_write) = mpsc::unbounded_channel();
@@ -537,6 +538,9 @@ fn connect_error(error: Box<dyn std::error::Error + Send + Sync>) -> Error {
     match check(&reply) {
         Err(refusal) if !refusal.is(&["bad_reply"]) => disconnected(refusal),
         _ if response.status().is_server_error() || response.status() == 429 => disconnected(error),
+        _ if response.status() == 401 => bad_reply(
+            "it answers with status 401, so the URL's user or password is missing or wrong",
+        ),
         _ => bad_reply(format!(
             "it answers with status {}, so it is no node, or a proxy blocks WebSockets",
             response.status()
@@ -546,9 +550,16 @@ fn connect_error(error: Box<dyn std::error::Error + Send + Sync>) -> Error {
 
 /// Opens a TCP connection and performs the WebSocket handshake. For `wss` it uses TLS, and verifies
 /// the certificate against the operating system's trust store.
-async fn connect(
-    url: &Uri,
+///
+/// It is public for the load generator, which reads and writes the frames itself.
+pub async fn open_websocket(
+    endpoint: &EndpointUrl,
 ) -> std::result::Result<WebSocket, Box<dyn std::error::Error + Send + Sync>> {
+    let url = endpoint.socket();
+    let mut request = url.into_client_request()?;
+    if let Some(authorization) = endpoint.authorization() {
+        request.headers_mut().insert("authorization", authorization.parse()?);
+    }
     let (host, has_tls) =
         (url.host().unwrap_or_default().trim_matches(['[', ']']), url.scheme_str() == Some("wss"));
     let tcp = TcpStream::connect((host, url.port_u16().unwrap_or(if has_tls { 443 } else { 80 })))
@@ -576,5 +587,5 @@ async fn connect(
         Box::new(tcp)
     };
     let limits = WebSocketConfig::default().max_message_size(Some(MESSAGE_BYTES_MAX));
-    Ok(tokio_tungstenite::client_async_with_config(url, transport, Some(limits)).await?.0)
+    Ok(tokio_tungstenite::client_async_with_config(request, transport, Some(limits)).await?.0)
 }

@@ -36,7 +36,7 @@ pub(super) struct OwnNode {
 impl OwnNode {
     /// Connects to the node whose state directory is `state`. Fails if that node has no seat.
     pub(super) fn find(state: &Path) -> anyhow::Result<OwnNode> {
-        let client = Client::new(Admin::read(state)?.rpc.clone());
+        let client = Client::new(Admin::read(state)?.rpc.parse()?);
         let shard = Shard::ask(&client)?;
         ensure!(
             shard.own().is_some(),

@@ -14,7 +14,7 @@ use smt_api::wire::Decimal;
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_types::{Digest, NetworkKind, PaymentId};
 use smt_wallet::IntoFailure as _;
-use smt_wallet::names::{self, Named, NetworkName};
+use smt_wallet::names::{Named, NetworkName};
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::time::{Duration, Instant};
@@ -131,8 +131,7 @@ fn find_faucet(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
         return Ok(own);
     }
     let (referring, unreachable) = remote.preferring(|info| info.faucet_url.is_some())?;
-    if let Some(url) = referring.node_info()?.faucet_url.and_then(|url| names::endpoint(&url).ok())
-    {
+    if let Some(url) = referring.node_info()?.faucet_url.and_then(|url| url.parse().ok()) {
         let name = remote.name().cloned().unwrap_or_else(NetworkName::local);
         return Ok(Remote::named(
             name,

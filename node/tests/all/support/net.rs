@@ -257,7 +257,7 @@ pub struct Endpoint {
 
 impl Endpoint {
     pub fn new(node: NodeId, url: String) -> Endpoint {
-        Endpoint { node, client: Client::new(url) }
+        Endpoint { node, client: Client::new(url.parse().unwrap()) }
     }
 
     pub fn submit(

@@ -33,7 +33,7 @@ pub struct Prover {
 
 impl Prover {
     pub fn at(endpoint: &Endpoint) -> Prover {
-        let source = Source::contact(endpoint.client.url()).unwrap();
+        let source = Source::contact(endpoint.client.endpoint()).unwrap();
         let epoch = Duration::from_millis(endpoint.info().unwrap().epoch_ms.into());
         Prover { source, jobs: RefCell::default(), trapdoor: None, patience: LONG + 10 * epoch }
     }

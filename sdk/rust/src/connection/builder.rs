@@ -2,17 +2,16 @@
 //! genesis that it trusts, and its journal.
 
 use super::{Connection, Inner};
-use crate::{Digest, Error, Network, Result};
+use crate::{Digest, EndpointUrl, Error, Network, Result};
 use std::marker::PhantomData;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::sync::{OnceCell, watch};
-use tokio_tungstenite::tungstenite::http::Uri;
 
 /// Prepares a [`Connection`], or a [blocking one](crate::blocking::Connection).
 #[must_use = "`build` makes the connection"]
 pub struct Builder<C = Connection> {
-    endpoints: Result<Vec<Uri>>,
+    endpoints: Result<Vec<EndpointUrl>>,
     genesis: Result<Option<Digest>>,
     genesis_file: Option<Vec<u8>>,
     network: Option<Network>,
@@ -115,30 +114,8 @@ impl<C: From<Connection>> Builder<C> {
     }
 }
 
-/// Parses an endpoint's URL into a WebSocket URL. The error names the endpoint by its position,
-/// `place`, because the URL may hold a secret.
-fn parse_endpoint(text: &str, place: usize) -> Result<Uri> {
-    let url = text
-        .strip_prefix("http")
-        .map_or(text.to_owned(), |rest| format!("ws{rest}"))
-        .parse::<Uri>();
-    let bad = || {
-        Error::new(
-            "invalid_value",
-            format!(
-                "endpoint {place} is no URL like http://host:9401, with http, https, ws or wss"
-            ),
-        )
-    };
-    // The parser silently ignores a port that is out of range, so detect that case here.
-    let has_bad_port = |url: &Uri| {
-        url.port().is_none()
-            && url
-                .authority()
-                .zip(url.host())
-                .is_some_and(|(all, host)| !all.as_str().ends_with(host))
-    };
-    url.ok()
-        .filter(|url| matches!(url.scheme_str(), Some("ws" | "wss")) && !has_bad_port(url))
-        .ok_or_else(bad)
+/// Parses an endpoint's URL. The error names the endpoint by its position, `place`, because the URL
+/// may hold a secret.
+fn parse_endpoint(text: &str, place: usize) -> Result<EndpointUrl> {
+    text.parse().map_err(|why| Error::new("invalid_value", format!("endpoint {place}: {why}")))
 }
