@@ -190,10 +190,10 @@ pub(super) struct VerifyStatement {
     /// Fail unless the statement is of this account
     #[arg(long, value_name = "ADDRESS")]
     account: Option<String>,
-    /// Fail unless it begins exactly with this day, such as 2026-03-01, or at this time in UTC
+    /// Fail unless it begins exactly with this day in UTC, such as 2026-03-01, or at this time
     #[arg(long, value_name = "DATE", value_parser = moment)]
     from: Option<Moment>,
-    /// Fail unless it ends exactly with this day, which is included, or at this time in UTC
+    /// Fail unless it ends exactly with this day in UTC, which is included, or at this time
     #[arg(long, value_name = "DATE", value_parser = moment)]
     to: Option<Moment>,
     #[command(flatten)]

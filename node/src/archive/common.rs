@@ -7,6 +7,7 @@
 
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
+use jiff::Timestamp;
 use smt_archive::folder::GENESIS;
 use smt_archive::rows::time_text;
 use smt_archive::{ArchiveError, Folder, Span, Trust};
@@ -18,7 +19,7 @@ use std::cell::Cell;
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 /// The genesis hash, which is the only thing that the archive commands trust.
 #[derive(Debug, Args)]
@@ -159,28 +160,26 @@ pub(super) struct Moment {
     pub(super) ends_us: u64,
 }
 
-/// Parses `2026-03-31` or `2026-03-31T12:00:00Z`.
+/// Parses a day in UTC, such as `2026-03-31`, or a time with its offset, such as
+/// `2026-03-31T12:00:00+02:00`. A time without an offset is refused, because some would mean their
+/// local time by it, and others UTC.
 pub(super) fn moment(text: &str) -> Result<Moment, &'static str> {
-    let (instant, length_us) = if text.len() == 10 {
-        (format!("{text}T00:00:00Z"), 86_400_000_000)
-    } else {
-        (text.to_owned(), 0)
-    };
-    let since = humantime::parse_rfc3339_weak(&instant)
-        .ok()
-        .and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-    let begins_us = since.and_then(|since| u64::try_from(since.as_micros()).ok());
-    let begins_us = begins_us.ok_or(
-        "expected a day such as 2026-03-31, or a time in UTC such as 2026-03-31T12:00:00Z",
-    )?;
+    const DAY_US: u64 = 86_400_000_000;
+    let day = format!("{text}T00:00:00Z").parse::<Timestamp>().map(|begins| (begins, DAY_US));
+    let (begins, length_us) =
+        day.or_else(|_| text.parse().map(|begins| (begins, 0))).map_err(|_| {
+            "expected a day such as 2026-03-31, or a time with its offset such as \
+         2026-03-31T12:00:00Z or 2026-03-31T14:00:00+02:00"
+        })?;
+    let begins_us = u64::try_from(begins.as_microsecond()).map_err(|_| "that is before 1970")?;
     Ok(Moment { begins_us, ends_us: begins_us.saturating_add(length_us) })
 }
 
 /// A range of dates.
 #[derive(Debug, Args)]
 pub(super) struct Dates {
-    /// The first day, such as 2026-03-01, or a time such as 2026-03-01T12:00:00Z. Days are in UTC
-    /// [default: the archive's beginning]
+    /// The first day, such as 2026-03-01, or a time such as 2026-03-01T12:00:00+02:00. Days are in
+    /// UTC [default: the archive's beginning]
     #[arg(long, value_name = "DATE", value_parser = moment)]
     from: Option<Moment>,
     /// The last day, which is included, or the time at which to end [default: the archive's end]
@@ -323,6 +322,30 @@ impl Drop for Progress {
     fn drop(&mut self) {
         if self.is_terminal {
             output::overwrite("");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::moment;
+
+    #[test]
+    fn an_offset_is_applied_and_an_unclear_time_is_refused() {
+        let range_ms = |text| moment(text).map(|it| (it.begins_us / 1_000, it.ends_us / 1_000));
+        // `date -u -d 2027-01-02 +%s` prints 1798848000.
+        assert_eq!(range_ms("2027-01-02"), Ok((1_798_848_000_000, 1_798_934_400_000)));
+        for text in [
+            "2027-01-02T00:00:00.123Z",
+            "2027-01-02T01:00:00.123456+01:00",
+            "2027-01-01 18:30:00.123-0530",
+        ] {
+            assert_eq!(range_ms(text), Ok((1_798_848_000_123, 1_798_848_000_123)), "{text}");
+        }
+        for text in
+            ["2027-01-02T08:32:00", "2027-01-02T08:32:00.1 CET", "2027-02-30", "1969-12-31", ""]
+        {
+            assert!(moment(text).is_err(), "{text}");
         }
     }
 }

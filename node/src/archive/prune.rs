@@ -21,7 +21,8 @@ use smt_archive::{ArchiveError, Folder, Span};
 pub(super) struct Prune {
     #[command(flatten)]
     archive: Local,
-    /// Delete history from before this day, such as 2020-01-01, or before this time in UTC
+    /// Delete history from before this day in UTC, such as 2020-01-01, or before a time such as
+    /// 2020-01-01T12:00:00+02:00
     #[arg(long, value_name = "DATE", value_parser = moment)]
     before: Moment,
     /// Delete the files. Without this flag, the command only prints what it would delete
