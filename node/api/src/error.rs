@@ -12,6 +12,7 @@ use crate::stage::Stage;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use smt_base::output::one_line;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -249,7 +250,7 @@ fn shortened(message: String) -> String {
 
 /// An error in a JSON-RPC reply.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{} ({kind})", smt_base::output::one_line(message))]
+#[error("{} ({kind})", one_line(message))]
 pub struct RpcError {
     /// What went wrong.
     pub kind: ErrorKind,
@@ -320,15 +321,21 @@ struct WireData {
 }
 
 impl Serialize for RpcError {
+    /// Escapes all texts as [`SafeText`](crate::wire::SafeText) does, because a program may have
+    /// chosen them.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         Wire {
             code: self.kind.code(),
-            message: shortened(self.message.clone()),
+            message: shortened(one_line(&self.message)),
             data: Some(WireData {
                 kind: self.kind.word().to_owned(),
                 retryable: self.retryable,
                 stage: self.stage,
-                details: self.details.clone(),
+                details: self
+                    .details
+                    .iter()
+                    .map(|(name, value)| (one_line(name), one_line(value)))
+                    .collect(),
             }),
         }
         .serialize(serializer)

@@ -159,6 +159,38 @@ inline_schema!(Hex32, |_| {
     "examples": ["8f".repeat(32)],
 });
 
+/// Text that a program has chosen, such as the name of an event. Its control characters are written
+/// as escapes such as `\n` and `\u0000`, so that any database can store it and any terminal show
+/// it. Receipts have the exact text.
+///
+/// Decoding escapes too, because a node passes on the replies of replicas that it does not trust.
+/// Escaping twice changes nothing.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "String")]
+pub struct SafeText(String);
+
+impl<T: AsRef<str>> From<T> for SafeText {
+    fn from(text: T) -> SafeText {
+        SafeText(smt_base::output::one_line(text.as_ref()))
+    }
+}
+
+impl std::ops::Deref for SafeText {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.0
+    }
+}
+
+impl fmt::Display for SafeText {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self)
+    }
+}
+
+inline_schema!(SafeText, |_| { "title": "escaped text", "type": "string" });
+
 /// Defines a wrapper around a string that is not validated during decoding. `$label` and `$example`
 /// are its title and example in the JSON schema.
 macro_rules! text {

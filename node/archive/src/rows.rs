@@ -125,7 +125,7 @@ impl RowBuilder<'_> {
                 ordinal: Decimal(ran.ordinal),
                 number,
                 object: address_text(object, self.hrp),
-                name: name.clone(),
+                name: name.into(),
                 value: HexBytes(value.clone()),
             }),
         }
@@ -177,7 +177,7 @@ impl RowBuilder<'_> {
             method: signed.map(|operation| operation.method),
             arguments: signed.map(|operation| HexBytes(operation.arguments.to_vec())),
             answer: ran.outcome.clone().ok().map(HexBytes),
-            error: ran.outcome.clone().err(),
+            error: ran.outcome.as_ref().err().map(Into::into),
         }
     }
 }

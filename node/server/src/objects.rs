@@ -473,7 +473,7 @@ impl Objects {
                 .upgrade
                 .filter(|upgrade| !upgrade.is_open())
                 .map(|upgrade| upgrade.program.into());
-            upgrade_error = Some(instance.error).filter(|error| !error.is_empty());
+            upgrade_error = (!instance.error.is_empty()).then(|| instance.error.into());
         }
         let (balance, scheduled) = (Decimal(live.balance(&object).0), live.scheduled(&object));
         // Report the scheduled call that has failed most recently, with its next run.
@@ -771,7 +771,7 @@ fn failed_replies(live: &LiveObjects, object: &Address, hrp: Hrp) -> Vec<schema:
             number: Decimal(number.0),
             to,
             method,
-            kind,
+            kind: kind.into(),
             ordinal: Decimal(ordinal),
         })
     };

@@ -11,13 +11,13 @@ use ciborium::Value as Cbor;
 use clap::{Args, ValueEnum};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use smt_api::wire::HexBytes;
+use smt_api::wire::{HexBytes, SafeText};
 use smt_archive::balances::{self, Balances, Reason};
 use smt_archive::body::Decided;
 use smt_archive::rows::{Row, rows, time_text};
 use smt_archive::{Cut, Folder, Span};
 use smt_base::durable;
-use smt_base::output::{one_line, say};
+use smt_base::output::say;
 use smt_types::{Address, PaymentId};
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Seek as _, SeekFrom, Write};
@@ -137,16 +137,8 @@ fn posting(
 /// Adds each of `fields`, a column name with a CBOR value, to `row` as JSON text, which SQL can
 /// query. Values that are absent or invalid are left out.
 fn with_json<const N: usize>(mut row: Value, fields: [(&str, Option<&HexBytes>); N]) -> Value {
-    /// Converts CBOR to JSON. Byte strings, which JSON lacks, become hex text.
-    fn convert(value: Cbor) -> Value {
-        match value {
-            Cbor::Bytes(bytes) => format!("0x{}", hex::encode(bytes)).into(),
-            Cbor::Array(items) => items.into_iter().map(convert).collect(),
-            other => serde_json::to_value(other).unwrap_or_default(),
-        }
-    }
     let text = |bytes: &HexBytes| {
-        ciborium::from_reader(bytes.0.as_slice()).ok().map(|value| convert(value).to_string())
+        ciborium::from_reader(bytes.0.as_slice()).ok().map(|value| to_json(value).to_string())
     };
     let texts = fields
         .into_iter()
@@ -155,6 +147,27 @@ fn with_json<const N: usize>(mut row: Value, fields: [(&str, Option<&HexBytes>);
         row.extend(texts);
     }
     row
+}
+
+/// Converts a program's value to JSON that every reader takes without loss. Bytes become hex, texts
+/// are escaped, and integers that a double cannot hold become decimal strings.
+fn to_json(value: Cbor) -> Value {
+    match value {
+        Cbor::Bytes(bytes) => format!("0x{}", hex::encode(bytes)).into(),
+        Cbor::Text(text) => json!(SafeText::from(text)),
+        Cbor::Integer(number) if i128::from(number).unsigned_abs() >> f64::MANTISSA_DIGITS > 0 => {
+            i128::from(number).to_string().into()
+        }
+        Cbor::Float(number) if !number.is_finite() => number.to_string().into(),
+        Cbor::Array(items) => items.into_iter().map(to_json).collect(),
+        // A map becomes a list of pairs. As the key of a JSON object, a nested map would be quoted
+        // again at each level, which doubles its length.
+        Cbor::Map(pairs) => {
+            pairs.into_iter().map(|(key, item)| to_json(vec![key, item].into())).collect()
+        }
+        Cbor::Tag(_, inner) => to_json(*inner),
+        other => serde_json::to_value(other).unwrap_or_default(),
+    }
 }
 
 /// The saved progress of an export, which is kept beside the unfinished file.
@@ -225,14 +238,11 @@ impl Output {
     /// Appends `rows`, which are JSON objects, in the chosen format.
     fn write(&mut self, rows: impl Iterator<Item = Value>) -> io::Result<()> {
         if self.format == Format::Jsonl {
-            // `one_line` escapes terminal control characters, without changing the JSON value.
-            return rows
-                .into_iter()
-                .try_for_each(|row| writeln!(self.writer, "{}", one_line(&row.to_string())));
+            return rows.into_iter().try_for_each(|row| writeln!(self.writer, "{row}"));
         }
         let mut text = csv::Writer::from_writer(Vec::new());
         for row in rows {
-            text.write_record(self.table.columns().map(|column| cell(column, row.get(column))))?;
+            text.write_record(self.table.columns().map(|column| cell(row.get(column))))?;
         }
         self.writer.write_all(&text.into_inner().map_err(csv::IntoInnerError::into_error)?)
     }
@@ -264,17 +274,16 @@ impl Output {
     }
 }
 
-/// Formats a value as a CSV cell. Programs choose the names of their events and errors, so these
-/// are escaped to keep a spreadsheet from running them as formulas.
-fn cell(column: &str, value: Option<&Value>) -> String {
+/// Formats a value as a CSV cell. A text that a spreadsheet would run as a formula gets an
+/// apostrophe in front.
+fn cell(value: Option<&Value>) -> String {
+    let is_formula = |text: &str| {
+        text.trim_start().starts_with(['=', '+', '-', '@']) && text.parse::<f64>().is_err()
+    };
     match value {
         None | Some(Value::Null) => String::new(),
-        Some(Value::String(text))
-            if matches!(column, "name" | "error") && text.starts_with(['=', '+', '-', '@']) =>
-        {
-            format!("'{}", one_line(text))
-        }
-        Some(Value::String(text)) => one_line(text),
+        Some(Value::String(text)) if is_formula(text) => format!("'{text}"),
+        Some(Value::String(text)) => text.clone(),
         Some(other) => other.to_string(),
     }
 }
@@ -350,5 +359,30 @@ impl Export {
             progress.reach(decided.cut.epoch());
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn texts_and_large_numbers_are_safe_at_any_depth() {
+        let numbers = [(1_i64 << 53) - 1, 1 << 53, i64::MIN].map(Cbor::from).to_vec();
+        let value = Cbor::Map(vec![
+            ("a\0".into(), Cbor::Tag(9, Box::new("\x1b\n".into()))),
+            (7.into(), numbers.into()),
+        ]);
+        let numbers =
+            json!([9_007_199_254_740_991_u64, "9007199254740992", "-9223372036854775808"]);
+        assert_eq!(to_json(value), json!([[r"a\u0000", r"\u001b\n"], [7, numbers]]));
+        let nested = (0..20).fold(Cbor::Null, |key, _| Cbor::Map(vec![(key, 0.into())]));
+        assert!(to_json(nested).to_string().len() < 200);
+    }
+
+    #[test]
+    fn a_formula_is_disarmed_and_a_negative_amount_is_kept() {
+        let cells = ["=A1", " @SUM(A1)", "-1+A1", "-250"].map(|text| cell(Some(&text.into())));
+        assert_eq!(cells, ["'=A1", "' @SUM(A1)", "'-1+A1", "-250"]);
     }
 }

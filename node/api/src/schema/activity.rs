@@ -5,7 +5,7 @@
 //! the figures about objects.
 
 use super::Readiness;
-use crate::wire::{AddressText, Decimal, Hex32, ShardWord};
+use crate::wire::{AddressText, Decimal, Hex32, SafeText, ShardWord};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -94,14 +94,14 @@ pub struct RecentOperation {
     pub object: AddressText,
     /// The name of the object's program; absent if the object is gone.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub name: Option<String>,
+    pub name: Option<SafeText>,
     /// The operation's number in the log of its shard.
     pub ordinal: Decimal<u64>,
     /// Id of the method.
     pub method: u32,
     /// The method's name in the object's current program.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub method_name: Option<String>,
+    pub method_name: Option<SafeText>,
     /// Address of the signer, the payer or the sender of the message. Absent for a scheduled call.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller: Option<AddressText>,
@@ -117,7 +117,7 @@ pub struct BusyObject {
     /// Address of the object.
     pub object: AddressText,
     /// The name of the object's program, which its author has chosen. At most 64 characters.
-    pub name: String,
+    pub name: SafeText,
     /// The hash of the object's program. Absent for built-in objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub program: Option<Hex32>,

@@ -4,7 +4,7 @@
 //! The reply consists of *rows*, which are flat records for database tables: one for each payment,
 //! credit, void seq, operation and event. `smt-node archive export` writes the same rows.
 
-use crate::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord};
+use crate::wire::{AddressText, Decimal, Hex32, HexBytes, SafeText, ShardWord};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -132,7 +132,7 @@ pub struct OperationRow {
     pub answer: Option<HexBytes>,
     /// The machine-readable name of the failure, if the operation has failed.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub error: Option<String>,
+    pub error: Option<SafeText>,
 }
 
 /// An event that an object has emitted.
@@ -153,7 +153,7 @@ pub struct EventRow {
     /// The object that emitted the event.
     pub object: AddressText,
     /// The event's name.
-    pub name: String,
+    pub name: SafeText,
     /// The event's value, in CBOR.
     pub value: HexBytes,
 }

@@ -7,7 +7,7 @@
 
 use super::gas::Payer;
 use crate::error::RpcError;
-use crate::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord};
+use crate::wire::{AddressText, Decimal, Hex32, HexBytes, SafeText, ShardWord};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -131,7 +131,7 @@ pub struct OperationRecord {
     pub events: Option<Vec<ObjectEvent>>,
     /// Lines that the program logged.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub log: Option<Vec<String>>,
+    pub log: Option<Vec<SafeText>>,
     /// The id of the payment or message that caused the operation. If a reply caused it, the id of
     /// the message that the reply answers.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -164,10 +164,19 @@ impl OperationRecord {
             .iter()
             .flatten()
             .flat_map(|event| [128, event.name.len(), event.value.0.len()]);
-        let (log, sent) =
-            (self.log.iter().flatten().map(String::len), self.sent.iter().flatten().map(|_| 256));
+        let (log, sent) = (
+            self.log.iter().flatten().map(|line| line.len()),
+            self.sent.iter().flatten().map(|_| 256),
+        );
         let answer = self.answer.iter().map(|answer| answer.0.len());
-        events.chain(log).chain(sent).chain(answer).chain([self.arguments.0.len()]).sum()
+        let error = self.error.iter().map(|error| error.message.len());
+        events
+            .chain(log)
+            .chain(sent)
+            .chain(answer)
+            .chain(error)
+            .chain([self.arguments.0.len()])
+            .sum()
     }
 }
 
@@ -246,9 +255,9 @@ pub struct MessageOutcome {
 pub struct Refusal {
     /// The program's own name for the reason, or [one of the
     /// network's](../build/money-and-messages.md#when-a-message-fails).
-    pub kind: String,
+    pub kind: SafeText,
     /// A human-readable explanation.
-    pub text: String,
+    pub text: SafeText,
 }
 
 /// Request of `smt_getHistoryReceipt`.
@@ -274,7 +283,7 @@ pub struct FailedReply {
     /// Id of the method that has failed.
     pub method: u32,
     /// The machine-readable name of the failure.
-    pub kind: String,
+    pub kind: SafeText,
     /// The ordinal at which the reply first ran.
     pub ordinal: Decimal<u64>,
 }
@@ -285,7 +294,7 @@ pub struct ObjectEvent {
     /// The object that emitted the event: the operation's object, or an object that it has called.
     pub object: AddressText,
     /// The event's name.
-    pub name: String,
+    pub name: SafeText,
     /// The event's value, in CBOR.
     pub value: HexBytes,
 }
@@ -398,7 +407,7 @@ pub struct ObjectInfo {
     pub upgrade: Option<Hex32>,
     /// Why the object's last upgrade failed.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub upgrade_error: Option<String>,
+    pub upgrade_error: Option<SafeText>,
     /// The object's most recently failed scheduled call. Absent once a scheduled call of that
     /// method has succeeded.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -8,7 +8,7 @@ use super::errors::failed;
 use crate::node::store_error;
 use smt_api::error::RpcError;
 use smt_api::schema::{self, OperationRecord, Origin};
-use smt_api::wire::{Decimal, HexBytes};
+use smt_api::wire::{Decimal, HexBytes, SafeText};
 use smt_consensus::budget::{Cost, ENTRY_BYTES};
 use smt_consensus::stored;
 use smt_replica::ReplicaHandle;
@@ -239,7 +239,7 @@ impl Log {
         let (answer, error) = answer_or_error(outcome, ordinal);
         let event = |(by, name, value)| schema::ObjectEvent {
             object: text(&by),
-            name,
+            name: SafeText::from(name),
             value: HexBytes(value),
         };
         let one_sent = |credit: &Credit| schema::Sent {
@@ -273,7 +273,7 @@ impl Log {
             error,
             epoch: epoch.map(|epoch| Decimal(epoch.0)),
             events: (!events.is_empty()).then(|| events.into_iter().map(event).collect()),
-            log: (!log.is_empty()).then(|| log.lines().map(str::to_owned).collect()),
+            log: (!log.is_empty()).then(|| log.lines().map(SafeText::from).collect()),
             cause: credit.map(|credit| cause(credit).into()),
             amount: credit
                 .filter(|credit| credit.has_money())

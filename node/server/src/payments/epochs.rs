@@ -117,10 +117,14 @@ fn add(page: &mut EpochRows, row: Row) -> usize {
     match row {
         Row::Payment(row) => page.payments.push_mut(row).memo.0.len(),
         Row::Credit(row) => page.credits.push_mut(row).memo.0.len(),
-        Row::Event(row) => page.events.push_mut(row).value.0.len(),
+        Row::Event(row) => {
+            let row = page.events.push_mut(row);
+            row.name.len().saturating_add(row.value.0.len())
+        }
         Row::Operation(row) => {
             let row = page.operations.push_mut(row);
-            row.arguments.iter().chain(&row.answer).map(|bytes| bytes.0.len()).sum()
+            let values = row.arguments.iter().chain(&row.answer).map(|bytes| bytes.0.len());
+            values.chain(row.error.as_deref().map(str::len)).sum()
         }
         Row::Void(row) => {
             page.voids.push(row);

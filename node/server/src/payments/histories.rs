@@ -267,7 +267,9 @@ impl Accounts {
             stage,
             memo: HexBytes(entry.memo),
             returned: entry.returned.then_some(true),
-            refusal: entry.refusal.map(|(kind, text)| schema::Refusal { kind, text }),
+            refusal: entry
+                .refusal
+                .map(|(kind, text)| schema::Refusal { kind: kind.into(), text: text.into() }),
             // A `collected` entry is the sum of a cut's fees, paid to the fee account.
             collected: entry.collected.then_some(true),
             epoch: Some(Decimal(entry.epoch.0)),

@@ -63,8 +63,9 @@ impl Records {
             }
         };
         let answer = outcome.clone().and_then(Result::ok).map(|answer| HexBytes(answer.to_vec()));
-        let refusal =
-            outcome.and_then(Result::err).map(|(kind, text)| schema::Refusal { kind, text });
+        let refusal = outcome
+            .and_then(Result::err)
+            .map(|(kind, text)| schema::Refusal { kind: kind.into(), text: text.into() });
         Ok(schema::MessageOutcome { answer, refusal, receipt: HexBytes(receipt.to_bytes()) })
     }
 

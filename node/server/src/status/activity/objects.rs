@@ -5,6 +5,7 @@ use crate::node::Node;
 use smt_api::convert::address_text;
 use smt_api::schema::{Activity, BusyObject, LISTED_MAX, RecentOperation};
 use smt_api::wire::Decimal;
+use smt_api::wire::SafeText;
 use smt_ledger::objects::{LiveObjects, built_in, registry_of};
 use smt_replica::recent::RanOperation;
 use smt_types::Address;
@@ -82,6 +83,6 @@ fn describe_operation(ran: &RanOperation, live: &LiveObjects, hrp: Hrp) -> Recen
     }
 }
 
-fn truncate_name(name: &str) -> String {
-    name.chars().take(NAME_MAX).collect()
+fn truncate_name(name: &str) -> SafeText {
+    SafeText::from(name).chars().take(NAME_MAX).collect::<String>().into()
 }
