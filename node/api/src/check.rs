@@ -14,6 +14,12 @@ const VALUES_MAX: usize = 4_096;
 /// The maximum length of a string that is not hex, in bytes.
 const TEXT_BYTES_MAX: usize = 4_096;
 
+/// The parameter with the arguments of an object's method.
+pub(crate) const ARGUMENTS: &str = "arguments";
+
+/// Its name in the OpenRPC document, which requests may use too.
+pub(crate) const ARGUMENTS_ALIAS: &str = "args";
+
 /// The parameters of a request, which may have rules that their types do not express.
 pub trait Check {
     /// Checks that each parameter is within its range.
@@ -92,19 +98,22 @@ fn check_string(bytes: &mut std::slice::Iter<'_, u8>) -> Result<(), RpcError> {
     ))
 }
 
-/// Parses `params` as a JSON object. Null and an empty array count as an empty object.
+/// Parses `params` as a JSON object. Null counts as an empty object.
 fn parse_object(params: &str) -> Result<Value, RpcError> {
     let malformed = |error| {
         RpcError::new(ErrorKind::MalformedJson, format!("the request is not JSON: {error}"))
     };
     match serde_json::from_str(params).map_err(malformed)? {
-        named @ Value::Object(_) => Ok(named),
+        Value::Object(mut named) => {
+            if !named.contains_key(ARGUMENTS)
+                && let Some(value) = named.remove(ARGUMENTS_ALIAS)
+            {
+                named.insert(ARGUMENTS.into(), value);
+            }
+            Ok(named.into())
+        }
         Value::Null => Ok(json!({})),
-        Value::Array(list) if list.is_empty() => Ok(json!({})),
-        _ => Err(RpcError::new(
-            ErrorKind::InvalidParams,
-            "params must be an object with parameters by name",
-        )),
+        _ => Err(RpcError::new(ErrorKind::InvalidParams, "params must be an object or an array")),
     }
 }
 

@@ -10,7 +10,7 @@ use super::error::ErrorKind::*;
 use crate::access::Audience;
 use crate::check::{Check, check_shape};
 use crate::describe::{Describe as _, names};
-use crate::error::ErrorKind;
+use crate::error::{ErrorKind, RpcError};
 use crate::schema;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::{DeserializeOwned, IgnoredAny, SeqAccess, Visitor};
@@ -668,6 +668,28 @@ pub fn find(name: &str) -> Option<&'static MethodRow> {
 }
 
 impl MethodRow {
+    /// Converts the JSON text of positional parameters to that of named ones, so that pricing and
+    /// decoding know only one form. `null` leaves a parameter out. Any text but an array is
+    /// returned as it is.
+    ///
+    /// # Errors
+    /// `invalid_params` for too many values, and `bad_encoding` for an overlong text.
+    pub fn by_name<'a>(&self, params: &'a str) -> Result<Cow<'a, str>, RpcError> {
+        if !params.starts_with('[') {
+            return Ok(params.into());
+        }
+        check_shape(params)?;
+        let invalid = |error: serde_json::Error| RpcError::new(InvalidParams, error.to_string());
+        let values: Vec<Option<&RawValue>> = serde_json::from_str(params).map_err(invalid)?;
+        let names = (self.params.fields)();
+        if values.len() > names.len() {
+            let text = format!("too many params: {} takes [{}]", self.name, names.join(", "));
+            return Err(RpcError::new(InvalidParams, text));
+        }
+        let given = names.iter().zip(values).filter(|(_, value)| value.is_some());
+        serde_json::to_string(&BTreeMap::from_iter(given)).map(Cow::Owned).map_err(invalid)
+    }
+
     /// Returns what a call costs in units of the rate limit. `params` is the JSON text of its
     /// parameters, which matters for methods that charge for each item of an array.
     #[must_use]
@@ -752,5 +774,20 @@ mod tests {
         assert_eq!(row.cost_of(r#"{"payments": ["00", "01", "02"]}"#), 30);
         assert_eq!(row.cost_of(r#"{"payments": "x"}"#), 10);
         assert_eq!(row.cost_of("[]"), 10);
+    }
+
+    #[test]
+    fn every_method_takes_its_parameters_by_position() {
+        for row in METHODS {
+            let example = (row.params.example)();
+            let mut values =
+                Vec::from_iter((row.params.fields)().iter().map(|name| example.get(name)));
+            let text = serde_json::to_string(&values).unwrap();
+            assert_eq!(row.by_name(&text).unwrap().parse::<Value>().unwrap(), example);
+            values.push(None);
+            assert!(row.by_name(&serde_json::to_string(&values).unwrap()).is_err());
+        }
+        let row = find("smt_submitTransaction").unwrap();
+        assert_eq!(row.by_name(r#"["00",null,7]"#).unwrap(), r#"{"payment":"00","timeout_ms":7}"#);
     }
 }

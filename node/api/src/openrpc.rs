@@ -1,8 +1,9 @@
 //! Describes all RPC methods and their types in an OpenRPC document, which is generated from the
 //! method table in `methods.rs`. The server returns it for `rpc.discover` and `GET /openrpc.json`.
 
+use crate::check::{ARGUMENTS, ARGUMENTS_ALIAS};
 use crate::describe::{self, referenced, required, tidy};
-use crate::methods::{COMMON_ERRORS, METHODS, MethodRow};
+use crate::methods::{COMMON_ERRORS, Discover, METHODS, MethodDef as _, MethodRow};
 use crate::schema::{Notification, OPENRPC_VERSION};
 use schemars::SchemaGenerator;
 use serde_json::{Value, json};
@@ -39,11 +40,43 @@ pub fn document() -> Value {
     })
 }
 
-/// Returns the document as JSON text, which is built once and then cached.
+/// Returns the document that nodes serve as JSON text, which is built once and then cached.
 #[must_use]
 pub fn text() -> &'static str {
     static TEXT: OnceLock<String> = OnceLock::new();
-    TEXT.get_or_init(|| document().to_string())
+    TEXT.get_or_init(|| for_generators(document()).to_string())
+}
+
+/// Adapts the document so that OpenRPC's generator makes a client of it that compiles and works.
+fn for_generators(mut document: Value) -> Value {
+    /// Removes formats such as `uint32`, which the client's validator refuses, and renames the
+    /// parameter whose name JavaScript reserves.
+    fn adapt(value: &mut Value) {
+        match value {
+            Value::Array(items) => items.iter_mut().for_each(adapt),
+            Value::Object(fields) => {
+                fields.retain(|key, value| key != "format" || !value.is_string());
+                if let Some(name) = fields.get_mut("name").filter(|name| *name == ARGUMENTS) {
+                    *name = ARGUMENTS_ALIAS.into();
+                }
+                fields.values_mut().for_each(adapt);
+            }
+            _ => {}
+        }
+    }
+    adapt(&mut document);
+    // OpenRPC itself defines `rpc.discover`, and no function can have that name.
+    if let Some(Value::Array(methods)) = document.get_mut("methods") {
+        methods.retain(|method| method["name"] != Discover::NAME);
+    }
+    // The generator names a type after its title.
+    let types = document.pointer_mut("/components/schemas").and_then(Value::as_object_mut);
+    for (name, schema) in types.into_iter().flatten() {
+        if let Value::Object(fields) = schema {
+            fields.insert("title".into(), name.as_str().into());
+        }
+    }
+    document
 }
 
 /// Describes the method in one `row` of the method table in OpenRPC form, and adds the named types
@@ -82,7 +115,7 @@ fn method(row: &MethodRow, generator: &mut SchemaGenerator) -> Value {
     json!({
         "name": row.name,
         "summary": row.summary,
-        "paramStructure": "by-name",
+        "paramStructure": "either",
         "params": params,
         "result": { "name": describe::label(&reply), "schema": reply },
         "errors": errors,
@@ -137,5 +170,17 @@ mod tests {
             assert!(document.pointer(pointer).is_some(), "{pointer}");
         }
         assert_eq!(document.get("methods").and_then(Value::as_array).unwrap().len(), METHODS.len());
+    }
+
+    #[test]
+    fn required_parameters_come_first() {
+        for method in document().get("methods").and_then(Value::as_array).unwrap() {
+            let params = method["params"].as_array().unwrap();
+            assert!(
+                params.is_sorted_by_key(|param| param["required"] == false),
+                "{}",
+                method["name"]
+            );
+        }
     }
 }

@@ -166,7 +166,7 @@ fn transport_rows() -> Vec<Row> {
         row("no request", b"17".to_vec(), "invalid_request"),
         row("no version", b"{\"id\": 1, \"method\": \"smt_nodeInfo\"}".to_vec(), "invalid_request"),
         row("unknown method", call("smt_mint", json!({})), "unknown_method"),
-        row("positional parameters", call("smt_getAccount", json!(["x"])), "invalid_params"),
+        row("a surplus parameter", call("smt_getAccount", json!(["x", "y"])), "invalid_params"),
         row("unknown parameter", call("smt_nodeInfo", json!({"verbose": true})), "invalid_params"),
         row("oversized body", vec![b' '; (1 << 20) + 1], "body_too_large")
             .status(413)

@@ -161,7 +161,19 @@ fn foreign_texts_are_escaped_and_secrets_are_not_repeated() {
             !printed.contains(['\x1b', '\r', '\u{9b}', '\u{202e}']) && !printed.contains("\npaid");
         assert!(is_escaped && printed.contains(r"\npaid"), "{words:?}: {printed:?}");
     }
-    assert_eq!(user.json(&user.1, &["call", &sampler, "refuse", hostile])["kind"], hostile);
+    let escaped = r"\u001b[2J\r\u009b\u202e\npaid";
+    assert_eq!(user.json(&user.1, &["call", &sampler, "refuse", hostile])["kind"], escaped);
+    let row = smt_harness::eventually("a cut has the refusal", crate::support::net::LONG, || {
+        let from_start = serde_json::json!(["root", "1"]);
+        let page = local.net.endpoints[0].client.call_value("smt_getEpochs", from_start).unwrap();
+        page["operations"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .find_map(|row| row.get("error").cloned())
+            .ok_or("none")
+    });
+    assert_eq!(row.unwrap(), escaped, "an indexer gets the same text");
     assert_eq!(user.object(&["call", "table", "get", "nothing"]), "null\n");
 
     for secret in [

@@ -343,6 +343,7 @@ async fn every_method_of_the_table_is_served_and_takes_its_example() {
         .unwrap()
         .iter()
         .map(|m| m["name"].as_str())
+        .chain([Some("rpc.discover")])
         .collect();
     assert_eq!(names, METHODS.iter().map(|row| Some(row.name)).collect::<Vec<_>>());
     let (status, page) =
@@ -716,20 +717,24 @@ async fn long_replies_and_slow_calls_are_cut_off() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rate_is_limited_by_cost() {
-    // One unit a second, saved up for one second: after a call this dear the next comes too early.
-    let config = limited(RpcConfig { rate_per_s: 1, rate_burst_ms: 1_000, ..patient() });
-    let (server, _backend) = start(config);
-    let payments = json!({"payments": vec!["00"; 1_000]});
-    assert!(call(server.local_addr(), "smt_submitTransactions", payments).get("result").is_some());
-    let reply = call(server.local_addr(), "smt_nodeInfo", json!({}));
-    assert_eq!(kind(&reply), ErrorKind::RateLimited);
-    let wait: u64 =
-        reply["error"]["data"]["details"]["retry_after_ms"].as_str().unwrap().parse().unwrap();
-    assert!(
-        (9_000_000..=10_000_000).contains(&wait),
-        "1,000 payments cost 10,000 units: {wait} ms"
-    );
-    assert_eq!(post_kind(server.local_addr(), b"{"), (200, ErrorKind::RateLimited));
+    let list = vec!["00"; 1_000];
+    for payments in [json!({ "payments": list }), json!([list])] {
+        // One unit a second, saved up for one second: after a call this dear the next comes too early.
+        let config = limited(RpcConfig { rate_per_s: 1, rate_burst_ms: 1_000, ..patient() });
+        let (server, _backend) = start(config);
+        assert!(
+            call(server.local_addr(), "smt_submitTransactions", payments).get("result").is_some()
+        );
+        let reply = call(server.local_addr(), "smt_nodeInfo", json!({}));
+        assert_eq!(kind(&reply), ErrorKind::RateLimited);
+        let wait: u64 =
+            reply["error"]["data"]["details"]["retry_after_ms"].as_str().unwrap().parse().unwrap();
+        assert!(
+            (9_000_000..=10_000_000).contains(&wait),
+            "1,000 payments cost 10,000 units: {wait} ms"
+        );
+        assert_eq!(post_kind(server.local_addr(), b"{"), (200, ErrorKind::RateLimited));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

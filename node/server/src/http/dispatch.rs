@@ -401,9 +401,10 @@ impl Dispatcher {
         caller: Caller<'a>,
     ) -> Result<Work<'a, CallResult>, RpcError> {
         self.traffic.called(row);
+        let params = row.by_name(params);
         // A *free* client is exempt from the rate limit.
         if !caller.client.is_free {
-            caller.client.pay(row.cost_of(params))?;
+            caller.client.pay(params.as_ref().map_or(row.cost, |params| row.cost_of(params)))?;
         }
         if row.permission == Permission::Admin && !caller.admin {
             return Err(unauthorized(row.name));
@@ -412,7 +413,8 @@ impl Dispatcher {
         // This is the default deadline. A method that has a `timeout_ms` parameter replaces it.
         let deadline = Some(after(Duration::from_millis(schema::TIMEOUT_MS_DEFAULT.into())));
         let context = Context { viewer, payer: caller.client.paying(Budget::Calls), deadline };
-        let work = AssertUnwindSafe(context.scope(self.route(row, params, caller)?)).catch_unwind();
+        let work =
+            AssertUnwindSafe(context.scope(self.route(row, &params?, caller)?)).catch_unwind();
         let limit = Duration::from_millis(u64::from(self.config.call_timeout_ms));
         Ok(Box::pin(async move {
             match tokio::time::timeout(limit, work).await {
