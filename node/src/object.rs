@@ -5,6 +5,7 @@
 //! | --- | --- |
 //! | [`cli`] | the flags |
 //! | `session` | the connection to a node, through which objects are looked up and read |
+//! | `shard` | chooses the shard in which a command works |
 //! | `program` | verifies an object's program and description against a signed state |
 //! | `operate` | the key that signs, and its calls through `smt-client` |
 //! | `call` | lists, reads and calls an object's methods |
@@ -42,6 +43,7 @@ mod purchase;
 mod registry;
 mod replies;
 mod session;
+mod shard;
 mod storage;
 mod template;
 
@@ -72,36 +74,33 @@ impl ObjectCommand {
 /// Dispatches a subcommand. The connection and the signing key are set up lazily, because some
 /// subcommands work offline and loading a key can prompt for a passphrase.
 fn run(command: ObjectCommand) -> Result<Report, Failure> {
-    let ObjectCommand { common: Common { mut choice, rpc, json }, action } = command;
+    let ObjectCommand { common: Common { mut choice, rpc, json }, shard, action } = command;
     if matches!(action, Action::Dev(_)) {
         // `object dev` upgrades the object whenever a source file is saved, which can cost money.
         // So it uses the local network unless the user names another.
         choice.network.get_or_insert_with(NetworkName::local);
     }
-    let session = || Session::open(choice.remote(rpc.clone())?, &choice);
+    let session =
+        || shard::select(Session::open(choice.remote(rpc.clone())?, &choice)?, &action, shard);
     let key = |session: &Session, signer: &Signer| Signing::of(choice.dir()?, session, signer);
     let signed =
         |signer: &Signer, command: &dyn Fn(&Session, &Signing) -> Result<Report, Failure>| {
             let session = session()?;
             command(&session, &key(&session, signer)?)
         };
-    match action {
+    match &action {
         Action::New(flags) => new::create(&flags.folder, flags.template),
-        Action::Dev(flags) => dev::run(&flags, choice.remote(rpc.clone())?, &choice),
-        Action::Build(flags) => compile(&flags),
+        Action::Dev(flags) => dev::run(flags, choice.remote(rpc.clone())?, &choice, shard),
+        Action::Build(flags) => compile(flags),
         Action::DryRun => dry_run(),
-        // `near` makes the session create the object in the shard and family of that address. The
-        // objects of a family can call each other directly.
         Action::Publish(flags) => {
-            let session = session()?.near(flags.near.as_deref())?;
-            publish::run(&session, &key(&session, &flags.signer)?, &flags)
+            signed(&flags.signer, &|session, key| publish::run(session, key, flags))
         }
         Action::Create(flags) => {
-            let session = session()?.near(flags.near.as_deref())?;
-            publish::create(&session, &key(&session, &flags.signer)?, &flags)
+            signed(&flags.signer, &|session, key| publish::create(session, key, flags))
         }
         Action::Show(flags) => {
-            let session = session()?.in_shard(flags.shard)?;
+            let session = session()?;
             let existing_key = || -> Result<Signing, Failure> {
                 if flags.signer.would_create_key(&choice.dir()?, session.hrp) {
                     let text = "you have no key for objects yet; name one of your wallet's keys \
@@ -128,39 +127,40 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
             if holder.is_object() { Ok(report) } else { storage::with_shard(&session, report) }
         }
         Action::Fund(flags) => {
-            signed(&flags.signer, &|session, key| storage::fund(session, key, &flags))
+            signed(&flags.signer, &|session, key| storage::fund(session, key, flags))
         }
         Action::Sponsor(flags) => {
-            signed(&flags.signer, &|session, key| gas::sponsor(session, key, &flags))
+            signed(&flags.signer, &|session, key| gas::sponsor(session, key, flags))
         }
         Action::Release(flags) => {
-            let session = session()?.in_shard(flags.shard)?;
-            let report = storage::release(&session, &key(&session, &flags.signer)?, &flags)?;
+            let session = session()?;
+            let report = storage::release(&session, &key(&session, &flags.signer)?, flags)?;
             if flags.holder.is_some() { Ok(report) } else { storage::with_shard(&session, report) }
         }
         Action::Remove(flags) => {
-            signed(&flags.signer, &|session, key| storage::remove(session, key, &flags))
+            signed(&flags.signer, &|session, key| storage::remove(session, key, flags, shard))
         }
         Action::HandOver(flags) => {
-            signed(&flags.signer, &|session, key| ownership::hand_over(session, key, &flags))
+            signed(&flags.signer, &|session, key| ownership::hand_over(session, key, flags))
         }
         Action::Retry(flags) => {
-            signed(&flags.signer, &|session, key| replies::retry(session, key, &flags))
+            signed(&flags.signer, &|session, key| replies::retry(session, key, flags))
         }
         Action::Call(flags) => {
             let session = session()?;
-            call::run(&session, &flags, || key(&session, &flags.signer))
+            call::run(&session, flags, || key(&session, &flags.signer))
         }
         // `read_with_login` loads the key and logs in only if the node demands a login.
         Action::Watch(flags) => session()?
-            .read_with_login(&flags.signer, |session| inspect::watch(session, &flags, json)),
-        Action::Logs(flags) => session()?
-            .read_with_login(&flags.signer, |session| inspect::logs(session, &flags, json)),
-        Action::Client(flags) => client::run(&flags, session),
+            .read_with_login(&flags.signer, |session| inspect::watch(session, flags, json)),
+        Action::Logs(flags) => {
+            session()?.read_with_login(&flags.signer, |session| inspect::logs(session, flags, json))
+        }
+        Action::Client(flags) => client::run(flags, session),
         Action::State(flags) => session()?
-            .read_with_login(&flags.signer, |session| inspect::state(session, &flags, json)),
+            .read_with_login(&flags.signer, |session| inspect::state(session, flags, json)),
         Action::Replay(flags) => {
-            session()?.read_with_login(&flags.signer, |session| inspect::replay(session, &flags))
+            session()?.read_with_login(&flags.signer, |session| inspect::replay(session, flags))
         }
     }
 }

@@ -98,10 +98,6 @@ pub(super) fn run(
         let warning = if is_sponsored { gas::warning(session, &signer, &object)? } else { None };
         return simulate(session, &signer, (&object, method, &arguments), warning);
     }
-    if pays_itself && session.prices().is_some() {
-        // The key buys its gas in the node's shard, so the object must live there too.
-        session.check_shard(&object.address)?;
-    }
     let effect =
         if is_registry { confirm_registry_call(session, &signer, method.id, flags)? } else { None };
     if pays_itself {

@@ -19,8 +19,8 @@ use std::path::PathBuf;
 
 /// Write programs, and use the shared objects that run them.
 ///
-/// An object is named by its address, or by `table` or `registry` for the built-in ones of the
-/// node's shard. See "Write a program" in the book.
+/// An object is named by its address, or by `table` or `registry` for the built-in ones of a
+/// shard. Any endpoint serves any shard. See "Write a program" in the book.
 ///
 /// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 unfinished, or may succeed
 /// later: repeat the same command.
@@ -29,6 +29,10 @@ pub struct ObjectCommand {
     /// The wallet, the node and the form of the output.
     #[command(flatten)]
     pub common: Common,
+    /// The shard of `table`, `registry`, a program, a new object, or your key's storage and gas,
+    /// such as 0 or 1.2 [default: that of the named object or program, or else the node's]
+    #[arg(long, global = true, value_name = "SHARD")]
+    pub shard: Option<ShardAddress>,
     /// What to do.
     #[command(subcommand)]
     pub action: Action,
@@ -265,9 +269,6 @@ pub struct FirstSupplies {
 /// Flags of `object show`.
 #[derive(Debug, Args)]
 pub struct Show {
-    /// The shard of your key's storage and gas, such as 0 or 1.2 [default: the node's shard]
-    #[arg(long, value_name = "SHARD", conflicts_with = "holder")]
-    pub shard: Option<ShardAddress>,
     /// Address of an object or a key, or `table` or `registry` [default: the key that signs]
     #[arg(value_name = "ADDRESS")]
     pub holder: Option<String>,
@@ -287,7 +288,7 @@ pub struct Fund {
     #[arg(long, value_name = "N")]
     pub units: Option<u32>,
     /// Money to spend on more gas. This is in base units, not in gas. The fee of one payment buys
-    /// 2,000,000 gas. A key gets its gas in the node's shard
+    /// 2,000,000 gas. A key gets its gas in one shard: see --shard
     #[arg(long, value_name = "MONEY", value_parser = parse_amount)]
     pub gas: Option<Amount>,
     /// Pay without asking
@@ -326,9 +327,6 @@ pub struct Release {
     /// Address of an object that you own [default: the key that signs]
     #[arg(value_name = "OBJECT")]
     pub holder: Option<String>,
-    /// The shard of your key's storage and gas, such as 0 or 1.2 [default: the node's shard]
-    #[arg(long, value_name = "SHARD", conflicts_with = "holder")]
-    pub shard: Option<ShardAddress>,
     /// Number of units to give up [default: all that are free]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub units: Option<u32>,

@@ -32,7 +32,7 @@ use smt_base::output::{Exit, Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, program_hash};
 use smt_server::http::pages;
 use smt_types::address::Hrp;
-use smt_types::{Address, Digest};
+use smt_types::{Address, Digest, ShardAddress};
 use smt_wallet::remote::Remote;
 use std::sync::Arc;
 use std::time::Duration;
@@ -53,7 +53,12 @@ struct Remembered {
 /// First builds the program, connects to a network, creates or upgrades the folder's object, and
 /// starts the web server. Then loops, printing the object's operations and upgrading the object
 /// whenever a source file changes. A failed build or upgrade is reported, and the loop continues.
-pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report, Failure> {
+pub(super) fn run(
+    flags: &Dev,
+    remote: Remote,
+    choice: &Choice,
+    shard: Option<ShardAddress>,
+) -> Result<Report, Failure> {
     let folder = flags.folder.as_path();
     let mut sources = Sources::new(folder);
     let (module, description) = sources.build()?;
@@ -61,9 +66,11 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     // Run the page's `npm run watch`, if it has that script, until this function returns.
     let _bundler = page::Bundler::start(folder)?;
     let (session, own_network) = connect(remote, choice, flags)?;
+    let session = session.in_shard(shard)?;
     let signer = &Signing::of(choice.dir()?, &session, &flags.signer)?;
     top_up_from_faucet(&session, signer)?;
     let (object, mut program) = create_or_upgrade(&session, signer, flags, &module)?;
+    let session = session.at(&object);
     say(&gas::labelled(gas::summary(&session, &object).0));
     let site = site(&session, signer, flags, object, own_network.is_some())?;
     let mut version = 0u32;
@@ -286,6 +293,7 @@ fn create_or_upgrade(
         found => found.and_then(Result::ok),
     };
     if let Some(known) = found {
+        let session = &session.at(&known.address);
         if !flags.arguments.is_empty() {
             say("The folder has an object already, whose `init` does not run again. --fresh \
                  creates a new one.");

@@ -273,8 +273,6 @@ pub(super) fn sponsor(
         return Err(usage("a built-in object has fixed rates"));
     }
     check_owner(session, signer, &object)?;
-    // The key buys its gas in the node's shard, so the object must live there too.
-    session.check_shard(&object.address)?;
     let old = session.gas(&object.address)?;
     let rates = Rates {
         member: flags.member.unwrap_or(old.member_rate.0),

@@ -42,14 +42,7 @@ pub fn create_pool(
     flags: Option<&CreatePool>,
 ) -> Result<(), Failure> {
     let key = read_key(pool, flags.and_then(|flags| flags.file.as_deref()))?;
-    let session = Session::open(node.remote().clone(), choice)?;
-    let address = session.format_address(&pool.address);
-    let shard = pool.address.shard(session.info.level);
-    let text = format!(
-        "the pool lives in shard {shard}, so create it through a node of that shard (--rpc URL)"
-    );
-    // Use the registry of the pool's shard. With prices, this fails at a node of another shard.
-    let session = &session.near(Some(&address)).map_err(|_| usage(text))?;
+    let session = &Session::open(node.remote().clone(), choice)?.near(pool.address);
     let (signer, yes) = match flags {
         Some(CreatePool { payer: Payer { from, key_file, passphrase }, yes, .. }) => {
             let signer = Signer {

@@ -98,9 +98,7 @@ impl Session {
 
     /// Fetches a program's module from the shard of `object`, and verifies its hash.
     pub(super) fn module(&self, program: Digest, object: &Address) -> Result<Vec<u8>, Failure> {
-        // The query names the object only if another shard than the node's has to answer.
-        let is_elsewhere = !self.shard()?.contains(object);
-        let object = is_elsewhere.then(|| AddressText(self.format_address(object)));
+        let object = Some(AddressText(self.format_address(object)));
         let module = self
             .remote
             .call::<methods::GetProgram>(&ProgramQuery { program: program.into(), object })?

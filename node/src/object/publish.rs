@@ -28,7 +28,7 @@ use smt_ledger::objects::{
 };
 use smt_types::address::Hrp;
 use smt_types::gas::LEAST_GAS;
-use smt_types::{Address, Digest, ShardAddress};
+use smt_types::{Address, Digest};
 use std::time::{Duration, Instant};
 
 /// The interval at which the progress of an upgrade is polled.
@@ -93,8 +93,6 @@ pub(super) fn prepare_upgrade(
     let (new, program_bytes) = publication_needs(session, signer, module)?;
     let mut supplies = Supplies::default();
     if session.prices().is_some() {
-        // Supplies are bought in the node's shard, so the object must live there too.
-        session.check_shard(object)?;
         let (quota, balance) = (session.quota(object)?, session.gas(object)?.balance.0);
         let needed =
             quota.used_bytes.0.saturating_add(preview.growth_bytes).saturating_add(program_bytes);
@@ -122,7 +120,7 @@ pub(super) fn publication_needs<'a>(
     module: &'a [u8],
 ) -> Result<(Option<&'a [u8]>, u64), Failure> {
     let program = program_hash(module);
-    if session.module(program, &session.registry()?).is_err() {
+    if session.module(program, &session.registry()).is_err() {
         return Ok((Some(module), 0));
     }
     if session.prices().is_none()
@@ -149,7 +147,7 @@ pub(super) fn upload(
     let Some(module) = module else { return Ok(()) };
     // Tell the user which key signs.
     signer.announce(CALLS);
-    signer.publish(&session.registry()?, module).map(drop)
+    signer.publish(&session.registry(), module).map(drop)
 }
 
 /// Creates another object of a published program.
@@ -160,7 +158,7 @@ pub(super) fn create(
 ) -> Result<Report, Failure> {
     let program = Digest::from_hex(&flags.program)
         .ok_or_else(|| usage("a program is named by 64 hex digits"))?;
-    let module = session.module(program, &session.registry()?)?;
+    let module = session.module(program, &session.registry())?;
     create_from(session, signer, (&module, &flags.arguments), &flags.supplies, flags.yes)
 }
 
@@ -232,9 +230,9 @@ pub(super) fn deploy(
     // objects can call each other directly.
     values.extend(session.near.map(|near| bytes(&near.0)));
     let answer = call(session, signer, RegistryMethod::Create, &values);
-    let shard = session.near.map(|near| near.shard(session.info.level));
-    let answer =
-        answer.map_err(|failure| creation_failure(failure, session.prices().is_some(), shard))?;
+    let answer = answer.map_err(|failure| {
+        creation_failure(failure, session.prices().is_some(), &session.shard_flag())
+    })?;
     let address = values::read(&Type::Plain(Plain::Address), &answer, session.hrp);
     let object = session.parse(address.as_str().unwrap_or_default())?;
     if session.prices().is_some() || session.hrp != Hrp::Dev {
@@ -264,20 +262,15 @@ pub(super) fn deploy(
     Ok(object)
 }
 
-/// Explains a failure of the registry's `create`, and what becomes of the supplies. `shard` is
-/// where they were bought, if the user has chosen that. An unfinished call gets no advice, because
+/// Explains a failure of the registry's `create`, and what becomes of the supplies. `flag`
+/// selects the shard in which they were bought. An unfinished call gets no advice, because
 /// it may still create the object.
-fn creation_failure(
-    mut failure: Failure,
-    has_prices: bool,
-    shard: Option<ShardAddress>,
-) -> Failure {
+fn creation_failure(mut failure: Failure, has_prices: bool, flag: &str) -> Failure {
     if failure.exit != Exit::Failed {
         return failure;
     }
     failure.message.insert_str(0, "creating the object and running its `init` failed: ");
     if has_prices {
-        let flag = shard.map(|shard| format!(" --shard {shard}")).unwrap_or_default();
         failure.message.push_str(&format!(
             "\nYour key keeps the storage and the unspent gas, and your next `object create` or \
              `object publish` uses them.\nTo get the money back instead, run `smt-node object \
@@ -353,7 +346,7 @@ mod tests {
     fn a_refused_init_says_what_becomes_of_the_supplies() {
         let message = |exit, has_prices| {
             let failure = Failure::foreign(exit, "no_rooms", "name a room");
-            creation_failure(failure, has_prices, None).message.clone()
+            creation_failure(failure, has_prices, "").message.clone()
         };
         let text = message(Exit::Failed, true);
         for part in ["name a room", "key keeps", "object release`", "object release --gas`"] {

@@ -208,11 +208,7 @@ impl Purchase {
             return Ok(None);
         }
         // Compute the registry's address locally, so that a node cannot redirect the payment.
-        let payee = if self.holder.is_object() {
-            session.registry_for(&self.holder)
-        } else {
-            session.registry()?
-        };
+        let payee = session.registry();
         // This is the network according to the genesis that the wallet has stored.
         let network = session.pinned()?;
         // When checking whether a key can afford the purchase, leave out payments that an

@@ -11,15 +11,14 @@ use std::io::IsTerminal;
 /// How the message "Signing … with …" refers to registry calls.
 pub(super) const CALLS: &str = "calls of the registry";
 
-/// Calls a mutator of the registry that the session uses, normally that of the node's shard.
-/// Returns the answer as CBOR.
+/// Calls a mutator of the registry of the session's shard. Returns the answer as CBOR.
 pub(super) fn call(
     session: &Session,
     signer: &Signing,
     method: RegistryMethod,
     arguments: &impl serde::Serialize,
 ) -> Result<Vec<u8>, Failure> {
-    call_at(session.registry()?, signer, method, arguments)
+    call_at(session.registry(), signer, method, arguments)
 }
 
 /// Calls a registry method that pays money to the signer, and returns the amount.

@@ -31,8 +31,11 @@ use std::time::{Duration, Instant};
 /// The interval at which a quota is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
+/// The most shards that a command searches for a program. Beyond them, the user has to name one.
+const SEARCHED_SHARDS_MAX: usize = 81;
+
 /// One command's connection to a network.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Session {
     /// The client for the network's endpoints.
     pub(super) remote: Remote,
@@ -40,6 +43,9 @@ pub(super) struct Session {
     pub(super) info: NodeInfo,
     /// The network's address prefix.
     pub(super) hrp: Hrp,
+    /// The shard in which the command works: it calls that shard's registry, and uses the storage
+    /// and gas that the signer has there. It is the node's own until something selects another.
+    pub(super) shard: ShardAddress,
     /// If set, new objects are created in the same *family* as this address. A family is a group of
     /// objects in one shard that can call each other directly.
     pub(super) near: Option<Address>,
@@ -81,6 +87,7 @@ impl Session {
             Failure::text(Exit::Failed, "protocol", "the node has an unknown address prefix")
         })?;
         let session = Session {
+            shard: ShardAddress::ROOT,
             remote,
             info,
             hrp,
@@ -93,31 +100,44 @@ impl Session {
         if session.remote.name().is_some() || !is_development {
             session.pinned()?;
         }
-        Ok(session)
+        let shard = convert::shard(&session.info.shard, session.info.level).map_err(|_| {
+            Failure::text(Exit::Failed, "protocol", "the node names a shard that its network lacks")
+        })?;
+        Ok(Session { shard, ..session })
     }
 
-    /// Makes the session publish programs in the shard of `address`, and create objects in its
-    /// family.
-    pub(super) fn near(self, address: Option<&str>) -> Result<Session, Failure> {
-        let near = address.map(|text| self.parse(text)).transpose()?;
-        let (shard, own) = (near.map(|near| near.shard(self.info.level)), self.shard()?);
-        // Commands supply only objects of the node's shard with storage. See `check_shard`.
-        if let Some(shard) = shard.filter(|shard| *shard != own && self.prices().is_some()) {
-            return Err(usage(format!(
-                "the object needs storage in shard {shard}: name a node of that shard with --rpc"
-            )));
-        }
-        Ok(Session { near, ..self })
+    /// Makes the session work in the shard of `address`, and create objects in its family.
+    pub(super) fn near(self, address: Address) -> Session {
+        Session { near: Some(address), ..self.at(&address) }
     }
 
-    /// Makes the session use the registry of `shard`.
+    /// Returns a session that works in the shard of `object`.
+    pub(super) fn at(&self, object: &Address) -> Session {
+        Session { shard: object.shard(self.info.level), ..self.clone() }
+    }
+
+    /// Makes the session work in `shard`, if the user has named one.
     pub(super) fn in_shard(self, shard: Option<ShardAddress>) -> Result<Session, Failure> {
         let Some(shard) = shard else { return Ok(self) };
-        let own = self.shard()?;
-        if shard.level() != own.level() {
+        if shard.level() != self.shard.level() {
+            let own = &self.info.shard;
             return Err(usage(format!("the network has no shard {shard}; the node's is {own}")));
         }
-        Ok(Session { near: Some(registry_of(shard)), ..self })
+        Ok(Session { shard, ..self })
+    }
+
+    /// Moves the session to the first shard for which `is_wanted` holds, beginning with its own. It
+    /// stays where it is if there is none.
+    pub(super) fn search(self, is_wanted: impl Fn(&Session) -> bool) -> Session {
+        let others = ShardAddress::all(self.info.level).filter(|shard| *shard != self.shard);
+        let shards = std::iter::once(self.shard).chain(others).take(SEARCHED_SHARDS_MAX);
+        let found = shards.map(|shard| Session { shard, ..self.clone() }).find(is_wanted);
+        found.unwrap_or(self)
+    }
+
+    /// Returns the flag that makes a suggested command work in this shard through any endpoint.
+    pub(super) fn shard_flag(&self) -> String {
+        if self.info.level == 0 { String::new() } else { format!(" --shard {}", self.shard) }
     }
 
     /// Returns the network as the wallet has pinned it, after checking that the node has described
@@ -188,19 +208,10 @@ impl Session {
         }
     }
 
-    /// Returns the node's shard.
-    pub(super) fn shard(&self) -> Result<ShardAddress, Failure> {
-        let unknown = |_| {
-            Failure::text(Exit::Failed, "protocol", "the node names a shard that its network lacks")
-        };
-        convert::shard(&self.info.shard, self.info.level).map_err(unknown)
-    }
-
-    /// Returns the address of the registry of the node's shard, or of the shard that
-    /// [`Session::near`] has chosen. The address is computed locally, so that a node cannot
-    /// substitute another object.
-    pub(super) fn registry(&self) -> Result<Address, Failure> {
-        self.near.map_or_else(|| self.shard().map(registry_of), |near| Ok(self.registry_for(&near)))
+    /// Returns the address of the registry of the session's shard. The address is computed locally,
+    /// so that a node cannot substitute another object.
+    pub(super) fn registry(&self) -> Address {
+        registry_of(self.shard)
     }
 
     /// Returns the address of the registry in the shard of `object`.
@@ -214,8 +225,8 @@ impl Session {
     /// for reading. Before signing a call, use [`Session::verified`] instead.
     pub(super) fn find(&self, name: &str) -> Result<FoundObject, Failure> {
         let address = match name {
-            "table" => built_in(self.shard()?),
-            "registry" => self.registry()?,
+            "table" => built_in(self.shard),
+            "registry" => self.registry(),
             _ => self.parse(name)?,
         };
         let query = ObjectQuery { object: AddressText(self.format_address(&address)) };
@@ -280,25 +291,11 @@ impl Session {
         self.need_prices()?.price_of_gas(gas).ok_or_else(|| usage("no amount buys so much gas"))
     }
 
-    /// Fails if `holder` is an object outside the node's shard. Storage and gas for an object pass
-    /// through the signer's key, and commands use that key's quota and gas in the node's own
-    /// shard. That shard's registry cannot pass them on to an object in another shard.
-    pub(super) fn check_shard(&self, holder: &Address) -> Result<(), Failure> {
-        let shard = holder.shard(self.info.level);
-        if holder.is_object() && shard != self.shard()? {
-            return Err(usage(format!(
-                "the object is in shard {shard}: name a node of that shard with --rpc"
-            )));
-        }
-        Ok(())
-    }
-
-    /// Builds a query about `holder`. For a key, it asks about the shard of the session's registry.
+    /// Builds a query about `holder`. For a key, it asks about the session's shard.
     fn holder_query(&self, holder: &Address) -> HolderQuery {
-        let near = self.near.filter(|_| !holder.is_object());
         HolderQuery {
             address: AddressText(self.format_address(holder)),
-            shard: near.map(|near| near.shard(self.info.level).into()),
+            shard: (!holder.is_object()).then(|| self.shard.into()),
         }
     }
 

@@ -18,7 +18,7 @@ use smt_api::error::ErrorKind;
 use smt_api::schema::{QUOTA_PROGRAMS_MAX, QuotaInfo, ScheduleError};
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, units_for};
-use smt_types::{Address, Digest};
+use smt_types::{Address, Digest, ShardAddress};
 use std::time::Duration;
 
 /// The longest wait for a removal to finish.
@@ -116,7 +116,7 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
 
 /// Adds the shard to a report about a key. The text mentions it only if there are several shards.
 pub(super) fn with_shard(session: &Session, mut report: Report) -> Result<Report, Failure> {
-    let shard = session.registry()?.shard(session.info.level);
+    let shard = session.shard;
     if let Some(fields) = report.json.as_object_mut() {
         fields.insert("shard".into(), json!(shard.to_string()));
     }
@@ -172,8 +172,6 @@ pub(super) fn release(
 ) -> Result<Report, Failure> {
     session.need_prices()?;
     let holder = holder_or_own(session, signer, flags.holder.as_deref())?;
-    // The call goes to the registry of the node's shard, so an object must live there.
-    session.check_shard(&holder)?;
     if holder.is_object() {
         check_owner(session, signer, &session.find(&session.format_address(&holder))?)?;
     }
@@ -234,13 +232,22 @@ pub(super) fn confirm_seal(
 
 /// Runs `object remove`: deletes a program (named by its hash) or an object, and releases the
 /// storage that this frees. Also releases the key's gas, unless the key still has programs.
+/// `shard` is the value of `--shard`, without which the shards are searched for the program.
 pub(super) fn remove(
     session: &Session,
     signer: &Signing,
     flags: &Remove,
+    shard: Option<ShardAddress>,
 ) -> Result<Report, Failure> {
     let key = signer.key.public().address();
-    let (freed, done) = match Digest::from_hex(&flags.name) {
+    let program = Digest::from_hex(&flags.name);
+    let session = &match (program, shard) {
+        (Some(program), None) => session
+            .clone()
+            .search(|at| at.quota(&key).is_ok_and(|quota| may_have_published(&quota, program))),
+        _ => session.clone(),
+    };
+    let (freed, done) = match program {
         Some(program) => (
             remove_program(session, signer, program, flags.yes)?,
             format!("removed program {program}"),
@@ -259,15 +266,16 @@ pub(super) fn remove(
     if keeps_gas {
         let (quota, gas) =
             (session.quota(&key)?, gas::priced(session, session.gas(&key)?.balance.0));
+        let flag = session.shard_flag();
         let commands: String = quota
             .programs
             .iter()
-            .map(|hash| format!("\n  smt-node object remove {hash}"))
+            .map(|hash| format!("\n  smt-node object remove {hash}{flag}"))
             .collect();
         report.human.push_str(&format!(
             "\nYour key still has a deposit of {} locked for its programs. Remove those that none \
              of your objects runs:{commands}\nIt keeps {gas}. Removing the last program pays that \
-             out, and so does `object release --gas`.",
+             out, and so does `object release{flag} --gas`.",
             quota.deposit.0
         ));
     }
@@ -287,9 +295,10 @@ fn remove_program(
     // call would publish it.
     if !may_have_published(&quota, program) {
         let text = format!(
-            "the key {} has no such program in this shard. It was removed already, or is another \
-             key's: name that key with --from",
-            session.format_address(&key)
+            "the key {} has no such program in shard {}. It was removed already, is another \
+             key's (--from), or is in a shard that was not searched (--shard)",
+            session.format_address(&key),
+            session.shard
         );
         return Err(Failure::text(Exit::Failed, ErrorKind::UnknownProgram.word(), text));
     }
@@ -309,14 +318,16 @@ fn remove_object(
     let found = session.find(name)?;
     check_owner(session, signer, &found)?;
     let object = found.address;
-    session.check_shard(&object)?;
     let freed = session.quota(&object)?.units;
     // Print what would be deleted, ask for confirmation, and buy gas for the call if necessary.
     buy_missing_gas(session, signer, (Some(&preview::removal(session, &object)?), yes))?;
     call(session, signer, RegistryMethod::Remove, &(bytes(&object.0),))?;
     if session.await_quota(&object, REMOVE_TIMEOUT, |quota| quota.used_bytes.0 == 0)?.is_none() {
-        let text = "the object is removed, but its state is still being deleted; then `object \
-                    release` pays its deposit back, and `object release --gas` its gas";
+        let flag = session.shard_flag();
+        let text = format!(
+            "the object is removed, but its state is still being deleted; then `object \
+             release{flag}` pays its deposit back, and `object release{flag} --gas` its gas"
+        );
         return Err(Failure::text(Exit::Unfinished, "removing", text));
     }
     Ok(freed)

@@ -482,6 +482,7 @@ impl PayNode {
         let (mut state, like) = (self.state(), example::<NodeInfo>());
         let mut info = NodeInfo {
             level: self.genesis.level,
+            shard: ShardAddress::ROOT.into(),
             limits: schema::LimitsInfo { prices: None, ..like.limits },
             registry: smt_ledger::objects::registry_of(ShardAddress::ROOT)
                 .to_bech32(self.genesis.hrp())
