@@ -10,6 +10,7 @@ use futures::{StreamExt as _, stream};
 use hdrhistogram::Histogram;
 use smt_api::methods::GetObject;
 use smt_api::schema::ObjectQuery;
+use smt_api::values::{self, Addresses};
 use smt_base::output::one_line;
 use smt_client::blocking::block_on;
 use smt_client::{Connection, Error, Key, Network, SharedObject};
@@ -69,8 +70,11 @@ impl Caller {
                 one_line(&names.join(", "))
             )
         })?;
-        let arguments = smt_api::values::arguments(method, arguments, target.hrp())
-            .map_err(|error| anyhow!(error))?;
+        let named =
+            &|name: &str| options.access.keyring(target).ok()?.address(&name.parse().ok()?).ok();
+        let arguments =
+            values::arguments(method, arguments, Addresses { hrp: target.hrp(), named })
+                .map_err(|error| anyhow!(error))?;
 
         let network = Network::trusted(target.genesis.clone(), target.hash);
         let connect = |url| Connection::builder([url]).network(network.clone()).build();

@@ -174,10 +174,11 @@ fn turns(next: u64, own: u32, parts: u32) -> Vec<(u64, u32)> {
 /// No network or key is named, or the network does not take the payments.
 pub fn refund(access: &Access) -> Result<()> {
     ensure!(access.is_running(), "name the network with --network or --endpoints");
+    let target = access.target()?;
     let key = access
-        .key()?
+        .key(&target)?
         .context("name the key that has funded the runs, with --from or --key-file")?;
-    let (target, mut progress) = (access.target()?, Progress::new(Default::default()));
+    let mut progress = Progress::new(Default::default());
     let (home, level, fee) =
         (key.public().address(), target.genesis.level, target.genesis.limits.fee().0);
     let mut returned = 0_u64;

@@ -55,7 +55,9 @@ pub fn run(options: &Options) -> Result<Outcome> {
     options.check()?;
     let started_unix_s =
         SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-    let key = options.access.key()?;
+    let running = options.access.is_running().then(|| options.access.target()).transpose()?;
+    // Ask for a passphrase before progress is shown on the same terminal.
+    let key = running.as_ref().map_or(Ok(None), |target| options.access.key(target))?;
     let stop = Arc::new(AtomicBool::new(false));
     let mut progress = Progress::new(Arc::clone(&stop));
     let runtime = runtime(&stop)?;
@@ -70,7 +72,10 @@ pub fn run(options: &Options) -> Result<Outcome> {
         (!options.access.is_running()).then(measure).transpose()
     };
     let before = calibrate(&mut progress)?;
-    let (mut processes, target) = network(options, &folder, &mut progress)?;
+    let (mut processes, target) = match running {
+        Some(target) => (None, target),
+        None => start_network(options, &folder, &mut progress)?,
+    };
     let (shards, replicas, epoch_ms) =
         (target.shards().try_into()?, target.replicas(), target.genesis.epoch_ms);
     let options = &Options { shards, replicas, epoch_ms, ..options.clone() };
@@ -201,15 +206,12 @@ impl RunFolder {
     }
 }
 
-/// The network to load: started here, or the one that is there.
-fn network(
+/// Starts a network of our own.
+fn start_network(
     options: &Options,
     folder: &RunFolder,
     progress: &mut Progress,
 ) -> Result<(Option<Processes>, Target)> {
-    if options.access.is_running() {
-        return Ok((None, options.access.target()?));
-    }
     let spec = Spec {
         node: program(options.node.as_deref())?,
         shape: options.shape(),

@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, anyhow, ensure};
 use clap::{ArgGroup, Args};
 use serde::Serialize;
 use smt_client::journal::folder::default_folder;
 use smt_client::{EndpointUrl, InvalidUrl};
 use smt_types::crypto::SecretKey;
-use smt_wallet::keystore::{KeyName, Keystore};
+use smt_wallet::keyring::Keyring;
+use smt_wallet::keystore::KeyName;
 use smt_wallet::names::{Names, NetworkName};
 use smt_wallet::network::Network;
 use smt_wallet::secret::{PassphraseSource, read_seed};
@@ -83,16 +84,21 @@ impl Access {
     ///
     /// # Errors
     /// It cannot be read or unlocked.
-    pub fn key(&self) -> Result<Option<SecretKey>> {
+    pub fn key(&self, target: &Target) -> Result<Option<SecretKey>> {
         let seed = match (&self.key_file, &self.from) {
             (Some(path), _) => read_seed(path).context("--key-file")?,
-            (None, Some(name)) => {
-                let keystore = Keystore::open(&self.wallet()?)?;
-                keystore.unlock(&keystore.find(name)?.name, &self.passphrase.ask(name.as_str())?)?
-            }
+            (None, Some(name)) => self
+                .keyring(target)?
+                .unlock(name, &self.passphrase)
+                .map_err(|failure| anyhow!(failure.message.clone()))?,
             (None, None) => return Ok(None),
         };
         Ok(Some(SecretKey::from_seed(*seed.as_bytes())))
+    }
+
+    /// The keys that the user can name in this network.
+    pub(crate) fn keyring(&self, target: &Target) -> Result<Keyring> {
+        Ok(Keyring::new(&self.wallet()?, &target.genesis))
     }
 
     fn wallet(&self) -> Result<PathBuf> {

@@ -43,10 +43,23 @@ const FLOAT_64: u8 = 0xfb;
 /// The maximum number of characters of a value that a log or an error shows.
 const SHOWN_CHARS_MAX: usize = 200;
 
+/// How a user may write an address in an argument.
+#[derive(Clone, Copy)]
+pub struct Addresses<'a> {
+    /// The prefix that an address must have.
+    pub hrp: Hrp,
+    /// Returns the address of the key with this name, if there is one.
+    pub named: &'a dyn Fn(&str) -> Option<Address>,
+}
+
 /// Encodes command-line arguments for `method` as a CBOR array. `given` has one string per
 /// parameter. Texts, addresses, bytes and the names of enum variants are taken literally, and
 /// everything else is parsed as JSON. Optional parameters at the end may be left out.
-pub fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<Vec<u8>, String> {
+pub fn arguments(
+    method: &Method,
+    given: &[String],
+    addresses: Addresses<'_>,
+) -> Result<Vec<u8>, String> {
     let missing = method.arguments.get(given.len()..);
     if !missing
         .is_some_and(|missing| missing.iter().all(|named| matches!(named.of, Type::Option { .. })))
@@ -65,7 +78,7 @@ pub fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<Vec<u8>,
     let given = given.iter().map(String::as_str).chain(std::iter::repeat("null"));
     for (named, text) in method.arguments.iter().zip(given) {
         let value = parse(&named.of, text).map_err(|error| format!("{}: {error}", named.name))?;
-        write(&named.of, &value, hrp, &mut bytes)
+        write(&named.of, &value, addresses, &mut bytes)
             .map_err(|error| format!("{}: {error}", named.name))?;
     }
     Ok(bytes)
@@ -171,10 +184,15 @@ fn write_string(kind: u8, bytes: &[u8], to: &mut Vec<u8>) {
 
 /// Appends the CBOR form of the JSON `value`, which must have the type `of`. An error describes
 /// what was expected.
-fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
+fn write(
+    of: &Type,
+    value: &Value,
+    addresses: Addresses<'_>,
+    to: &mut Vec<u8>,
+) -> Result<(), String> {
     let wrong = || match of {
         Type::Plain(Plain::Address) => {
-            format!("this is no address of the network ({}1…)", hrp.as_str())
+            format!("this is no address of the network ({}1…)", addresses.hrp.as_str())
         }
         Type::Plain(Plain::Bytes) => {
             "bytes are hex digits, two for each, or a list of numbers".into()
@@ -188,20 +206,20 @@ fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), Str
             .ok_or_else(wrong)
     };
     match of {
-        Type::Plain(of) => write_plain(*of, value, hrp, to).ok_or_else(wrong)?,
+        Type::Plain(of) => write_plain(*of, value, addresses, to).ok_or_else(wrong)?,
         Type::Option { .. } if value.is_null() => to.push(NULL),
-        Type::Option { option } => write(option, value, hrp, to)?,
+        Type::Option { option } => write(option, value, addresses, to)?,
         // A byte array of a fixed length.
         Type::Bytes { bytes: len } => write_string(
             BYTES,
             &parse_bytes(value).filter(|bytes| bytes.len() == *len).ok_or_else(wrong)?,
             to,
         ),
-        Type::List { list } => write_items(list, items(None)?, hrp, to)?,
-        Type::Array { array, len } => write_items(array, items(Some(*len))?, hrp, to)?,
+        Type::List { list } => write_items(list, items(None)?, addresses, to)?,
+        Type::Array { array, len } => write_items(array, items(Some(*len))?, addresses, to)?,
         Type::Set { set } => {
-            write_items(set, items(None)?, hrp, to)?;
-            check_distinct(set, items(None)?.iter(), hrp)?;
+            write_items(set, items(None)?, addresses, to)?;
+            check_distinct(set, items(None)?.iter(), addresses)?;
         }
         // `map` is the type of the values. The JSON is an object, or a list of pairs.
         Type::Map { key, map } => {
@@ -209,19 +227,22 @@ fn write(of: &Type, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), Str
                 Value::Object(entries) => entries.iter().map(|entry| json!(entry)).collect(),
                 _ => items(None)?.clone(),
             };
-            write_items(&entry_type(key, map), &pairs, hrp, to)?;
-            check_distinct(key, pairs.iter().filter_map(|pair| pair.get(0)), hrp)?;
+            write_items(&entry_type(key, map), &pairs, addresses, to)?;
+            check_distinct(key, pairs.iter().filter_map(|pair| pair.get(0)), addresses)?;
         }
         Type::Tuple { tuple } => {
             let items = items(Some(tuple.len()))?;
             write_head(ARRAY, items.len(), to);
-            tuple.iter().zip(items).try_for_each(|(part, item)| write(part, item, hrp, to))?;
+            tuple
+                .iter()
+                .zip(items)
+                .try_for_each(|(part, item)| write(part, item, addresses, to))?;
         }
         Type::Record { record, fields } => {
             write_head(ARRAY, fields.len(), to);
-            write_fields(record, fields, value, hrp, to)?;
+            write_fields(record, fields, value, addresses, to)?;
         }
-        Type::Choice { cases, .. } => write_variant(cases, value, hrp, to)?,
+        Type::Choice { cases, .. } => write_variant(cases, value, addresses, to)?,
     }
     Ok(())
 }
@@ -233,10 +254,16 @@ fn entry_type(key: &Type, value: &Type) -> Type {
 
 /// Appends a CBOR array of `items`, which must all have the type `of`. An error begins with the
 /// index of the invalid item.
-fn write_items(of: &Type, items: &[Value], hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
+fn write_items(
+    of: &Type,
+    items: &[Value],
+    addresses: Addresses<'_>,
+    to: &mut Vec<u8>,
+) -> Result<(), String> {
     write_head(ARRAY, items.len(), to);
-    let write =
-        |(index, item)| write(of, item, hrp, to).map_err(|error| format!("[{index}] {error}"));
+    let write = |(index, item)| {
+        write(of, item, addresses, to).map_err(|error| format!("[{index}] {error}"))
+    };
     items.iter().enumerate().try_for_each(write)
 }
 
@@ -244,12 +271,12 @@ fn write_items(of: &Type, items: &[Value], hrp: Hrp, to: &mut Vec<u8>) -> Result
 fn check_distinct<'a>(
     of: &Type,
     keys: impl Iterator<Item = &'a Value>,
-    hrp: Hrp,
+    addresses: Addresses<'_>,
 ) -> Result<(), String> {
     let mut seen = BTreeSet::new();
     for (index, key) in keys.enumerate() {
         let mut bytes = Vec::new();
-        write(of, key, hrp, &mut bytes)?;
+        write(of, key, addresses, &mut bytes)?;
         if !seen.insert(bytes) {
             return Err(format!("[{index}] this key comes twice"));
         }
@@ -263,7 +290,7 @@ fn write_fields(
     whole: &str,
     fields: &[Named],
     value: &Value,
-    hrp: Hrp,
+    addresses: Addresses<'_>,
     to: &mut Vec<u8>,
 ) -> Result<(), String> {
     let given =
@@ -272,7 +299,7 @@ fn write_fields(
         return Err(format!("{whole} has no field {}", unless_secret(name)));
     }
     fields.iter().try_for_each(|Named { name, of }| {
-        write(of, given.get(name).unwrap_or(&Value::Null), hrp, to).map_err(|error| {
+        write(of, given.get(name).unwrap_or(&Value::Null), addresses, to).map_err(|error| {
             match given.contains_key(name) {
                 true => format!("{name}: {error}"),
                 false => format!("{name} is missing; it is a {of}"),
@@ -284,7 +311,12 @@ fn write_fields(
 /// Appends the CBOR form of an enum's variant. In JSON, a variant is its name, or
 /// `{"Name": fields}`, as in serde. In CBOR, a variant without fields is its index, and any other
 /// variant is an array of its index followed by its fields.
-fn write_variant(cases: &[Case], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Result<(), String> {
+fn write_variant(
+    cases: &[Case],
+    value: &Value,
+    addresses: Addresses<'_>,
+    to: &mut Vec<u8>,
+) -> Result<(), String> {
     let entry = value
         .as_object()
         .filter(|entries| entries.len() == 1)
@@ -306,13 +338,17 @@ fn write_variant(cases: &[Case], value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> R
         (0, None) => return Ok(()),
         (0, Some(_)) => return Err(format!("{name} has no fields: write \"{name}\"")),
         (_, None) => return Err(format!("{name} has fields: write {{\"{name}\": …}}")),
-        (_, Some(given)) if !case.is_tuple() => return write_fields(name, fields, given, hrp, to),
+        (_, Some(given)) if !case.is_tuple() => {
+            return write_fields(name, fields, given, addresses, to);
+        }
         (1, Some(given)) => std::slice::from_ref(given),
         (count, Some(Value::Array(parts))) if parts.len() == count => parts,
         (count, _) => return Err(format!("{name} takes a list of {count} values")),
     };
-    let written =
-        fields.iter().zip(parts).try_for_each(|(field, part)| write(&field.of, part, hrp, to));
+    let written = fields
+        .iter()
+        .zip(parts)
+        .try_for_each(|(field, part)| write(&field.of, part, addresses, to));
     written.map_err(|error| format!("{name}: {error}"))
 }
 
@@ -326,7 +362,7 @@ fn parse_bytes(value: &Value) -> Option<Vec<u8>> {
 
 /// Appends the CBOR form of a value of a plain type, or returns `None` if `value` does not have
 /// that type.
-fn write_plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<()> {
+fn write_plain(of: Plain, value: &Value, addresses: Addresses<'_>, to: &mut Vec<u8>) -> Option<()> {
     match of {
         Plain::Unit => value.as_null().map(|()| to.push(NULL)),
         Plain::Bool => value.as_bool().map(|is| to.push(if is { TRUE } else { FALSE })),
@@ -337,8 +373,11 @@ fn write_plain(of: Plain, value: &Value, hrp: Hrp, to: &mut Vec<u8>) -> Option<(
             .map(|text| write_string(TEXT, text.as_bytes(), to)),
         Plain::Bytes => parse_bytes(value).map(|bytes| write_string(BYTES, &bytes, to)),
         Plain::Address => {
-            let (_, address) =
-                Address::parse(value.as_str()?).ok().filter(|(found, _)| *found == hrp)?;
+            let text = value.as_str()?;
+            let address = match Address::parse(text) {
+                Ok((found, address)) => (found == addresses.hrp).then_some(address),
+                Err(_) => (addresses.named)(text),
+            }?;
             write_string(BYTES, &address.0, to);
             Some(())
         }
@@ -521,6 +560,8 @@ mod tests {
         {"name": "Done", "fields": [{"name": "0", "type": "bytes"}]},
         {"name": "Moved", "fields": [{"name": "0", "type": "i8"}, {"name": "1", "type": "i8"}]}]}"#;
 
+    const DEV: Addresses<'_> = Addresses { hrp: Hrp::Dev, named: &|_| None };
+
     fn of(json: &str) -> Type {
         serde_json::from_str(json).unwrap()
     }
@@ -572,7 +613,7 @@ mod tests {
             ),
         ] {
             let mut written = Vec::new();
-            write(&of(name), &value, Hrp::Dev, &mut written).unwrap();
+            write(&of(name), &value, DEV, &mut written).unwrap();
             assert_eq!(
                 (hex::encode(&written).as_str(), read(&of(name), &written, Hrp::Dev)),
                 (bytes, value),
@@ -580,7 +621,7 @@ mod tests {
             );
         }
         let mut written = Vec::new();
-        write(&of(r#""address""#), &json!(address), Hrp::Dev, &mut written).unwrap();
+        write(&of(r#""address""#), &json!(address), DEV, &mut written).unwrap();
         assert_eq!(read(&of(r#""address""#), &written, Hrp::Dev), json!(address));
     }
 
@@ -599,7 +640,7 @@ mod tests {
             (STAGE, r#"{"Done": [255]}"#, "820241ff"),
         ] {
             let mut written = Vec::new();
-            write(&of(name), &parse(&of(name), text).unwrap(), Hrp::Dev, &mut written).unwrap();
+            write(&of(name), &parse(&of(name), text).unwrap(), DEV, &mut written).unwrap();
             assert_eq!(hex::encode(written), bytes);
         }
     }
@@ -637,7 +678,7 @@ mod tests {
             (r#"{"choice": "Mark", "cases": ["Nought"]}"#, json!("Cross")),
             (r#"{"record": "M", "fields": []}"#, json!({"x": 1})),
         ] {
-            assert!(write(&of(name), &value, Hrp::Dev, &mut Vec::new()).is_err(), "{name} {value}");
+            assert!(write(&of(name), &value, DEV, &mut Vec::new()).is_err(), "{name} {value}");
         }
     }
 
@@ -647,12 +688,12 @@ mod tests {
             {"name": "range", "type": {"record": "PageRange", "fields": [{"name": "limit", "type": "u32"}]}},
             {"name": "tag", "type": {"option": "string"}}]}"#;
         let method: Method = serde_json::from_str(method).unwrap();
-        let call = |text: &str| arguments(&method, &[text.to_owned()], Hrp::Dev);
+        let call = |text: &str| arguments(&method, &[text.to_owned()], DEV);
         assert_eq!(hex::encode(call(r#"{"limit":20}"#).unwrap()), "828114f6");
         assert_eq!(call("10").unwrap_err(), r#"range: expected PageRange, such as '{"limit":20}'"#);
         assert!(call("x1").unwrap_err().contains("`x1`"));
         assert!(!call(&"ab".repeat(32)).unwrap_err().contains("abab"));
-        assert!(arguments(&method, &[], Hrp::Dev).unwrap_err().contains("takes 2 arguments"));
+        assert!(arguments(&method, &[], DEV).unwrap_err().contains("takes 2 arguments"));
     }
 
     #[test]

@@ -1,9 +1,9 @@
 //! The parameters (the *shape*) of a development network, and the genesis that `smt-node dev`
 //! derives from them.
 //!
-//! All keys are derived from one seed. The genesis funds some accounts for the developer, a *faucet
-//! account* for each replica, from which the replica gives away test money, and optionally *load
-//! accounts* for load tests.
+//! The genesis funds the [development keys](development_key), a *faucet account* for each replica,
+//! from which the replica gives away test money, and optionally *load accounts* for load tests. All
+//! keys but the development keys are derived from one seed.
 
 use crate::accounts::addresses as load_addresses;
 use crate::keys::{ReplicaSecrets, development_seed};
@@ -20,7 +20,7 @@ use smt_types::{
 use std::fmt;
 use std::ops::RangeInclusive;
 
-/// The balance of each funded account whose key is printed for the developer, in base units.
+/// The balance of each development key, in base units.
 pub const ACCOUNT_AMOUNT: u64 = 1_000_000_000;
 /// Balance of each replica's faucet account, in base units.
 pub const FAUCET_AMOUNT: u64 = 1_000_000_000_000;
@@ -47,7 +47,7 @@ pub struct Shape {
     pub shards: u16,
     /// Replicas per shard: 3, 4, 9 or 27.
     pub replicas: u8,
-    /// The seed of all keys.
+    /// The seed of all keys but the development keys.
     pub seed: u64,
     /// The length of an epoch, in milliseconds.
     pub epoch_ms: u32,
@@ -116,12 +116,33 @@ impl fmt::Display for Shape {
 
 /// A funded account of a development network.
 pub struct DevAccount {
-    /// The seed of the account's key, which anybody can derive from the network's seed.
+    /// The seed of the account's key, which anybody can derive.
     pub seed: [u8; 32],
     /// The account's secret key.
     pub key: SecretKey,
     /// The shard that the account lives in.
     pub shard: ShardAddress,
+}
+
+/// Returns the *development key* called `name` in a network of 3^`level` shards.
+///
+/// The names are `dev0` to `dev9`, or one for each shard if there are more shards. The keys take
+/// turns in the shards, and depend on nothing but the level. So a wallet derives them from the
+/// genesis, and need not trust an endpoint. Anybody can sign with them, so use them only on a
+/// development network.
+#[must_use]
+pub fn development_key(name: &str, level: u8) -> Option<DevAccount> {
+    let number: usize = name.strip_prefix("dev")?.parse().ok()?;
+    development_account(number, level).filter(|_| name == format!("dev{number}"))
+}
+
+fn development_account(number: usize, level: u8) -> Option<DevAccount> {
+    let shards = 3_u16.checked_pow(level.into()).filter(|_| level <= ShardAddress::MAX_LEVEL)?;
+    if number >= usize::from(shards.max(10)) {
+        return None;
+    }
+    let shard = ShardAddress::all(level).nth(number.checked_rem(shards.into())?)?;
+    Some(Shape::new(shards, 3, 1, 1_000).account_in("account", number, shard))
 }
 
 impl Shape {
@@ -197,14 +218,10 @@ impl Shape {
         NetworkId(u32::from_le_bytes([a, b, c, d]) | 0x8000_0000)
     }
 
-    /// Returns the funded accounts whose keys are printed for the developer. There are ten, or one
-    /// per shard if there are more shards, and they are spread evenly over the shards.
+    /// Returns the accounts of all [development keys](development_key), in order.
     #[must_use]
     pub fn accounts(&self) -> Vec<DevAccount> {
-        let shards: Vec<ShardAddress> = ShardAddress::all(self.level()).collect();
-        let count = shards.len().max(10);
-        let homes = shards.into_iter().cycle().take(count);
-        homes.enumerate().map(|(number, shard)| self.account_in("account", number, shard)).collect()
+        (0..).map_while(|number| development_account(number, self.level())).collect()
     }
 
     /// Derives a replica's faucet account, which lives in the replica's shard.

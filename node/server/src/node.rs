@@ -17,6 +17,7 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{MethodDef, Needs};
 use smt_api::wire::{AddressText, ShardWord};
 use smt_consensus::{Replica, stored};
+use smt_genesis::shape::development_key;
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
 use smt_replica::ReplicaHandle;
@@ -89,8 +90,19 @@ impl Node {
         self.is_in(shard) && !self.id().is_follower()
     }
 
-    /// Parses an address in a request, which must have this network's prefix.
+    /// Formats an address for a reply.
+    pub(crate) fn address_text(&self, address: &Address) -> AddressText {
+        smt_api::convert::address_text(address, self.view.hrp())
+    }
+
+    /// Parses an address in a request, which must have this network's prefix. A development network
+    /// also takes the name of a development key.
     pub(crate) fn address(&self, text: &AddressText) -> Result<Address, RpcError> {
+        if self.view.genesis.is_development()
+            && let Some(account) = development_key(&text.0, self.view.genesis.level)
+        {
+            return Ok(account.key.public().address());
+        }
         smt_api::convert::address(text, self.view.hrp())
     }
 

@@ -699,7 +699,7 @@ impl Objects {
         let live = self.node.handle.live_objects()?;
         let quota = live.quota(&holder);
         Ok(schema::QuotaInfo {
-            address: params.address,
+            address: self.node.address_text(&holder),
             units: quota.units,
             deposit: Decimal(quota.deposit.0),
             used_bytes: Decimal(live.usage(&holder).bytes()),
@@ -733,8 +733,8 @@ impl Objects {
         );
         let of_object = |gas| Decimal(if address.is_object() { gas } else { 0 });
         Ok(schema::GasInfo {
-            address: params.address,
-            sponsor: smt_api::convert::address_text(&sponsor, self.node.view.hrp()),
+            address: self.node.address_text(&address),
+            sponsor: self.node.address_text(&sponsor),
             balance: Decimal(gas.balance),
             // This is the part of the balance that guests cannot use.
             kept: of_object(gas.kept),

@@ -154,6 +154,7 @@ impl Subscriptions {
             }
             Topic::Account => {
                 let address = request.address.ok_or_else(|| needs("`address`"))?;
+                let address = self.node.address_text(&self.node.address(&address)?);
                 let is_here = self.node.is_replica_of(self.node.home(&address)?);
                 // Probe the shard first, because clients take a successful subscription as a sign
                 // that the shard answers.

@@ -12,6 +12,7 @@ use super::common::{
     Dates, Local, Moment, Pinned, Progress, check_new, digest, explain, moment, print,
 };
 use crate::admin::table::columns;
+use crate::wallet::commands::{account_of, wallet_dir};
 use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::Args;
 use serde_json::{Value, json};
@@ -21,7 +22,8 @@ use smt_archive::{ArchiveError, Cut, Folder, Span, receipt};
 use smt_base::output::say;
 use smt_types::credit::Credit;
 use smt_types::proof::{Account, HistoryReceipt, Record};
-use smt_types::{Canonical as _, Digest};
+use smt_types::{Address, Canonical as _, Digest, Genesis};
+use smt_wallet::keyring::Keyring;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -120,8 +122,10 @@ fn write(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
 pub(super) struct MakeStatement {
     /// The archive's directory
     dir: PathBuf,
-    /// The account's address
+    /// The account's address, or the name of its key
     address: String,
+    #[command(flatten)]
+    wallet: Wallet,
     #[command(flatten)]
     pinned: Pinned,
     #[command(flatten)]
@@ -131,6 +135,26 @@ pub(super) struct MakeStatement {
     out: PathBuf,
     #[command(flatten)]
     format: Format,
+}
+
+/// The wallet in which the name of a key is looked up.
+#[derive(Debug, Args)]
+struct Wallet {
+    /// Directory of the wallet, for the name of a key [default: $XDG_DATA_HOME/smt/wallet]
+    #[arg(long, value_name = "DIR", env = "SMT_WALLET_DIR")]
+    wallet_dir: Option<PathBuf>,
+}
+
+impl Wallet {
+    /// Resolves an address, which needs no wallet, or the name of a key.
+    fn account(&self, text: &str, genesis: &Genesis) -> anyhow::Result<Address> {
+        if Address::parse(text).is_ok() {
+            return Ok(smt_api::convert::address(&text.into(), genesis.hrp())?);
+        }
+        wallet_dir(self.wallet_dir.clone())
+            .and_then(|dir| account_of(&Keyring::new(&dir, genesis), text))
+            .map_err(|failure| anyhow!(failure.message.clone()))
+    }
 }
 
 /// How to print a statement. The default is a table.
@@ -151,8 +175,7 @@ impl MakeStatement {
         check_new(&self.out)?;
         // Read the archive's genesis, and verify it against `--genesis-hash`.
         let known = self.pinned.open(&self.dir)?;
-        let account = smt_api::convert::address(&self.address.clone().into(), known.genesis.hrp())
-            .map_err(|error| anyhow!(error.message))?;
+        let account = self.wallet.account(&self.address, &known.genesis)?;
         if account.is_object() {
             bail!(
                 "that is an object, which has no seqs to prove a statement complete. `smt-node \
@@ -188,8 +211,10 @@ pub(super) struct VerifyStatement {
     #[command(flatten)]
     pinned: Pinned,
     /// Fail unless the statement is of this account
-    #[arg(long, value_name = "ADDRESS")]
+    #[arg(long, value_name = "NAME|ADDRESS")]
     account: Option<String>,
+    #[command(flatten)]
+    wallet: Wallet,
     /// Fail unless it begins exactly with this day in UTC, such as 2026-03-01, or at this time
     #[arg(long, value_name = "DATE", value_parser = moment)]
     from: Option<Moment>,
@@ -213,13 +238,12 @@ impl VerifyStatement {
     /// Checks that a verified statement has the account and the period that the user expects.
     fn check_scope(&self, statement: &Statement) -> anyhow::Result<()> {
         if let Some(text) = &self.account {
-            let hrp = self.pinned.check(&statement.genesis, &self.file.display())?.genesis.hrp();
-            let wanted = smt_api::convert::address(&text.clone().into(), hrp)
-                .map_err(|error| anyhow!("--account: {}", error.message))?;
+            let genesis = self.pinned.check(&statement.genesis, &self.file.display())?.genesis;
+            let wanted = self.wallet.account(text, &genesis).context("--account")?;
             ensure!(
                 statement.account == wanted,
                 "the statement is of {}, not of --account {text}",
-                statement.account.to_bech32(hrp)
+                statement.account.to_bech32(genesis.hrp())
             );
         }
         for (flag, verb, boundary, time_us) in [

@@ -33,7 +33,7 @@ const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Run a whole network in one process, for development: shards, replicas, JSON-RPC endpoints and a
 /// faucet.
 ///
-/// INSECURE: anybody can derive all keys from the seed.
+/// INSECURE: anybody can derive all keys. The funded ones are called dev0 to dev9.
 ///
 /// Settings come from defaults, the file of --config, environment variables and flags; later ones
 /// win. In the file, keys are the flags' names with underscores, and the endpoints' limits are in
@@ -56,7 +56,7 @@ pub struct DevCommand {
     /// 3]
     #[arg(long, value_name = "N")]
     replicas: Option<u8>,
-    /// Seed that all keys are derived from. The network's number is random [default: 1]
+    /// Seed of all keys but dev0 to dev9. The network's number is random [default: 1]
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
     /// Keep the network's state in this directory and continue from it at the next start. Without
@@ -150,6 +150,7 @@ pub struct DevCommand {
     #[arg(long, value_name = "DIR")]
     circuits: Option<PathBuf>,
     /// Print nothing but one JSON line on standard output, when the network is ready for payments.
+    /// It lists all endpoints, and the funded keys with their secrets.
     #[arg(long)]
     json: bool,
     /// Stop when standard input is closed, so that the network ends with the process that has
@@ -324,7 +325,7 @@ impl DevCommand {
         if self.json {
             print_json(&network, &proofs)?
         } else {
-            print_human(&network, started, &proofs)?
+            print_human(&network, &endpoint, started, &proofs)?
         }
         let mut poll = tokio::time::interval(Duration::from_millis(500));
         let failure = loop {
@@ -458,49 +459,42 @@ fn print_json(network: &DevNetwork, proofs: &Proofs) -> anyhow::Result<()> {
     print(&line.to_string()).context("writing to standard output")
 }
 
-/// Prints the startup banner, with the network's identity, endpoints and funded keys.
-fn print_human(network: &DevNetwork, started: Instant, proofs: &Proofs) -> anyhow::Result<()> {
-    let mut text = String::new();
+/// Prints the startup banner, with the network's identity and the first commands to try. They name
+/// the endpoint `url`, so that they work whichever network is the wallet's default.
+fn print_human(
+    network: &DevNetwork,
+    url: &str,
+    started: Instant,
+    proofs: &Proofs,
+) -> anyhow::Result<()> {
+    let (shape, genesis, hash) = (network.shape(), network.genesis(), network.genesis_hash());
     let resumed = if network.state().is_resumed() { "resumed" } else { "new" };
-    text.push_str(&format!(
-        "\nsmt-node dev: {} ({resumed})\ngenesis  {}\nnetwork  {}\nstate    {}\nproofs   \
-         {proofs}\n\n",
-        network.shape(),
-        network.genesis_hash(),
-        network.genesis().network,
-        network.state().path().display(),
+    let mut lines = vec![
+        format!("\nsmt-node dev: {shape} ({resumed})"),
+        format!("genesis  {hash}"),
+        format!("network  {}", genesis.network),
+        format!("state    {}", network.state().path().display()),
+        format!("proofs   {proofs}"),
+        format!("rpc      {url}, which serves all shards"),
+        format!(
+            "keys     dev0 to dev9, which start with {ACCOUNT_AMOUNT} each. Anybody can sign \
+             with them\n"
+        ),
+    ];
+    if shape.public_limits {
+        lines.push(format!("limits\n{}", explain(&genesis.limits, genesis.supply()?)));
+    }
+    lines.push(format!("in your browser: {url}"));
+    lines.push(format!(
+        "to pay:\n  smt-node wallet send --from dev0 --to dev1 --amount 250 --rpc {url}"
     ));
-    if let Some((_, first)) = network.endpoints().first() {
-        text.push_str(&format!("in your browser: {}\n\n", url(*first)));
-    }
-    if network.shape().public_limits {
-        let genesis = network.genesis();
-        text.push_str(&format!("limits\n{}\n", explain(&genesis.limits, genesis.supply()?)));
-    }
-    text.push_str("endpoints (each takes payments and queries for every shard)\n");
-    for (node, addr) in network.endpoints() {
-        text.push_str(&format!(
-            "  shard {:<6} replica {}  {}\n",
-            node.shard.to_string(),
-            node.replica,
-            url(addr)
+    // A closed network admits no foreign follower.
+    if !shape.closed {
+        lines.push(format!(
+            "to join with a node of your own:\n  smt-node join {url} --genesis-hash {hash}"
         ));
     }
-    text.push_str(&format!(
-        "\nfunded keys, {ACCOUNT_AMOUNT} base units each at genesis (development only: anyone can \
-         make them)\n"
-    ));
-    for (number, account) in network.shape().accounts().iter().enumerate() {
-        text.push_str(&format!(
-            "  dev{number}  shard {:<6} {}  seed {}\n",
-            account.shard.to_string(),
-            account.key.public().address().to_bech32(Hrp::Dev),
-            hex::encode(account.seed),
-        ));
-    }
-    text.push_str(&format!(
-        "\ntakes payments, {} ms after start. Ctrl-C stops.\n",
-        started.elapsed().as_millis()
-    ));
-    print(&text).context("writing to standard output")
+    let took_ms = started.elapsed().as_millis();
+    lines.push(format!("\ntakes payments, {took_ms} ms after start. Ctrl-C stops.\n"));
+    print(&lines.join("\n")).context("writing to standard output")
 }

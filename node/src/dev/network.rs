@@ -574,7 +574,7 @@ impl DevNetwork {
 }
 
 /// Lists the funded accounts `dev0`, `dev1`, … for `smt_getDevelopmentAccounts`. Their secret keys
-/// are included, since anybody can derive them from the seed.
+/// are included, since anybody can derive them.
 fn funded_accounts(shape: &Shape) -> Vec<DevelopmentAccount> {
     let accounts =
         shape.accounts().into_iter().enumerate().map(|(number, account)| DevelopmentAccount {

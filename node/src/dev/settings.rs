@@ -20,7 +20,7 @@ pub struct DevSettings {
     pub shards: u16,
     /// Replicas per shard: 3, 4, 9 or 27.
     pub replicas: u8,
-    /// The seed of all keys.
+    /// The seed of all keys but dev0 to dev9.
     pub seed: u64,
     /// The state directory, relative to the working directory; temporary if unset.
     pub state: Option<PathBuf>,

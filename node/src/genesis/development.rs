@@ -12,6 +12,7 @@ use smt_genesis::description::key_address;
 use smt_genesis::limits::Wanted;
 use smt_genesis::plan::{LOAD_ACCOUNTS_MAX, Made, Plan};
 use smt_genesis::shape::check_size;
+use smt_genesis::shape::development_key;
 use smt_genesis::{FEES_DIR, GENESIS_FILE, KEYS_DIR, KeyFile, NETWORK_FILE};
 use smt_types::{Access, Address, Amount, Canonical, Currency, NetworkKind};
 use std::collections::BTreeMap;
@@ -54,7 +55,7 @@ pub(super) struct Development {
     /// Balance of each of these accounts, in base units.
     #[arg(long, value_name = "B", default_value_t = 1_000_000_000)]
     balance: u64,
-    /// Give this account a balance in base units. May be repeated.
+    /// Give this account, or one of dev0 to dev9, a balance in base units. May be repeated.
     #[arg(long = "account", value_name = "ADDRESS=AMOUNT")]
     named: Vec<String>,
     /// Create a closed network: only an object's owner sees its state, log and events, and
@@ -170,7 +171,7 @@ impl Development {
         let mut named = BTreeMap::new();
         for text in &self.named {
             let (address, amount) =
-                named_account(text).with_context(|| format!("--account {text}"))?;
+                named_account(text, self.shards).with_context(|| format!("--account {text}"))?;
             ensure!(
                 named.insert(address, amount).is_none(),
                 "--account {text}: this account is given twice"
@@ -281,9 +282,12 @@ fn report(
 }
 
 /// Parses `ADDRESS=AMOUNT`.
-fn named_account(text: &str) -> anyhow::Result<(Address, Amount)> {
+fn named_account(text: &str, shards: u16) -> anyhow::Result<(Address, Amount)> {
     let (address, amount) = text.split_once('=').context("expected ADDRESS=AMOUNT")?;
-    let address = key_address(address, NetworkKind::Development).map_err(anyhow::Error::msg)?;
+    let address = match development_key(address, shards.ilog(3).try_into()?) {
+        Some(account) => account.key.public().address(),
+        None => key_address(address, NetworkKind::Development).map_err(anyhow::Error::msg)?,
+    };
     let amount = amount.parse().context("the amount must be a whole number of base units")?;
     Ok((address, Amount(amount)))
 }

@@ -40,7 +40,7 @@ const RETAIN_BYTES: u64 = 4 << 30;
 ///
 /// Only the hash is trusted, so get it from the network's founders and not from the endpoint. The
 /// follower only makes outgoing connections, so it works behind NAT. The network is also saved in
-/// the wallet, and becomes the default if the wallet has none.
+/// the wallet. Unless it is a development network, it becomes the default if the wallet has none.
 ///
 /// This is `smt-node run` with different defaults, and it takes the same flags and settings.
 /// --state is a directory in ~/.local/share/smt/nodes, --follow is a random shard, --rpc is

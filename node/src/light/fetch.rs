@@ -23,6 +23,7 @@ use smt_client::EndpointUrl;
 use smt_types::address::Hrp;
 use smt_types::{Address, Digest, ShardAddress};
 use smt_verify::{Header, PROOF_FILE_BYTES, ProofFile, Shown, State};
+use smt_wallet::keyring::Keyring;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Args)]
@@ -87,6 +88,12 @@ fn prefix(client: &Client) -> Result<Hrp, Failure> {
     Hrp::parse(&prefix).ok_or_else(|| invalid("it has an unknown address prefix"))
 }
 
+/// Returns the keys that the user can name in the node's network.
+fn keyring(choice: &Choice, client: &Client) -> Result<Keyring, Failure> {
+    let level = client.call::<methods::GetNodeInfo>(&Empty {}).map_err(failed)?.level;
+    Ok(Keyring { wallet_dir: choice.dir()?, hrp: prefix(client)?, level: Some(level) })
+}
+
 impl Subject {
     /// Returns the subject that the flags name, or `None` if they name none. If `--account` is not
     /// an address, it is looked up as the name of a key in the wallet.
@@ -102,8 +109,8 @@ impl Subject {
         let value = value.map(|(object, key)| ObjectProofQuery { object: object.into(), key });
         let account = match &flags.account {
             Some(name) if Address::parse(name).is_err() => {
-                let hrp = prefix(client)?;
-                Some(address_text(&account_of(&choice.dir()?, hrp, name)?, hrp))
+                let keyring = keyring(choice, client)?;
+                Some(address_text(&account_of(&keyring, name)?, keyring.hrp))
             }
             address => address.clone().map(AddressText),
         };
@@ -180,7 +187,7 @@ pub(super) fn fetch(
     if let Some(Subject::Value(_)) = subject {
         let info = client.call::<methods::GetNodeInfo>(&Empty {}).map_err(failed)?;
         if info.closed {
-            let key = flags.signer.key(&choice.dir()?, prefix(&client)?)?;
+            let key = flags.signer.key(&keyring(choice, &client)?)?;
             client.log_in(&key, Digest(info.genesis_hash.0)).map_err(failed)?;
         }
     }

@@ -50,7 +50,7 @@ pub(super) fn run(
         (object, _) = session.verified(&flags.object, timeout)?;
     }
     let method = method(&object.description, name)?;
-    let arguments = values::arguments(method, &flags.arguments, session.hrp).map_err(usage)?;
+    let arguments = session.arguments(method, &flags.arguments).map_err(usage)?;
     if let Some(amount) = flags.pay.filter(|amount| *amount > Amount::ZERO) {
         if !method.payable {
             return Err(usage(format!("{} takes no money: leave out --pay", method.name)));
@@ -224,7 +224,7 @@ fn confirm_registry_call(
                 session,
                 signer,
                 object,
-                &session.parse(owner)?,
+                &session.address(owner)?,
                 flags.yes,
             );
             confirmed.map(|(_, effect)| Some(effect))

@@ -77,7 +77,7 @@ pub(super) fn watch(session: &Session, flags: &Watch, as_json: bool) -> Result<R
             method.name
         )));
     }
-    let arguments = values::arguments(method, &flags.arguments, session.hrp).map_err(usage)?;
+    let arguments = session.arguments(method, &flags.arguments).map_err(usage)?;
     let (address, encoded) = (session.format_address(&object.address), hex::encode(&arguments));
     let topic = json!({
         "topic": "answer", "address": address, "method": method.id, "arguments": encoded,

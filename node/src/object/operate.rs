@@ -23,6 +23,7 @@ use smt_ledger::objects::RegistryMethod;
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Digest};
+use smt_wallet::keyring::Keyring;
 use smt_wallet::secret::{PassphraseSource, Seed, read_seed};
 use std::fs::File;
 use std::io;
@@ -49,8 +50,8 @@ const LOCK_FILE: &str = "objects.lock";
 #[derive(Debug)]
 pub(super) struct Signing {
     pub(super) key: SecretKey,
-    /// The wallet whose journal records the key's payments.
-    pub(super) wallet_dir: PathBuf,
+    /// The other keys that the user can name.
+    pub(super) keyring: Keyring,
     /// Where to get the passphrase of the wallet's own key, which pays for storage and gas if the
     /// signing key has too little money. This is set only when the signing key is the key for
     /// objects.
@@ -69,11 +70,11 @@ impl Signer {
     ///
     /// On a development network, the default is the key for objects, which needs no passphrase. No
     /// recovery phrase restores that key, so it must not own anything on other networks.
-    pub(crate) fn key(&self, dir: &Path, hrp: Hrp) -> Result<SecretKey, Failure> {
-        if self.is_key_for_objects(hrp) {
-            return key_for_objects(dir);
+    pub(crate) fn key(&self, keyring: &Keyring) -> Result<SecretKey, Failure> {
+        if self.is_key_for_objects(keyring.hrp) {
+            return key_for_objects(&keyring.wallet_dir);
         }
-        signing_key(dir, self.from.as_ref(), self.key_file.as_deref(), &self.passphrase)
+        signing_key(keyring, self.from.as_ref(), self.key_file.as_deref(), &self.passphrase)
     }
 
     /// Returns whether the flags select the key for objects, and that key does not exist yet.
@@ -97,9 +98,9 @@ impl Signing {
             .map_err(failure)?
             .with_journal(&dir.join(JOURNAL_DIR))
             .into();
-        let hrp = network.hrp();
+        let (hrp, keyring) = (network.hrp(), Keyring::new(&dir, network.genesis()));
         let (key, fallback_passphrase) = (
-            signer.key(&dir, hrp)?,
+            signer.key(&keyring)?,
             signer.is_key_for_objects(hrp).then(|| signer.passphrase.clone()),
         );
         if network.genesis().is_closed() {
@@ -113,7 +114,7 @@ impl Signing {
         };
         Ok(Signing {
             key,
-            wallet_dir: dir,
+            keyring,
             fallback_passphrase,
             connection,
             hrp,

@@ -22,7 +22,7 @@ pub(super) fn hand_over(
     signer: &Signing,
     flags: &HandOver,
 ) -> Result<Report, Failure> {
-    let owner = account_of(&signer.wallet_dir, session.hrp, &flags.owner)?;
+    let owner = account_of(&signer.keyring, &flags.owner)?;
     let (object, effect) = confirm_hand_over(session, signer, &flags.object, &owner, flags.yes)?;
     let arguments = (bytes(&object.0), bytes(&owner.0));
     call_at(session.registry_for(&object), signer, RegistryMethod::HandOver, &arguments)?;

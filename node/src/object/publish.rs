@@ -205,7 +205,7 @@ pub(super) fn init_arguments(
         );
         return if given.is_empty() { Ok(NO_ARGUMENTS.to_vec()) } else { Err(usage(text)) };
     };
-    values::arguments(init, given, session.hrp).map_err(|why| {
+    session.arguments(init, given).map_err(|why| {
         usage(format!("{why}. The arguments of `init` follow the program's folder, file or hash"))
     })
 }

@@ -325,10 +325,10 @@ fn fallback_payer(
     can_pay: impl Fn(&Address) -> Result<bool, Failure>,
 ) -> Result<Option<SecretKey>, Failure> {
     let Some(passphrase) = &signer.fallback_passphrase else { return Ok(None) };
-    let Ok(own) = only_key(&signer.wallet_dir) else { return Ok(None) };
+    let Ok(own) = only_key(&signer.keyring.wallet_dir) else { return Ok(None) };
     if !can_pay(&own.address)? {
         return Ok(None);
     }
     say(&format!("Your wallet's key {} pays.", own.name));
-    signing_key(&signer.wallet_dir, Some(&own.name), None, passphrase).map(Some)
+    signing_key(&signer.keyring, Some(&own.name), None, passphrase).map(Some)
 }

@@ -23,6 +23,7 @@ use smt_base::text::unless_secret;
 use smt_ledger::objects::{Description, Method, built_in, built_in_description, registry_of};
 use smt_types::address::Hrp;
 use smt_types::{Address, Amount, NetworkId, NetworkKind, Prices, ShardAddress};
+use smt_wallet::keyring::Keyring;
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::sync::OnceLock;
@@ -177,8 +178,8 @@ impl Session {
     ) -> Result<T, Failure> {
         match read(self) {
             Err(failure) if failure.kind == ErrorKind::LoginRequired.word() => {
-                let hrp = self.pinned()?.hrp();
-                self.remote.log_in(&signer.key(&self.choice.dir()?, hrp)?);
+                self.pinned()?;
+                self.remote.log_in(&signer.key(&self.keyring()?)?);
                 read(self)
             }
             done => done,
@@ -187,6 +188,25 @@ impl Session {
 
     pub(super) fn format_address(&self, address: &Address) -> String {
         address.to_bech32(self.hrp)
+    }
+
+    fn keyring(&self) -> Result<Keyring, Failure> {
+        Ok(Keyring { wallet_dir: self.choice.dir()?, hrp: self.hrp, level: Some(self.info.level) })
+    }
+
+    /// Resolves what the user has typed: an address, or the name of a key.
+    pub(super) fn address(&self, text: &str) -> Result<Address, Failure> {
+        self.parse(text).or_else(|failure| self.named_key(text).ok_or(failure))
+    }
+
+    fn named_key(&self, name: &str) -> Option<Address> {
+        self.keyring().ok()?.address(&name.parse().ok()?).ok()
+    }
+
+    /// Encodes the arguments that the user has typed for `method`.
+    pub(super) fn arguments(&self, method: &Method, given: &[String]) -> Result<Vec<u8>, String> {
+        let named = &|name: &str| self.named_key(name);
+        values::arguments(method, given, values::Addresses { hrp: self.hrp, named })
     }
 
     /// Parses an address of this network. The error does not repeat the text, which might be a
@@ -227,7 +247,7 @@ impl Session {
         let address = match name {
             "table" => built_in(self.shard),
             "registry" => self.registry(),
-            _ => self.parse(name)?,
+            _ => self.address(name)?,
         };
         let query = ObjectQuery { object: AddressText(self.format_address(&address)) };
         let info =

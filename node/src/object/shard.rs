@@ -21,7 +21,7 @@ pub(super) fn select(
             | Action::Create(Create { near: Some(near), .. }),
             _,
         ) => {
-            let near = session.parse(near)?;
+            let near = session.address(near)?;
             session.near(near)
         }
         (Action::Create(flags), _) if named.is_none() => {

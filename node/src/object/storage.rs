@@ -26,7 +26,7 @@ const REMOVE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Resolves `name` to the address of a key, or of an object that exists.
 pub(super) fn holder(session: &Session, name: &str) -> Result<Address, Failure> {
-    match session.parse(name) {
+    match session.address(name) {
         Ok(key) if !key.is_object() => Ok(key),
         _ => Ok(session.find(name)?.address),
     }

@@ -19,6 +19,9 @@ use std::path::PathBuf;
 
 /// Manage keys, send payments and fetch receipts.
 ///
+/// On a development network, dev0 to dev9 name keys that need no passphrase. `smt-node dev` funds
+/// them.
+///
 /// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 unfinished: repeat the same
 /// command to continue.
 #[derive(Debug, Args)]

@@ -37,6 +37,7 @@ use smt_private::{NetworkPool, Node};
 use smt_types::address::Hrp;
 use smt_types::payment::read_call;
 use smt_types::{Address, Digest, NetworkId};
+use smt_wallet::keyring::Keyring;
 use smt_wallet::keystore::{KeyEntry, KeyName, Keystore};
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
@@ -48,6 +49,10 @@ use std::process::ExitCode;
 /// A function that creates the network's shielded pool. The caller supplies it to avoid an import
 /// cycle: the function belongs to the `object` commands, which depend on this module.
 pub type PoolCreator = fn(&Choice, &Node, &NetworkPool, Option<&CreatePool>) -> Result<(), Failure>;
+
+/// What a listing of an empty wallet says.
+const NO_KEYS: &str =
+    "no keys; create one with `smt-node wallet new`, or name dev0 to dev9 on a development network";
 
 /// What every subcommand of `wallet` needs besides its own flags.
 struct Context {
@@ -61,6 +66,11 @@ struct Context {
 }
 
 impl Context {
+    /// Returns the keys that the user can name in `network`.
+    fn keyring(&self, network: &Network) -> Keyring {
+        Keyring::new(&self.dir, network.genesis())
+    }
+
     /// Returns the endpoint's network. Fails if the user has given a genesis hash in `wanted` and
     /// the network has a different hash.
     fn network(&self, wanted: Option<Digest>) -> Result<Network, Failure> {
@@ -146,19 +156,26 @@ impl ReceiptCommand {
     }
 }
 
-/// Returns the address prefix that the flags ask for, or else that of the chosen network. Keys can
-/// be managed offline, so an unreachable node is not an error and yields the development prefix.
-fn hrp(context: &Context, prefix: &Prefix) -> Result<Hrp, Failure> {
-    Ok(match (prefix.kind, context.remote.genesis_hash()) {
-        (Some(kind), _) => kind.hrp(),
-        (None, Some(hash)) => Network::by_hash(&context.dir, hash)?.hrp(),
+/// Returns the keyring of the chosen network, with the address prefix that the flags ask for. Keys
+/// can be managed offline, so an unreachable node is not an error and yields the development
+/// prefix.
+fn offline_keyring(context: &Context, prefix: &Prefix) -> Result<Keyring, Failure> {
+    let (hrp, level) = match (prefix.kind, context.remote.genesis_hash()) {
+        (Some(kind), _) => (kind.hrp(), None),
+        (None, Some(hash)) => return Ok(context.keyring(&Network::by_hash(&context.dir, hash)?)),
         (None, None) => context
             .remote
             .node_info()
             .ok()
-            .and_then(|info| Hrp::parse(&info.address_prefix))
-            .unwrap_or(Hrp::Dev),
-    })
+            .and_then(|info| Some((Hrp::parse(&info.address_prefix)?, Some(info.level))))
+            .unwrap_or((Hrp::Dev, None)),
+    };
+    Ok(Keyring { wallet_dir: context.dir.clone(), hrp, level })
+}
+
+/// Returns the address prefix of [`offline_keyring`].
+fn hrp(context: &Context, prefix: &Prefix) -> Result<Hrp, Failure> {
+    Ok(offline_keyring(context, prefix)?.hrp)
 }
 
 /// Returns the network in which to pay, after checking it against `--genesis-hash` and
@@ -175,28 +192,24 @@ fn network_of(context: &Context, flags: &Send) -> Result<Network, Failure> {
 }
 
 /// Loads the secret seed of the signing key that the flags in `payer` select.
-fn payer_seed(context: &Context, payer: &Payer) -> Result<Seed, Failure> {
-    signing_seed(&context.dir, payer.from.as_ref(), payer.key_file.as_deref(), &payer.passphrase)
+fn payer_seed(keyring: &Keyring, payer: &Payer) -> Result<Seed, Failure> {
+    signing_seed(keyring, payer.from.as_ref(), payer.key_file.as_deref(), &payer.passphrase)
 }
 
 /// Loads the secret seed of a signing key. Reads the unencrypted `key_file` if one is given.
 /// Otherwise obtains the passphrase and decrypts the key named `from`, or by default the wallet's
 /// only key.
 fn signing_seed(
-    wallet_dir: &Path,
+    keyring: &Keyring,
     from: Option<&KeyName>,
     key_file: Option<&Path>,
     passphrase: &PassphraseSource,
 ) -> Result<Seed, Failure> {
-    Ok(match key_file {
-        Some(path) => read_seed(path)?,
-        None => {
-            let keystore = Keystore::open(wallet_dir)?;
-            let name =
-                from.map_or_else(|| only_key(wallet_dir), |name| Ok(keystore.find(name)?))?.name;
-            keystore.unlock(&name, &passphrase.ask(name.as_str())?)?
-        }
-    })
+    match (key_file, from) {
+        (Some(path), _) => Ok(read_seed(path)?),
+        (None, Some(name)) => keyring.unlock(name, passphrase),
+        (None, None) => keyring.unlock(&only_key(&keyring.wallet_dir)?.name, passphrase),
+    }
 }
 
 /// Returns the wallet's only key, which is the default when the user names none. Fails if the
@@ -226,42 +239,33 @@ pub(crate) fn balance_of(remote: &Remote, address: &str) -> Result<u64, Failure>
 
 /// Resolves `text`, a key's name or an address, to an account. Without `text`, returns the account
 /// of the wallet's only key.
-fn account_or_only_key(
-    wallet_dir: &Path,
-    hrp: Hrp,
-    text: Option<&str>,
-) -> Result<Address, Failure> {
-    text.map_or_else(|| Ok(only_key(wallet_dir)?.address), |text| account_of(wallet_dir, hrp, text))
+fn account_or_only_key(keyring: &Keyring, text: Option<&str>) -> Result<Address, Failure> {
+    text.map_or_else(
+        || Ok(only_key(&keyring.wallet_dir)?.address),
+        |text| account_of(keyring, text),
+    )
 }
 
 /// Resolves a key's name or an address to an account. A valid address always wins over a key of the
 /// same name.
-pub(crate) fn account_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Address, Failure> {
-    if let Ok(name) = text.parse::<KeyName>()
-        && Address::parse(text).is_err()
-    {
-        let keystore = Keystore::open(wallet_dir)?;
-        if keystore.path(&name).exists() {
-            return Ok(keystore.find(&name)?.address);
-        }
-        // Every Bech32 address contains the separator `1`. Text without it was meant as a key's
-        // name, so report an unknown key rather than a malformed address.
-        if !text.contains('1') {
-            return Err(keystore
-                .find(&name)
-                .err()
-                .map_or_else(|| bad_address("no such key"), Failure::from));
-        }
+pub(crate) fn account_of(keyring: &Keyring, text: &str) -> Result<Address, Failure> {
+    let address = parse_address(keyring.hrp, text);
+    let Some(name) = text.parse::<KeyName>().ok().filter(|_| Address::parse(text).is_err()) else {
+        return address;
+    };
+    match keyring.address(&name) {
+        // Every address begins like this, so report a malformed address and not an unknown key.
+        Err(failure) if failure.kind == "unknown_key" && text.starts_with("smt") => address,
+        found => found,
     }
-    parse_address(hrp, text)
 }
 
 /// Resolves the value of `--to`, a key's name or an address, to the payee's account.
 ///
 /// `smt-node object` accepts the name `registry`, so users also try `--to registry` to buy storage
 /// or gas. That is not supported, and the error points them to the right command.
-fn payee_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Address, Failure> {
-    match account_of(wallet_dir, hrp, text) {
+fn payee_of(keyring: &Keyring, text: &str) -> Result<Address, Failure> {
+    match account_of(keyring, text) {
         Err(failure) if text == "registry" && failure.kind == "unknown_key" => Err(bad_address(
             "the wallet cannot pay `registry` by name; to buy storage or gas, run: smt-node \
              object fund [ADDRESS] --units N or --gas MONEY",

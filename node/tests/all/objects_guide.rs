@@ -5,8 +5,6 @@
 //! path is written to that file. Blocks below an HTML comment are tested elsewhere.
 
 use crate::support::net::{Local, PROGRAM};
-use smt_genesis::shape::Shape;
-use smt_types::ShardAddress;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::process::Command;
@@ -82,12 +80,7 @@ pub fn is_as(expected: &str, found: &str) -> bool {
 fn everything_printed_in_the_guide_to_objects_works() {
     smt_fixtures::prepare_compiler();
     let local = Local::start(1, 3, 500);
-    let mut guide = read();
-    // This network has other keys than that of `smt-node dev`.
-    let printed = Shape::new(3, 3, 1, 1_000).accounts().remove(0).key;
-    let [printed, funded] =
-        [&printed, &local.net.person(ShardAddress::ROOT, 0).key].map(|key| hex::encode(key.seed()));
-    guide.script = guide.script.replace(&printed, &funded);
+    let guide = read();
     assert!(guide.expected.len() > 15);
     let folder = tempfile::tempdir().unwrap();
     let program = Path::new(PROGRAM);

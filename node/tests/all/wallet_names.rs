@@ -246,7 +246,7 @@ fn saving_without_a_name_finds_one_and_keeps_it() {
         .unwrap();
         (saved.name.to_string(), saved.is_default)
     };
-    (0..10).for_each(|port| assert_eq!(save(7, port), ("devnet".to_owned(), true)));
+    (0..10).for_each(|port| assert_eq!(save(7, port), ("devnet".to_owned(), false)));
     assert_eq!(save(8, 0), ("devnet-2".to_owned(), false));
     let names = smt_wallet::names::Names::read(dir.path()).unwrap();
     let endpoints = &names.iter().next().unwrap().1.endpoints;

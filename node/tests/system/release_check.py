@@ -157,7 +157,7 @@ class Machine:
             f"smt-node dev has ended:\n{(self.home / 'dev.log').read_text()}",
         )
         # In the payer's shard, so that the proof of a payment also covers the new balance.
-        self.payee = self.printed(r"dev3 .* (smtdev1\w+)")
+        self.payee = "dev3"
 
     def printed(self, pattern):
         found = re.search(pattern, self.banner)
@@ -165,16 +165,17 @@ class Machine:
         return found[1]
 
     def pay(self, amount, stage, seconds):
-        send = f"smt-node wallet send --to {self.payee} --amount {amount} --passphrase-file pass --wait {stage} --timeout {seconds}"
+        send = f"smt-node wallet send {self.payer} --to {self.payee} --amount {amount} --wait {stage} --timeout {seconds}"
         self.shell(send, rf"(?s)paid {amount} .*receipt verified", seconds=seconds + PATIENCE)
 
     def first_steps(self, seed=None):
         """Pays 250, publishes a counter and calls it, as the book's first pages do."""
-        seed = seed or self.printed(r"dev0 .* seed (\w+)")
-        self.shell("umask 077; echo correct horse battery staple >pass")
-        self.shell(
-            f"echo {seed} | smt-node wallet import --name alice --key-file - --passphrase-file pass"
-        )
+        self.payer = "--passphrase-file pass" if seed else "--from dev0"
+        if seed:
+            self.shell("umask 077; echo correct horse battery staple >pass")
+            self.shell(
+                f"echo {seed} | smt-node wallet import --name alice --key-file - {self.payer}"
+            )
         self.pay(250, "final", 60)
         published = self.shell(
             f"smt-node object publish {self.prefix}/share/smt-node/programs/counter.wasm --json",
@@ -354,12 +355,11 @@ def bench(options):
     machine = Machine(options, "bench")
     machine.unpack()
     machine.start_network("--shards 1 --prove=false")
-    machine.shell("umask 077; echo " + machine.printed(r"dev0 .* seed (\w+)") + " >load.key")
     genesis = machine.printed(r"(?m)^genesis +(\w+)")
     machine.shell(
         f"smt-node network add trial http://127.0.0.1:{{9100..9102}} --genesis-hash {genesis}"
     )
-    load = "smt-bench tps --network trial --key-file load.key --accounts 200 --rate 100 --warm-up 1 --duration 5"
+    load = "smt-bench tps --network trial --from dev0 --accounts 200 --rate 100 --warm-up 1 --duration 5"
     machine.shell(f"{load} --part 1/2 --json 1.json & {load} --part 2/2 --json 2.json; wait $!")
     machine.shell("smt-bench merge 1.json 2.json --require 'rate>=80'")
 

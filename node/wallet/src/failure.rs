@@ -250,8 +250,8 @@ impl IntoFailure for SendError {
             // A payment with the same terms and an unknown outcome exists at another seq.
             SendError::Equal { .. } => {
                 let text = format!(
-                    "{error}. To continue the first payment, omit --seq. To pay again anyway, add \
-                     --again"
+                    "{error}. `smt-node wallet finish ACCOUNT` completes it and shows its outcome. \
+                     To pay a second time, add --again"
                 );
                 Failure::text(Exit::Failed, "equal_payment", text)
             }

@@ -4,6 +4,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`secret`], [`keystore`] | reading secrets, storing keys encrypted |
+//! | [`keyring`] | what the name of a key means in a network |
 //! | [`phrase`] | recovery phrases, and the keys that are derived from them |
 //! | [`network`] | the genesis that the wallet has *pinned*, that is, stored as the only one for a network |
 //! | [`names`] | the user's names for networks, with their endpoints and a default |
@@ -22,6 +23,7 @@
 //! [`smt_client::journal`]). Directories have mode 0700, files 0600.
 
 mod failure;
+pub mod keyring;
 pub mod keystore;
 pub mod names;
 pub mod network;

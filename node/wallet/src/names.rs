@@ -241,7 +241,8 @@ impl Names {
 ///
 /// If `name` is `None`, the network keeps its current name, or is called `testnet`, `mainnet` or
 /// `devnet`. The new `endpoints` are placed before those already stored for the name. The first
-/// network that is saved becomes the default.
+/// network that is saved becomes the default, unless it is a development network that the user has
+/// not named. Such a network soon ends, and would then hide the next one on this machine.
 ///
 /// # Errors
 /// [`NamesError`]. The names are then unchanged.
@@ -269,6 +270,7 @@ pub fn save(
             return Err(NamesError::Taken { name: name.clone(), pinned: named.genesis_hash });
         }
         let network = Network::pin(wallet_dir, hash, genesis_file)?;
+        let is_passing = name.is_none() && network.genesis().is_development();
         let name = name.cloned().unwrap_or_else(|| names.name_for(&network));
         let known = names.networks.remove(&name).map(|named| named.endpoints).unwrap_or_default();
         if endpoints.len() > ENDPOINTS_MAX || names.networks.len() >= NAMES_MAX {
@@ -283,7 +285,10 @@ pub fn save(
             }
         }
         names.networks.insert(name.clone(), Named { genesis_hash: hash, endpoints: merged });
-        let is_default = *names.default.get_or_insert_with(|| name.clone()) == name;
+        if !is_passing {
+            names.default.get_or_insert_with(|| name.clone());
+        }
+        let is_default = names.default_name() == name;
         Ok(Saved { name, is_default })
     })
 }

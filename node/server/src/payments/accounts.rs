@@ -70,7 +70,7 @@ impl Accounts {
         let level = self.node.level();
         let cut = cut.map_or((Amount::ZERO, Seq(0)), |account| (account.balance, account.next_seq));
         Ok(schema::Account {
-            address: params.address,
+            address: self.node.address_text(&address),
             shard: address.shard(level).into(),
             balance: Decimal(live.balance.0),
             next_seq: Decimal(live.next_seq.0),

@@ -72,7 +72,7 @@ impl Paths {
         let (certified, proof) =
             self.node.at_certified(move |replica| replica.ledger().account_proof(&address)).await?;
         Ok(proof_reply(
-            params.address,
+            self.node.address_text(&address),
             &certified,
             proof.to_bytes(),
             self.light_account(address).await,
@@ -90,7 +90,7 @@ impl Paths {
         });
         let (certified, proof) = prove.await?;
         Ok(proof_reply(
-            params.object,
+            self.node.address_text(&object),
             &certified,
             proof.to_bytes(),
             self.light_object(object, params.key.0).await,

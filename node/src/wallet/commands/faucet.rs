@@ -30,7 +30,7 @@ const MAY_HAVE_PAID: [&str; 2] = [ErrorKind::Timeout.word(), "unreachable"];
 pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failure> {
     // `None` means that the user has given no genesis hash to check.
     let network = context.network(None)?;
-    let payee = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
+    let payee = account_or_only_key(&context.keyring(&network), flags.account.as_deref())?;
     let address = network.show(&payee);
     let faucet = find_faucet(&context.remote, &network)?;
     let FaucetInfo { address: payer, amount_default, .. } =

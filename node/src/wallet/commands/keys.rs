@@ -5,7 +5,7 @@
 //! BIP-39 words from which the key can be derived again. An `Hrp` is the prefix of addresses, which
 //! depends on the kind of network.
 
-use super::{Context, hrp, only_key};
+use super::{Context, NO_KEYS, hrp, only_key};
 use crate::wallet::cli::{Import, List, New, Recover, ShowPhrase};
 use serde_json::json;
 use smt_base::durable;
@@ -195,7 +195,7 @@ pub(super) fn list(context: &Context, flags: &List) -> Result<Report, Failure> {
     let show = |entry: &KeyEntry| (entry.name.to_string(), entry.address.to_bech32(hrp));
     let shown: Vec<_> = entries.iter().map(show).collect();
     let human = match shown.as_slice() {
-        [] => "no keys; create one with: smt-node wallet new".into(),
+        [] => NO_KEYS.into(),
         keys => keys
             .iter()
             .map(|(name, address)| format!("{name}  {address}"))

@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 use smt_base::output::{Exit, Failure, Report, Reported, one_line};
 use smt_client::journal::Entry;
 use smt_client::send::{Patience, Progress, SendError};
-use smt_wallet::keystore::{KeyEntry, Keystore};
+use smt_wallet::keystore::Keystore;
 use smt_wallet::network::Network;
 use smt_wallet::send::Sender;
 use smt_wallet::{IntoFailure, ReportedPayments};
@@ -24,7 +24,7 @@ const NONE: &str = "no open payments";
 pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
     // `None` means that the user has given no genesis hash to check.
     let network = context.network(None)?;
-    let payer = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
+    let payer = account_or_only_key(&context.keyring(&network), flags.account.as_deref())?;
     let open = network.journal(payer).open_entries().map_err(IntoFailure::into_failure)?;
     let mut lines: Vec<_> = open.iter().map(|entry| line(&network, entry)).collect();
     lines.extend(
@@ -34,10 +34,11 @@ pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
 
     let mut private = Vec::new();
     if smt_private::has_open_payments(&network, &payer) {
-        let keystore = Keystore::open(&context.dir)?;
-        for KeyEntry { name, .. } in keystore.list()?.iter().filter(|key| key.address == payer) {
-            // Decrypt both the signing key and the secret for its private payments.
-            let seeds = keystore.unlock_both(name, &flags.passphrase.ask(name.as_str())?)?;
+        let keyring = context.keyring(&network);
+        let stored = Keystore::open(&context.dir)?.list()?.into_iter().map(|key| key.name);
+        let mut names = stored.chain(flags.account.iter().filter_map(|name| name.parse().ok()));
+        if let Some(name) = names.find(|name| keyring.address(name).is_ok_and(|it| it == payer)) {
+            let seeds = keyring.unlock_both(&name, &flags.passphrase)?;
             private = smt_private::report::open_payments(&network, &seeds)?;
         }
         lines.extend(private.iter().map(|(line, _)| line.clone()));
@@ -56,7 +57,7 @@ pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
 /// each. Fails with `Exit::Unfinished` if any outcome is still unknown.
 pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failure> {
     let network = context.network(None)?;
-    let payer = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
+    let payer = account_or_only_key(&context.keyring(&network), flags.account.as_deref())?;
     let sender = Sender::new(&context.remote, &network, payer);
     let finished =
         sender.finish(Patience::new(Progress::Final, Duration::from_secs(flags.timeout.into())));

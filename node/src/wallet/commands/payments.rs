@@ -21,6 +21,7 @@ use smt_base::output::{Exit, Failure, Report, say};
 use smt_client::blocking::block_on;
 use smt_client::journal::{Entry, Journal, State, folder};
 use smt_client::send::{self, Patience, Progress, Request, SendError, Sent};
+use smt_genesis::shape::development_key;
 use smt_genesis::{LightKey, Trust};
 use smt_types::crypto::SecretKey;
 use smt_types::payment::MAX_PAYMENT_BYTES;
@@ -28,6 +29,7 @@ use smt_types::{
     Address, Amount, Bounded, Canonical, NetworkId, NetworkKind, Payment, PaymentId, Seq,
     SignedPayment,
 };
+use smt_wallet::keyring::Keyring;
 use smt_wallet::keystore::KeyName;
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
@@ -42,12 +44,12 @@ const POLL: Duration = Duration::from_secs(1);
 
 /// Loads the signing key, which may prompt for a passphrase. Call this before taking any lock.
 pub(crate) fn signing_key(
-    wallet_dir: &Path,
+    keyring: &Keyring,
     from: Option<&KeyName>,
     key_file: Option<&Path>,
     passphrase: &PassphraseSource,
 ) -> Result<SecretKey, Failure> {
-    signing_seed(wallet_dir, from, key_file, passphrase)
+    signing_seed(keyring, from, key_file, passphrase)
         .map(|seed| SecretKey::from_seed(*seed.as_bytes()))
 }
 
@@ -131,9 +133,9 @@ fn until_proven(
 /// until the payment reaches the requested stage.
 pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let network = network_of(context, flags)?;
-    let payee = payee_of(&context.dir, network.hrp(), &flags.what.to)?;
+    let payee = payee_of(&context.keyring(&network), &flags.what.to)?;
     announce_fee(&network);
-    let seed = payer_seed(context, &flags.payer)?;
+    let seed = payer_seed(&context.keyring(&network), &flags.payer)?;
     let key = SecretKey::from_seed(*seed.as_bytes());
     let sender =
         Sender::new(&context.remote, &network, key.public().address()).with_on_resend(on_resend);
@@ -361,12 +363,23 @@ pub(super) fn sent_report(sender: &Sender<'_>, sent: &Sent) -> Report {
     }
 }
 
-/// Runs `wallet sign`: signs a payment at the given seq without contacting a node, records it in
-/// the journal, and outputs it in hex for `wallet submit`.
-pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
-    // Take the chosen network's id from the genesis that the wallet has stored. The text is the
-    // advice in case it has none.
-    let chosen = || context.choice.pinned(None, "give --network-id").map(|network| network.id());
+/// Returns the number of the network for which `wallet sign` signs, and the keys in it.
+///
+/// Signing must work offline, so only a development network is ever contacted: if the command names
+/// no network, or if it uses a development key and the wallet lacks the genesis.
+fn signing_network(context: &Context, flags: &Sign) -> Result<(NetworkId, Keyring), Failure> {
+    let development = || {
+        let info = context.remote.node_info().ok()?;
+        let is_development =
+            NetworkKind::of_number(NetworkId(info.network)) == NetworkKind::Development;
+        is_development.then(|| context.network(None).ok())?
+    };
+    let chosen = || {
+        let running = context.remote.name().is_none().then(development).flatten();
+        running
+            .map_or_else(|| context.choice.pinned(None, "give --network-id"), Ok)
+            .map(|network| network.id())
+    };
     let id = flags.network_id.map_or_else(chosen, |number| Ok(NetworkId(number)))?;
     if context.choice.network.is_some() && context.remote.name().is_some() && chosen()? != id {
         return Err(Failure::text(
@@ -375,6 +388,26 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
             "--network and --network-id name different networks",
         ));
     }
+    let mut names = flags.payer.from.iter().map(KeyName::as_str).chain([flags.what.to.as_str()]);
+    let network = match Network::known(&context.dir, id) {
+        Err(NetworkError::Unknown(_)) if names.any(|name| development_key(name, 0).is_some()) => {
+            development().filter(|network| network.id() == id)
+        }
+        Err(NetworkError::Unknown(_)) => None,
+        known => Some(known?),
+    };
+    let unknown = Keyring {
+        wallet_dir: context.dir.clone(),
+        hrp: NetworkKind::of_number(id).hrp(),
+        level: None,
+    };
+    Ok((id, network.inspect(announce_fee).map_or(unknown, |network| context.keyring(&network))))
+}
+
+/// Runs `wallet sign`: signs a payment at the given seq without sending it, records it in the
+/// journal, and outputs it in hex for `wallet submit`.
+pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
+    let (id, keyring) = signing_network(context, flags)?;
     let Sum::Of(amount) = flags.what.amount else {
         return Err(Failure::text(
             Exit::Usage,
@@ -382,20 +415,9 @@ pub(super) fn sign(context: &Context, flags: &Sign) -> Result<Report, Failure> {
             "`sign` works offline and knows no balance: give a number",
         ));
     };
-    let payee = match Network::known(&context.dir, id) {
-        Ok(network) => {
-            announce_fee(&network);
-            payee_of(&context.dir, network.hrp(), &flags.what.to)?
-        }
-        // Signing must work offline. Without the genesis, derive the address prefix from the
-        // network's number.
-        Err(NetworkError::Unknown(_)) => {
-            payee_of(&context.dir, NetworkKind::of_number(id).hrp(), &flags.what.to)?
-        }
-        Err(error) => return Err(error.into()),
-    };
+    let payee = payee_of(&keyring, &flags.what.to)?;
     let request = request(&flags.what, payee, amount, flags.again, Some(flags.seq));
-    let key = SecretKey::from_seed(*payer_seed(context, &flags.payer)?.as_bytes());
+    let key = SecretKey::from_seed(*payer_seed(&keyring, &flags.payer)?.as_bytes());
     request.check(&key.public().address()).map_err(IntoFailure::into_failure)?;
     // Nothing is truncated here, because `check` has rejected a memo that is too long.
     let memo = Bounded::truncated(request.memo.clone());

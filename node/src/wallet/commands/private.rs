@@ -6,7 +6,9 @@
 //! secrets, its `Seeds`: one signs public payments, and the other spends the notes. The *viewing
 //! key* is derived from the second secret. It can read the private payments, but cannot spend.
 
-use super::{Context, bad_address, check_prefix, hrp, network_of, only_key, payee_of, silence};
+use super::{
+    Context, bad_address, check_prefix, network_of, offline_keyring, only_key, payee_of, silence,
+};
 use crate::wallet::cli::private::{Account, Owner, Pool, Shield, Timeout, Unshield, View};
 use crate::wallet::cli::{Once, Payer, Send, Wait, What};
 use serde_json::json;
@@ -14,14 +16,16 @@ use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, quietly, say};
 use smt_pool::{PrivateAddress, Prover, SpendingKey, ViewingKey};
 use smt_private::{Deposit, NetworkPool, Node, Request, report};
-use smt_wallet::keystore::{KeyName, Keystore};
+use smt_wallet::keyring::Keyring;
+use smt_wallet::keystore::KeyName;
 use smt_wallet::network::Network;
 use smt_wallet::secret::{Seeds, read_words};
 use std::time::Duration;
 
 /// Runs `wallet shield`: moves money from a key's public account into its private balance.
 pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failure> {
-    let (node, seeds) = (node(context, flags.timeout)?, seeds(context, None, &flags.payer)?);
+    let node = node(context, flags.timeout)?;
+    let seeds = seeds(&context.keyring(node.network()), None, &flags.payer)?;
     // The flags in `once` keep a repeated command from paying twice, unless `again` is set.
     let deposit = Deposit {
         amount: flags.amount.amount(),
@@ -60,7 +64,7 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
 /// Runs `wallet unshield`: pays a public address from the private balance.
 pub(super) fn unshield(context: &Context, flags: &Unshield) -> Result<Report, Failure> {
     let node = node(context, flags.timeout)?;
-    let payee = payee_of(&context.dir, node.network().hrp(), &flags.what.to)?;
+    let payee = payee_of(&context.keyring(node.network()), &flags.what.to)?;
     // The pool makes the public payment, so the money leaves from the pool's shard.
     silence::warn(node.network(), &context.remote, &NetworkPool::of(&node)?.address, &payee);
     let payee = node.network().show(&payee);
@@ -87,7 +91,7 @@ fn pay(
     request: Request,
     again: bool,
 ) -> Result<Report, Failure> {
-    let seeds = seeds(context, None, payer)?;
+    let seeds = seeds(&context.keyring(node.network()), None, payer)?;
     smt_private::Payer::new(node, &existing_pool(context, node)?, &seeds)?.pay(request, again)
 }
 
@@ -95,10 +99,9 @@ fn pay(
 /// complete its interrupted payments, or export its viewing key.
 pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Failure> {
     match action {
-        // `hrp` returns the address prefix that the flags ask for, or else the network's.
         Account::Address { owner, prefix } => {
-            let address =
-                viewing_key(&owner.seeds(context)?).address().to_bech32(hrp(context, prefix)?);
+            let keyring = offline_keyring(context, prefix)?;
+            let address = viewing_key(&owner.seeds(&keyring)?).address().to_bech32(keyring.hrp);
             Ok(Report::new(address.clone(), json!({ "address": address })))
         }
         Account::Balance(flags) => {
@@ -110,11 +113,13 @@ pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Fai
             report::history(&node, &existing_pool(context, &node)?, &key)
         }
         Account::Finish { owner, timeout } => {
-            let (node, seeds) = (node(context, *timeout)?, owner.seeds(context)?);
+            let node = node(context, *timeout)?;
+            let seeds = owner.seeds(&context.keyring(node.network()))?;
             smt_private::Payer::new(&node, &existing_pool(context, &node)?, &seeds)?.finish()
         }
         Account::ViewingKey { owner, out, prefix } => {
-            let key = viewing_key(&owner.seeds(context)?).to_bech32(hrp(context, prefix)?);
+            let keyring = offline_keyring(context, prefix)?;
+            let key = viewing_key(&owner.seeds(&keyring)?).to_bech32(keyring.hrp);
             durable::create(out, key.as_bytes()).map_err(|error| Failure::file(out, &error))?;
             let file = out.display().to_string();
             let human = format!(
@@ -131,7 +136,10 @@ pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Fai
 fn viewer(context: &Context, flags: &View) -> Result<(Node, ViewingKey, Option<Seeds>), Failure> {
     let node = node(context, flags.timeout)?;
     let Some(path) = &flags.viewing_key else {
-        return flags.owner.seeds(context).map(|seeds| (node, viewing_key(&seeds), Some(seeds)));
+        return flags
+            .owner
+            .seeds(&context.keyring(node.network()))
+            .map(|seeds| (node, viewing_key(&seeds), Some(seeds)));
     };
     let bad =
         |error| Failure::text(Exit::Failed, "not_a_key", format!("not a viewing key: {error}"));
@@ -202,25 +210,23 @@ fn node_of(context: &Context, network: Network, timeout: Timeout) -> Result<Node
 }
 
 impl Owner {
-    fn seeds(&self, context: &Context) -> Result<Seeds, Failure> {
-        seeds(context, self.name.as_ref(), &self.key)
+    fn seeds(&self, keyring: &Keyring) -> Result<Seeds, Failure> {
+        seeds(keyring, self.name.as_ref(), &self.key)
     }
 }
 
 /// Obtains the passphrase and decrypts both secrets of a key in the wallet. Uses the key called
 /// `name`, or else the key given with `--from`, or else the wallet's only key.
-fn seeds(context: &Context, name: Option<&KeyName>, payer: &Payer) -> Result<Seeds, Failure> {
+fn seeds(keyring: &Keyring, name: Option<&KeyName>, payer: &Payer) -> Result<Seeds, Failure> {
     if payer.key_file.is_some() {
         let text = "a key file can pay only in public; private money needs a key from `wallet \
                     new` or `wallet recover` (--from NAME)";
         return Err(Failure::text(Exit::Usage, "no_private_key", text));
     }
-    let keystore = Keystore::open(&context.dir)?;
-    let name = name
-        .or(payer.from.as_ref())
-        .map_or_else(|| only_key(&context.dir), |name| Ok(keystore.find(name)?))?
-        .name;
-    Ok(keystore.unlock_both(&name, &payer.passphrase.ask(name.as_str())?)?)
+    match name.or(payer.from.as_ref()) {
+        Some(name) => keyring.unlock_both(name, &payer.passphrase),
+        None => keyring.unlock_both(&only_key(&keyring.wallet_dir)?.name, &payer.passphrase),
+    }
 }
 
 fn viewing_key(seeds: &Seeds) -> ViewingKey {

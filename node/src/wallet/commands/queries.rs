@@ -4,7 +4,7 @@
 //! *History* here means the list of one account's payments, which a node serves in pages, newest
 //! first.
 
-use super::{Context, account_of, account_or_only_key, call_text, memo_text};
+use super::{Context, NO_KEYS, account_of, account_or_only_key, call_text, memo_text};
 use crate::wallet::cli::{Balance, History};
 use serde_json::{Value, json};
 use smt_api::error::ErrorKind;
@@ -35,7 +35,7 @@ pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Fail
             .collect()
     } else {
         let find = |text: &String| {
-            account_of(&context.dir, network.hrp(), text).map(|address| (text.clone(), address))
+            account_of(&context.keyring(&network), text).map(|address| (text.clone(), address))
         };
         flags.accounts.iter().map(find).collect::<Result<_, _>>()?
     };
@@ -46,7 +46,7 @@ pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Fail
         values.push(value);
     }
     if lines.is_empty() {
-        lines.push("no keys; create one with: smt-node wallet new".into());
+        lines.push(NO_KEYS.into());
     }
     Ok(Report::new(lines.join("\n"), json!({ "network": network.id().0, "accounts": values })))
 }
@@ -109,7 +109,7 @@ pub(super) fn one_balance(
 /// soon as it is signed.
 pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failure> {
     let network = context.network(None)?;
-    let address = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
+    let address = account_or_only_key(&context.keyring(&network), flags.account.as_deref())?;
     let text = network.show(&address);
     let (is_newest, limit) =
         (flags.before.is_none(), usize::try_from(flags.limit).unwrap_or(usize::MAX));
