@@ -24,6 +24,7 @@ pub mod dev;
 pub mod explorer;
 pub mod faucet;
 pub mod genesis;
+pub mod help;
 pub mod init;
 mod installation;
 pub mod join;

@@ -58,8 +58,11 @@ const VERSION: &str = match option_env!("SMT_RELEASE") {
 /// A sharded ledger for payments and shared objects: node, wallet and tools.
 #[derive(Parser)]
 #[command(version = VERSION, arg_required_else_help = true)]
-#[command(after_help = "Start with `smt-node dev`. The book is in share/doc/smt-node/book of the \
-                        archive, or of /usr.")]
+#[command(
+    after_help = "Start with `smt-node dev`. `smt-node COMMAND --help` explains a command, and \
+                        `smt-bench tps` measures payments a second.\nThe book is in docs of a \
+                        checkout, and in share/doc/smt-node/book of an installation."
+)]
 struct Cli {
     /// Log filter, such as `info` or `smt_node=debug,info`. Logs go to standard error [env:
     /// SMT_LOG] [default: smt_node=info,warn for `run` and `join`, and otherwise warn]
@@ -70,32 +73,36 @@ struct Cli {
 }
 
 // Each command's help text is the doc comment of its type. Do not document the variants, because
-// that would replace the help text.
+// that would replace the help text. `help::GROUPS` has a heading for each of these blocks.
 #[derive(Subcommand)]
 enum Command {
     Dev(DevCommand),
+    Join(JoinCommand),
+    Wallet(WalletCommand),
+    Object(ObjectCommand),
+    Network(NetworkCommand),
+
+    Receipt(ReceiptCommand),
+    Light(LightCommand),
+    Archive(ArchiveCommand),
+
     Genesis(GenesisCommand),
+    Faucet(FaucetCommand),
+    Zk(ZkCommand),
+
     Init(InitCommand),
     Run(RunCommand),
-    Join(JoinCommand),
-    Faucet(FaucetCommand),
-    Snapshot(SnapshotCommand),
-    Archive(ArchiveCommand),
     Status(StatusCommand),
     Peers(PeersCommand),
+    Prove(ProveCommand),
     Seat(SeatCommand),
     Rules(RulesCommand),
     Budgets(BudgetsCommand),
+    Snapshot(SnapshotCommand),
     Config(ConfigCommand),
     Db(DbCommand),
     LogLevel(LogLevelCommand),
-    Prove(ProveCommand),
-    Light(LightCommand),
-    Zk(ZkCommand),
-    Object(ObjectCommand),
-    Wallet(WalletCommand),
-    Receipt(ReceiptCommand),
-    Network(NetworkCommand),
+
     Explorer(ExplorerCommand),
     Completions(CompletionsCommand),
     #[command(hide = true)]
@@ -104,7 +111,7 @@ enum Command {
 
 fn main() -> ExitCode {
     keep_unused_memory();
-    let cli: Cli = smt_base::command_line::parse(Cli::command());
+    let cli: Cli = smt_base::command_line::parse(smt_node::help::with_groups(Cli::command()));
     let log = cli.log.as_deref();
     match cli.command {
         Command::Dev(dev) => with_settings(
