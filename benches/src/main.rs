@@ -159,7 +159,17 @@ fn merge(files: &[PathBuf], output: &Output) -> Result<ExitCode> {
 /// Writes the reports. Exit code 1 means that the run is incomplete or has failed a check, and
 /// [`MISSED`] that it is sound but too slow.
 fn publish(outcome: &Outcome, output: &Output) -> Result<ExitCode> {
-    let mut text = report::terminal::text(outcome);
+    let plots = match &output.html {
+        Some(path) => format!("in {}", path.display()),
+        None => "add --html FILE for plots, or --verbose for all tables".to_owned(),
+    };
+    // The answer follows the tables, so that it stays on the screen.
+    let parts = [
+        output.verbose.then(|| report::terminal::tables(outcome)),
+        output.bounds.then(|| report::terminal::own_bounds(outcome)),
+        Some(report::terminal::answer(outcome, &plots)),
+    ];
+    let mut text = Vec::from_iter(parts.into_iter().flatten()).join("\n");
     let (verdicts, are_met) = report::require::judge(outcome, &output.require);
     if !output.require.is_empty() {
         text = format!("{text}\n{}", verdicts.text());

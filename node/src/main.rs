@@ -52,7 +52,7 @@ fn keep_unused_memory() {
 /// otherwise every commit would make cargo recompile the program.
 const VERSION: &str = match option_env!("SMT_RELEASE") {
     Some(release) => release,
-    None => concat!(env!("CARGO_PKG_VERSION"), " (built from source)"),
+    None => concat!(env!("CARGO_PKG_VERSION"), " (", env!("BUILD_PROFILE"), " build from source)"),
 };
 
 /// A sharded ledger for payments and shared objects: node, wallet and tools.

@@ -206,6 +206,12 @@ pub struct Options {
 /// What becomes of an outcome.
 #[derive(Clone, Debug, Args)]
 pub struct Output {
+    /// Also print all tables: counts, latencies, costs, processes, checks and the machine.
+    #[arg(long, short)]
+    pub verbose: bool,
+    /// Also judge the run by the bounds that this project's developers hold it to.
+    #[arg(long, hide_short_help = true)]
+    pub bounds: bool,
     /// Write what was found to this file. With `-`, it is one line of standard output, and the
     /// report goes to standard error.
     #[arg(long, value_name = "FILE")]

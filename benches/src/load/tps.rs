@@ -153,7 +153,16 @@ pub fn run(options: &Options) -> Result<Outcome> {
     let after = if report.stopped.is_none() { calibrate(&mut progress)? } else { None };
     report.calibration = before.map(|before| Calibration { before, after });
     runtime.shutdown_timeout(Duration::from_millis(200));
-    Ok(report.outcome(options, &ledger, checks))
+    let mut outcome = report.outcome(options, &ledger, checks);
+    let version = processes.and_then(|_| node_version(options));
+    outcome.parameters.extend(version.map(|version| ("node_version".to_owned(), version)));
+    Ok(outcome)
+}
+
+/// The version of the `smt-node` that we have started, which tells how it was built.
+fn node_version(options: &Options) -> Option<String> {
+    let mut node = std::process::Command::new(program(options.node.as_deref()).ok()?);
+    Some(smt_harness::output(node.arg("--version")).ok()?.trim().to_owned())
 }
 
 /// The sockets' thread, and Ctrl-C or SIGTERM as an early end.

@@ -14,8 +14,8 @@ pub fn page(run: &Outcome) -> String {
     let mut page = Page(format!(
         "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n<meta \
          name=\"viewport\" content=\"width=device-width, \
-         initial-scale=1\">\n<title>{title}</title>\n<style>\n{}</style>\n</head>\n<body>\\
-         n<h1>{title}</h1>\n",
+         initial-scale=1\">\n<title>{title}</title>\n<style>\n{}</style>\n</head>\n<body>\n\
+         <h1>{title}</h1>\n",
         include_str!("page.css")
     ));
     run.limit.iter().for_each(|limit| page.paragraph("limit", &limit.text));
@@ -26,10 +26,6 @@ pub fn page(run: &Outcome) -> String {
     page.tiles(&tiles(run));
     page.table(&summary::capacity(run));
     page.paragraph("soft", &run.not_shown);
-    if run.complete {
-        page.section("Bounds", "");
-        page.table(&summary::bound_lines(run));
-    }
     page.section("Throughput over time", "");
     page.figures(over_time(run));
     page.section(

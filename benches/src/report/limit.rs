@@ -1,4 +1,4 @@
-//! What has limited a run. Every report begins with it, so that nobody takes a limit of the setup
+//! What has limited a run. Every report names it, so that nobody takes a limit of the setup
 //! for the speed of the network.
 
 use super::bounds;

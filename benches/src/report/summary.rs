@@ -115,8 +115,11 @@ pub(super) fn warnings(run: &Outcome) -> Vec<String> {
     if let Some((mean, _)) = stolen(run).filter(|(mean, _)| *mean >= STOLEN) {
         let mean = percent(mean);
         warnings.push(format!(
-            "Neighbours of this machine took {mean} of its cores: latencies are too high."
+            "Other virtual machines took {mean} of the cores: latencies are too high."
         ));
+    }
+    if run.parameters.get("node_version").is_some_and(|version| version.contains("debug build")) {
+        warnings.push("A development build is several times slower than a release.".into());
     }
     if run.commit.ends_with("+dirty") || run.commit == "unknown" {
         warnings.push(format!(

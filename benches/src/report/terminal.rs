@@ -1,25 +1,80 @@
-//! The table at the end of a run: enough to know what it found, whether it may be believed, and
-//! which bounds it misses.
+//! The report on the terminal: one screen that answers, and further tables on request.
 
-use super::summary;
-use super::text::Table;
-use crate::result::Outcome;
+use super::text::{Table, count, figure};
+use super::{bounds, summary};
+use crate::result::{Arrivals, Outcome, Verdict};
 
 /// Longest line before it is broken between words.
-const WIDTH: usize = 120;
+const WIDTH: usize = 80;
+/// Width of the column of labels.
+const LABEL: usize = 9;
 
-/// The text.
+/// The answer: rate, latency, what has limited them and the checks. `plots` says where the plots
+/// are, or how to get them.
 #[must_use]
-pub fn text(run: &Outcome) -> String {
-    let mut parts: Vec<String> = run.limit.iter().map(|limit| fold(&limit.text)).collect();
-    let warnings: Vec<String> =
-        summary::warnings(run).iter().map(|warning| fold(&format!("!! {warning}"))).collect();
-    if !warnings.is_empty() {
-        parts.push(warnings.join("\n"));
+pub fn answer(run: &Outcome, plots: &str) -> String {
+    let mut rows = Vec::from_iter(summary::warnings(run).into_iter().map(|text| ("warning", text)));
+    let committee = bounds::replicas(run).map(|count| format!("committees of {count}, "));
+    let (mode, seconds) = (run.mode.words(), figure(run.window_s));
+    rows.push(("run", format!("{}{mode}, {seconds} s", committee.unwrap_or_default())));
+    rows.push(("rate", summary::headline(run)));
+    let counts = &run.counts;
+    if let unpaid @ 1.. = counts.offered.saturating_sub(counts.r#final) {
+        rows.push((
+            "",
+            format!("{} of {} payments did not become final", count(unpaid), count(counts.offered)),
+        ));
     }
-    parts.push(fold(&summary::headline(run)));
-    parts.extend(Some(table(&summary::capacity(run))).filter(|text| !text.is_empty()));
-    parts.push(format!("{}\n{}", summary::title(run), table(&summary::circumstances(run))));
+    let capacity = summary::capacity(run);
+    if run.costs.is_some() || run.rate_within_p99.is_some() {
+        rows.extend(
+            capacity.rows().iter().filter(|row| !row.is_empty()).map(|row| ("", row.join(": "))),
+        );
+    }
+    let latencies = &run.latency_ms;
+    for (label, stage, found) in
+        [("latency", "certified", latencies.certified), ("", "final", latencies.r#final)]
+    {
+        let text = found.map(|it| {
+            format!("{stage} in {} ms (median), {} ms (p99)", figure(it.p50), figure(it.p99))
+        });
+        rows.extend(text.map(|text| (label, text)));
+    }
+    if run.arrivals == Arrivals::ClosedLoop {
+        rows.push(("", "in a closed loop; --rate measures it at a given load".into()));
+    }
+    rows.extend(run.limit.iter().map(|limit| ("limit", limit.text.clone())));
+    rows.extend(summary::special(run).into_iter().map(|text| ("also", text)));
+    rows.extend([("checks", checks(run)), ("plots", plots.to_owned())]);
+    let indent = format!("\n{:LABEL$}", "");
+    rows.iter()
+        .map(|(label, text)| format!("{label:LABEL$}{}\n", fold(text).replace('\n', &indent)))
+        .collect()
+}
+
+/// The names of the checks, by verdict.
+fn checks(run: &Outcome) -> String {
+    let named = |(verdict, word)| {
+        let found = run.checks.all().into_iter().filter(|(_, check)| check.verdict == verdict);
+        let names = Vec::from_iter(found.map(|(name, _)| name));
+        (!names.is_empty()).then(|| format!("{word}: {}", names.join(", ")))
+    };
+    let verdicts =
+        [(Verdict::Fail, "FAILED"), (Verdict::NotMade, "not made"), (Verdict::Pass, "passed")];
+    Vec::from_iter(verdicts.into_iter().filter_map(named)).join("; ")
+}
+
+/// The project's own [`bounds`], as far as this run can judge them.
+#[must_use]
+pub fn own_bounds(run: &Outcome) -> String {
+    summary::bound_lines(run).text()
+}
+
+/// All other tables.
+#[must_use]
+pub fn tables(run: &Outcome) -> String {
+    let mut parts =
+        vec![format!("{}\n{}", summary::title(run), table(&summary::circumstances(run)))];
     parts.push(table(&summary::counts(run)));
     parts.push(table(&summary::latencies(run)));
     parts.push(table(&summary::costs(run)));
@@ -31,11 +86,7 @@ pub fn text(run: &Outcome) -> String {
         summary::sweep(run),
     ];
     parts.extend(lists.iter().filter(|list| list.rows().len() > 1).map(table));
-    parts.extend(summary::special(run).iter().map(|sentence| fold(sentence)));
     parts.push(table(&summary::checks(run)));
-    if run.complete {
-        parts.push(table(&summary::bound_lines(run)));
-    }
     parts.push(fold(&run.not_shown));
     parts.join("\n\n") + "\n"
 }
@@ -44,14 +95,14 @@ fn table(table: &Table) -> String {
     table.text().trim_end().to_owned()
 }
 
-/// Breaks `text` into lines.
+/// Breaks `text` into lines that fit beside a label.
 fn fold(text: &str) -> String {
     let mut lines = vec![String::new()];
     for word in text.split_whitespace() {
         let length = |line: &str| line.chars().count();
         match lines.last_mut() {
             Some(line) if line.is_empty() => line.push_str(word),
-            Some(line) if length(line).saturating_add(length(word)) < WIDTH => {
+            Some(line) if length(line).saturating_add(length(word)) < WIDTH - LABEL => {
                 line.push(' ');
                 line.push_str(word);
             }
@@ -66,28 +117,37 @@ mod tests {
     use super::super::sample;
     use super::*;
 
-    #[test]
-    fn one_shard_is_told_with_its_bounds() {
-        let text = text(&sample::one_shard());
-        for part in
-            ["separate processes on loopback", "one shard", "p99.9", "p50", "held", "does not show"]
-        {
-            assert!(text.contains(part), "no '{part}' in\n{text}");
-        }
-        assert!(!text.contains("MISSED") && !text.contains("!!"), "{text}");
+    /// The answer without its line breaks.
+    fn text(run: &Outcome) -> String {
+        Vec::from_iter(answer(run, "").split_whitespace()).join(" ")
     }
 
     #[test]
-    fn the_limit_comes_first_and_the_estimate_is_marked() {
-        let mut run = sample::capacity();
-        run.limit = Some(super::super::limit::find(&run));
-        let text = text(&run).split_whitespace().collect::<Vec<_>>().join(" ");
-        assert!(text.starts_with("Limited by "), "{text}");
+    fn the_answer_fits_a_screen_and_our_bounds_are_apart() {
+        for mut run in [sample::one_shard(), sample::three_shards(), sample::capacity()] {
+            run.limit = Some(super::super::limit::find(&run));
+            let text = answer(&run, "--html");
+            assert!(text.lines().count() < 24, "{text}");
+            assert!(text.lines().all(|line| line.chars().count() <= WIDTH), "{text}");
+            for part in ["payments a second", "(p99)", "Limited by", "passed: ", "--html"] {
+                assert!(text.contains(part), "no '{part}' in\n{text}");
+            }
+            let all = text + &tables(&run) + &super::super::html::page(&run);
+            assert!(all.contains("p99.9") && all.contains("does not show"), "{all}");
+            assert!(!all.contains("what has to hold"), "{all}");
+        }
+        let bounds = own_bounds(&sample::one_shard());
+        assert!(bounds.contains("held") && !bounds.contains("MISSED"), "{bounds}");
+    }
+
+    #[test]
+    fn the_estimate_is_marked() {
+        let text = text(&sample::capacity());
         for part in [
-            "(closed loop) 10,460",
-            "200 ms 6,000",
-            "ESTIMATE: the busiest thread is full at 50,000",
-            "checks 3.00 ×",
+            "(closed loop): 10,460",
+            "200 ms: 6,000",
+            "ESTIMATE: the busiest thread is full at: 50,000",
+            "checks: 3.00 ×",
         ] {
             assert!(text.contains(part), "no '{part}' in\n{text}");
         }
@@ -109,16 +169,16 @@ mod tests {
         run.stopped = Some("stopped by Ctrl-C".into());
         run.generator_limited = true;
         let text = text(&run);
-        assert!(text.contains("!! This run is not complete (stopped by Ctrl-C)"), "{text}");
-        assert!(text.contains("!! The load generator has not kept up"), "{text}");
-        assert!(!text.contains("what has to hold"), "{text}");
+        assert!(text.starts_with("warning This run is not complete (stopped by Ctrl-C)"), "{text}");
+        assert!(text.contains("warning The load generator has not kept up"), "{text}");
+        assert!(!own_bounds(&run).contains("held"), "{text}");
     }
 
     #[test]
     fn sentences_are_folded() {
         let folded = fold(&"word ".repeat(60));
         assert!(
-            folded.lines().count() == 3 && folded.lines().all(|line| line.chars().count() <= WIDTH),
+            folded.lines().count() == 5 && folded.lines().all(|line| line.chars().count() <= WIDTH),
             "{folded}"
         );
     }
