@@ -1,4 +1,5 @@
-# Runs .ci/run for each push and pull request, and all suites each night.
+# Runs .ci/run for each push and pull request, and all suites each night. It also runs the gate on
+# macOS.
 name: test
 
 on:
@@ -57,3 +58,20 @@ jobs:
         run: .ci/run
       - if: matrix.suite != 'ci'
         run: scripts/test ${{ matrix.suite }}
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - run: rustup toolchain install
+      - uses: taiki-e/install-action@v2
+        with:
+          tool: cargo-nextest
+      # This is the system's own Bash 3.2. The gate runs scripts/run and the benchmark as README does.
+      - run: /bin/bash scripts/test

@@ -27,8 +27,8 @@ use smt_node::wallet::{ReceiptCommand, WalletCommand};
 use smt_node::zk::ZkCommand;
 use std::process::ExitCode;
 
-/// The process uses mimalloc, also for RocksDB. The system allocator does not release the memory
-/// that requests have used, so the process would keep growing.
+/// The process uses mimalloc, on Linux also for RocksDB. The system allocator does not release the
+/// memory that requests have used, so the process would keep growing.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -1,7 +1,9 @@
 # shellcheck shell=bash
 # Helpers for the project's scripts, which source this file.
 
-set -euo pipefail
+set -eo pipefail
+# The scripts also run in the Bash 3.2 of macOS. Before 4.4, an empty array counts as unset.
+if ((BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1] >= 404)); then set -u; fi
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 
@@ -14,6 +16,12 @@ die() {
 
 # Prints the comment block at the head of the calling script.
 usage() { awk 'NR > 1 { if (!/^#/) exit; sub(/^# ?/, ""); print }' "$0"; }
+
+cores() { nproc 2>/dev/null || getconf _NPROCESSORS_ONLN; }
+
+# lock DESCRIPTOR: waits for an exclusive lock on an open file, which lasts until that is closed.
+# macOS has no 'flock'.
+lock() { flock "$1" 2>/dev/null || python3 -c "import fcntl; fcntl.flock($1, fcntl.LOCK_EX)"; }
 
 # shellcheck source-path=SCRIPTDIR source=setup.sh
 source "$root/scripts/lib/setup.sh"
@@ -72,14 +80,14 @@ npm_install() {
 
 # Prints the name of a new file for a runner's JUnit results. scripts/test reads those of each stage
 # from the folder in SMT_TEST_RESULTS.
-results_file() { mktemp --tmpdir="$SMT_TEST_RESULTS" --suffix=.xml; }
+results_file() { echo "$(mktemp "$SMT_TEST_RESULTS/XXXXXX").xml"; }
 
 # nextest PROFILE FLAG…: runs the tests that this profile of .config/nextest.toml selects.
 nextest() {
   local status=0 results=$root/target/nextest/$1/junit.xml
   rm -f "$results"
   # These profiles have four threads even on two cores, because the tests of networks mostly wait.
-  if [[ "$1" == default || "$1" == slow ]] && (($(nproc) > 4)); then
+  if [[ "$1" == default || "$1" == slow ]] && (($(cores) > 4)); then
     export NEXTEST_TEST_THREADS=${NEXTEST_TEST_THREADS:-num-cpus}
   fi
   workspace nextest run --profile "$@" || status=$?

@@ -14,23 +14,26 @@
 #   prometheus  Prometheus and promtool
 #   linter      shellcheck, for the shell scripts
 
-# The needs that no package of this system meets, each with advice for the user.
-declare -A unavailable=()
-# The needs that have been met already.
-declare -A provided=()
+# A line for each need that no package of this system meets: its name, and advice for the user.
+unavailable=
+# The needs that have been met already, between spaces.
+provided=" "
+
+# why_unavailable WHAT: prints the advice for a need that cannot be met, and otherwise fails.
+why_unavailable() { sed -n "s/^$1 //p" <<<"$unavailable" | grep .; }
 
 # need WHAT…: provides all of these, or ends the script.
 need() {
-  local what
+  local what why
   provide "$@"
-  for what in "$@"; do [[ -z "${unavailable[$what]:-}" ]] || die "${unavailable[$what]}"; done
+  for what in "$@"; do ! why=$(why_unavailable "$what") || die "$why"; done
 }
 
 # provide WHAT…: provides what it can, and lists the rest in `unavailable`. If system packages are
 # missing and the user is not root, it prints one command that installs them all, and exits.
 provide() {
   local what wanted=" " packages=()
-  for what in "$@"; do [[ -n "${provided[$what]:-}" ]] || wanted+="$what "; done
+  for what in "$@"; do [[ "$provided" == *" $what "* ]] || wanted+="$what "; done
 
   if wants build; then
     { has cc && has c++; } || packages+=(build-essential)
@@ -53,7 +56,7 @@ provide() {
   if wants nextest; then provide_nextest; fi
   if wants wasm; then provide_wasm; fi
   if wants build; then "$root/scripts/lib/rocksdb"; fi
-  for what in "$@"; do provided[$what]=yes; done
+  provided+="$* "
 }
 
 # wants WHAT…: whether the running `provide` has to meet any of these needs.
@@ -70,6 +73,8 @@ has() { command -v "$1" >/dev/null; }
 # install_packages PACKAGE…: installs them. Without root, prints the install command and exits.
 install_packages() {
   (($# > 0)) || return 0
+  [[ "$(uname -s)" != Darwin ]] || die "this Mac lacks what Debian calls $*;" \
+    "'xcode-select --install' provides the compilers, and https://brew.sh the rest"
   has apt-get || die "this machine lacks what Debian calls $*;" \
     "install that with your package manager, and start again"
   if ((EUID != 0)); then
@@ -105,7 +110,14 @@ apt_download() {
 # libclang, and the compiler's own headers beside it: bindgen needs both to read RocksDB's C header.
 has_libclang() {
   if [[ -n "${LIBCLANG_PATH:-}" ]]; then return 0; fi
-  local library header
+  local library header tools
+  if [[ "$(uname -s)" == Darwin ]]; then
+    # It is part of the command line tools or of Xcode, where bindgen finds it too.
+    tools=$(xcode-select --print-path 2>/dev/null) || return
+    [[ -e "$tools/usr/lib/libclang.dylib" ||
+      -e "$tools/Toolchains/XcodeDefault.xctoolchain/usr/lib/libclang.dylib" ]]
+    return
+  fi
   library=$(compgen -G '/usr/lib/llvm-*/lib/libclang[.-][s0-9]*' ||
     compgen -G '/usr/lib*/libclang[.-][s0-9]*' ||
     compgen -G '/usr/lib/*-linux-gnu*/libclang[.-][s0-9]*' || true)
@@ -118,7 +130,7 @@ has_libclang() {
 
 # The toolchain is named in rust-toolchain.toml, and rustup fetches it on first use.
 find_rust() {
-  [[ -z "${provided[rust]:-}" ]] || return 0
+  [[ "$provided" != *" rust "* ]] || return 0
   has cargo || PATH=${CARGO_HOME:-$HOME/.cargo}/bin:$PATH
   has cargo || die "there is no cargo; install Rust first: https://rustup.rs"
   local metadata
@@ -130,7 +142,7 @@ find_rust() {
   mkdir -p "$out"
   # The tools that we install ourselves stay inside the target folder.
   export CARGO_TARGET_DIR=$out PATH=$out/tools/bin:$out/tools/nextest/bin:$out/tools/node/bin:$PATH
-  provided[rust]=yes
+  provided+="rust "
 }
 
 provide_nextest() {
@@ -154,7 +166,8 @@ apt_has_node() {
 provide_node() {
   if ! has_node && has micromamba; then conda_install "$out/tools/node" nodejs=20 || true; fi
   hash -r
-  has_node || unavailable[node]="there is no Node 20 or newer with npm; https://nodejs.org has it"
+  has_node ||
+    unavailable+=$'node there is no Node 20 or newer with npm; https://nodejs.org has it\n'
 }
 
 # conda_install FOLDER PACKAGE: installs a conda-forge package and its libraries. Needs no root.
@@ -166,7 +179,7 @@ conda_install() {
 
 provide_python() {
   if ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))'; then
-    unavailable[python]="there is no Python 3.11 or newer"
+    unavailable+=$'python there is no Python 3.11 or newer\n'
     return 0
   fi
   local venv=$out/venv requirements

@@ -100,15 +100,7 @@ fn median_cpu(work: impl Fn() -> bool) -> Result<Duration> {
 
 /// CPU time of this thread so far.
 pub(super) fn cpu() -> Result<Duration> {
-    // The scheduler brings its count up to date when a thread gives way; else it may be a tick (1
-    // to 10 ms) behind.
-    std::thread::yield_now();
-    let count = std::fs::read_to_string("/proc/thread-self/schedstat")
-        .context("this kernel keeps no CPU time of threads")?;
-    let nanoseconds = count.split_whitespace().next().and_then(|count| count.parse().ok());
-    Ok(Duration::from_nanos(
-        nanoseconds.context("the kernel's count of CPU time has another form")?,
-    ))
+    Ok(rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime).try_into()?)
 }
 
 /// Median and 99th percentile of `fdatasync` after an append of 4 KiB, in milliseconds.

@@ -2,9 +2,9 @@
 
 use crate::result::Machine;
 use anyhow::{Context, Result};
-use smt_base::resources::size_bytes;
-use std::os::linux::fs::MetadataExt;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
+use sysinfo::{CpuRefreshKind, System};
 
 /// Extensions of the instruction set that signatures and hashes gain from.
 const EXTENSIONS: [&str; 4] = ["avx2", "avx512f", "avx512ifma", "avx512vl"];
@@ -12,34 +12,34 @@ const EXTENSIONS: [&str; 4] = ["avx2", "avx512f", "avx512ifma", "avx512vl"];
 /// This machine; `directory` is where the replicas' state lies.
 ///
 /// # Errors
-/// If the kernel does not tell, or `directory` is missing.
+/// If the system does not tell, or `directory` is missing.
 pub fn describe(directory: &Path) -> Result<Machine> {
-    let cpuinfo = read("/proc/cpuinfo")?;
-    let line = |name| {
-        cpuinfo.lines().find_map(|line| Some(line.strip_prefix(name)?.split_once(':')?.1.trim()))
-    };
-    let flags: Vec<&str> = line("flags").unwrap_or_default().split_whitespace().collect();
+    let mut system = System::new()?;
+    system.refresh_cpu_list(CpuRefreshKind::nothing());
+    system.refresh_memory();
+    let cpuinfo = read("/proc/cpuinfo");
+    let flags = cpuinfo.lines().find(|line| line.starts_with("flags"));
+    let flags: Vec<&str> = flags.unwrap_or_default().split_whitespace().collect();
     let found: Vec<&str> = EXTENSIONS.into_iter().filter(|name| flags.contains(name)).collect();
     let cores = std::thread::available_parallelism()?.get();
     Ok(Machine {
-        cpu: line("model name").unwrap_or("unknown CPU").to_owned(),
+        cpu: system.cpus().first().map_or("unknown CPU", |cpu| cpu.brand()).to_owned(),
         cores: u32::try_from(cores).unwrap_or(u32::MAX),
-        kernel: read("/proc/sys/kernel/osrelease")?.trim().to_owned(),
-        memory_bytes: size_bytes(&read("/proc/meminfo")?, "MemTotal:")
-            .context("no MemTotal in /proc/meminfo")?,
+        kernel: System::kernel_long_version()?,
+        memory_bytes: system.total_memory(),
         file_system: file_system(directory)?,
         simd: format!("processor has {}", list(&found)),
     })
 }
 
 fn list(names: &[&str]) -> String {
-    if names.is_empty() { "none of note".to_owned() } else { names.join(", ") }
+    if names.is_empty() { "none that we know of".to_owned() } else { names.join(", ") }
 }
 
 /// Type of the file system that holds `directory`.
 fn file_system(directory: &Path) -> Result<String> {
-    let device = std::fs::metadata(directory).context("looking at the state directory")?.st_dev();
-    let mounts = read("/proc/self/mountinfo")?;
+    let device = std::fs::metadata(directory).context("looking at the state directory")?.dev();
+    let mounts = read("/proc/self/mountinfo");
     Ok(mounted(&mounts, device).unwrap_or("unknown file system").to_owned())
 }
 
@@ -54,8 +54,9 @@ fn mounted(mounts: &str, device: u64) -> Option<&str> {
     mount.split_once(" - ")?.1.split_whitespace().next()
 }
 
-fn read(path: &str) -> Result<String> {
-    std::fs::read_to_string(path).with_context(|| format!("reading {path}"))
+/// Reads a file that only Linux has. It is empty elsewhere.
+fn read(path: &str) -> String {
+    std::fs::read_to_string(path).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -64,8 +65,9 @@ mod tests {
 
     #[test]
     fn this_machine_is_described() {
-        let machine = describe(Path::new("/proc")).unwrap();
-        assert_eq!(machine.file_system, "proc");
+        let machine = describe(Path::new(".")).unwrap();
+        #[cfg(target_os = "linux")]
+        assert_eq!(file_system(Path::new("/proc")).unwrap(), "proc");
         assert!(machine.cores > 0 && machine.memory_bytes > 1 << 20);
         assert!(describe(Path::new("/no/such/place")).is_err());
     }

@@ -9,6 +9,8 @@
 //!
 //! **Written bytes** are those of `/proc/PID/io`: pages that the process made dirty in the page
 //! cache and bytes past it. The file system's own journal is not among them.
+//!
+//! **Without `/proc`**, as on macOS, a reading has the whole process but none of its threads.
 
 use procfs_core::process::{Io, Schedstat, Stat};
 use procfs_core::{ExplicitSystemInfo, FromRead, FromReadSI, KernelStats};
@@ -18,6 +20,7 @@ use std::fs::File;
 use std::io;
 use std::path::Path;
 use std::time::Duration;
+use sysinfo::{Pid, ProcessesToUpdate, System};
 
 /// Threads of one process that are read; the time of the rest counts as that of ended ones.
 const THREADS_MAX: usize = 4096;
@@ -62,6 +65,9 @@ impl Reading {
     /// # Errors
     /// Of kind `NotFound` if there is no such process (any more).
     pub fn of(pid: u32) -> io::Result<Reading> {
+        if !cfg!(target_os = "linux") {
+            return Reading::without_threads(pid);
+        }
         // Threads first: what they have by then is surely in the process's count, which is read
         // after them.
         let threads = threads(pid)?;
@@ -74,6 +80,20 @@ impl Reading {
             resident: bytes("VmRSS:"),
             resident_max: bytes("VmHWM:"),
             written: read::<Io>(format!("/proc/{pid}/io")).ok().map(|io| io.write_bytes),
+        })
+    }
+
+    /// Reads what every system tells of process `pid`. Its present memory stands in for the peak.
+    fn without_threads(pid: u32) -> io::Result<Reading> {
+        let (mut system, pid) = (System::new().map_err(io::Error::other)?, Pid::from_u32(pid));
+        system.refresh_processes(ProcessesToUpdate::Some(&[pid]), true);
+        let process = system.process(pid).ok_or(io::ErrorKind::NotFound)?;
+        Ok(Reading {
+            cpu: Duration::from_millis(process.accumulated_cpu_time()),
+            threads: BTreeMap::new(),
+            resident: process.memory(),
+            resident_max: process.memory(),
+            written: Some(process.disk_usage().total_written_bytes),
         })
     }
 
@@ -181,6 +201,7 @@ pub(super) mod tests {
     }
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's /proc")]
     fn a_living_threads_time_is_found_under_its_name() {
         let (go, wait) = mpsc::channel::<()>();
         let (done, finished) = mpsc::channel();
@@ -202,11 +223,24 @@ pub(super) mod tests {
     }
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's /proc")]
     fn this_process_has_memory_and_a_dead_one_is_not_found() {
         let reading = Reading::of(std::process::id()).unwrap();
         assert!(reading.resident > 0 && reading.resident_max >= reading.resident);
         assert_eq!(Reading::of(u32::MAX).unwrap_err().kind(), io::ErrorKind::NotFound);
         assert!(stolen().is_some());
         assert!(tick() >= Duration::from_millis(1) && tick() <= Duration::from_millis(20));
+    }
+
+    #[test]
+    fn the_reading_for_other_systems_agrees() {
+        while crate::measure::calibrate::cpu().unwrap() < Duration::from_millis(80) {
+            burn(Duration::from_millis(10));
+        }
+        let [before, other, after] = [Reading::of, Reading::without_threads, Reading::of]
+            .map(|read| read(std::process::id()).unwrap());
+        assert!((before.cpu..=after.cpu).contains(&other.cpu) && !other.cpu.is_zero(), "{other:?}");
+        assert!(other.resident > before.resident / 2, "{other:?}");
+        assert_eq!(Reading::without_threads(1 << 30).unwrap_err().kind(), io::ErrorKind::NotFound);
     }
 }

@@ -141,7 +141,7 @@ pub(super) fn circumstances(run: &Outcome) -> Table {
     table.row(["code", &run.commit]);
     let memory = mebibytes(machine.memory_bytes);
     let described =
-        format!("{}, {} cores, {memory}, Linux {}", machine.cpu, machine.cores, machine.kernel);
+        format!("{}, {} cores, {memory}, {}", machine.cpu, machine.cores, machine.kernel);
     if run.mode == Mode::Endpoints {
         table.row(["generator's machine", &described]);
     } else {

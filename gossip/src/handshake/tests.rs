@@ -269,6 +269,7 @@ async fn silent(host: [u8; 4], to: &Multiaddr, count: usize) -> Vec<tokio::net::
 
 /// Far more silent sockets than may be in their handshake, all from one address.
 #[tokio::test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's loopback addresses")]
 async fn silent_sockets_of_one_address_keep_nobody_else_out() {
     let mut small = config(2, &[]);
     small.limits.pending_max = 40;
@@ -301,6 +302,7 @@ async fn silent_sockets_of_one_address_keep_nobody_else_out() {
 /// The bounds are reached, from several addresses. The member's address is in the book, though
 /// nobody answers there.
 #[tokio::test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's loopback addresses")]
 async fn a_known_address_may_always_begin_a_handshake() {
     let mut small = config(2, &[]);
     small.limits.pending_max = 8;

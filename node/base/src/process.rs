@@ -25,10 +25,14 @@ pub fn half_of_cores() -> usize {
 
 /// Lowers the priority of this thread and of the threads that it starts. If the CPU is busy, each
 /// of them gets a third of the time that a normal thread gets.
+///
+/// It does nothing outside Linux, where the same call would lower the whole process.
 pub fn lower_priority() {
-    // On Linux, this call affects only the calling thread. If it fails, all threads keep the same
-    // priority. The new priority is relative to the main thread's, because this thread may have
-    // inherited a priority that is already lowered.
+    if !cfg!(target_os = "linux") {
+        return;
+    }
+    // If this fails, all threads keep the same priority. The new priority is relative to the main
+    // thread's, because this thread may have inherited a priority that is already lowered.
     let main = rustix::process::getpriority_process(Some(rustix::process::getpid()));
     if let Err(error) =
         main.and_then(|main| rustix::process::setpriority_process(None, main.saturating_add(5)))

@@ -155,6 +155,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's /proc")]
     fn a_busy_thread_is_found_by_the_first_word_of_its_name() {
         let has_worked =
             || thread_cpu_s().iter().any(|(label, seconds)| label == "busy" && *seconds > 0.0);

@@ -457,6 +457,7 @@ fn busy_port() {
 /// As a container and a closed terminal have it: variables that an orchestrator sets or leaves
 /// empty, clients from outside, SIGHUP at the end.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's /proc")]
 fn it_runs_in_a_container_and_leaves_nothing_behind() {
     let _turn = turn();
     let dir = tempfile::tempdir().unwrap();

@@ -169,6 +169,7 @@ fn dev_says_whether_it_is_a_release_build() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's /proc")]
 fn a_node_still_starts_its_prover_after_an_upgrade_has_replaced_the_program() {
     let machine = Machine::new();
     machine.install_circuit("step-3-3-2.r1cs.br", PACKED);

@@ -172,6 +172,7 @@ fn a_stall_of_thirty_seconds_ends_without_a_flood_of_stale_messages() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's LD_PRELOAD")]
 fn a_replica_that_stops_by_itself_ends_its_process_with_the_reason() {
     let _turn = turn();
     let home = Home::new("1", SEED);

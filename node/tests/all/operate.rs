@@ -28,6 +28,7 @@ fn expect(rpc: &str, name: &str, is_wanted: impl Fn(f64) -> bool) {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's /proc")]
 fn a_running_replica_shows_how_it_does_and_takes_orders_with_its_token_alone() {
     let _turn = turn();
     let (home, nodes, mut network, net) = meshed("1");
@@ -144,6 +145,7 @@ fn a_running_replica_shows_how_it_does_and_takes_orders_with_its_token_alone() {
 
 /// By its own clock, every cut is an hour old.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's LD_PRELOAD")]
 fn a_follower_with_a_fast_clock_is_not_behind_for_long() {
     let _turn = turn();
     let home = Home::new("1", SEED);
@@ -362,6 +364,7 @@ fn with_third_ahead(home: &Home, seconds: &str) -> [Running; 3] {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's LD_PRELOAD")]
 fn a_wrong_clock_is_told_by_comparing_it_with_the_peers() {
     let _turn = turn();
     let home = Home::new("1", SEED);
@@ -374,6 +377,7 @@ fn a_wrong_clock_is_told_by_comparing_it_with_the_peers() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's LD_PRELOAD")]
 fn a_replica_whose_clock_is_a_day_ahead_pauses_until_that_is_corrected() {
     let _turn = turn();
     let home = Home::new("1", SEED);

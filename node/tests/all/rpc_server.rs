@@ -719,7 +719,8 @@ async fn long_replies_and_slow_calls_are_cut_off() {
 async fn rate_is_limited_by_cost() {
     let list = vec!["00"; 1_000];
     for payments in [json!({ "payments": list }), json!([list])] {
-        // One unit a second, saved up for one second: after a call this dear the next comes too early.
+        // One unit a second, saved up for one second: after a call this dear the next comes too
+        // early.
         let config = limited(RpcConfig { rate_per_s: 1, rate_burst_ms: 1_000, ..patient() });
         let (server, _backend) = start(config);
         assert!(
@@ -760,6 +761,7 @@ async fn connect_from(ip: &str, addr: SocketAddr) -> TcpStream {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's loopback addresses")]
 async fn one_address_leaves_places_and_health_is_always_answered() {
     let config = RpcConfig { connections_max: 6, connections_per_address_max: 4, ..patient() };
     let (server, _backend) = start(config);

@@ -151,7 +151,7 @@ class Terminal:
         if is_network:
             self.execute("wait")  # For a network that has been killed.
         code, found = self.execute(
-            f"(echo $BASHPID >.page; exec {real})" if is_page else real, is_server
+            f"sh -c 'echo $$ >.page; exec {real}'" if is_page else real, is_server
         )
         is_right = code is None if is_server else (code != 0) == expected.startswith("error:")
         if not is_right:

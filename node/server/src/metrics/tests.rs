@@ -58,6 +58,7 @@ fn values_carry_their_labels_and_what_is_unknown_is_left_out() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's /proc")]
 fn the_process_is_measured() {
     let process = Process::read();
     assert!(process.resident_bytes.is_some_and(|bytes| bytes > 1 << 20), "{process:?}");
