@@ -575,7 +575,10 @@ def _end_sessions(sessions: dict[asyncio.AbstractEventLoop, Session]) -> None:
 def _websocket_url(url: object) -> str:
     """Validates an endpoint's URL, and converts http to ws and https to wss."""
     with contextlib.suppress(InvalidURI, ValueError):
-        if isinstance(url, str) and parse_uri(url := re.sub("^http", "ws", url)):
+        if isinstance(url, str):
+            # A user without a password is a token, which `websockets` takes only with a colon.
+            url = re.sub(r"^(wss?://[^:/?#@]+)@(?!.*@)", r"\1:@", re.sub("^http", "ws", url))
+            parse_uri(url)
             return url
     raise invalid(
         "an endpoint is a URL with ws, wss, http or https, and a connection needs at least one"

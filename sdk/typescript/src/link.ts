@@ -260,7 +260,7 @@ export class Link {
   #open(): void {
     let socket: WebSocket;
     try {
-      socket = new this.#Socket(this.#url);
+      socket = new this.#Socket(...socketArguments(this.#url));
     } catch {
       // Browsers throw for `ws:` on a page with TLS.
       return this.#openNext();
@@ -459,4 +459,17 @@ function parse(data: unknown): any {
   } catch {
     return undefined;
   }
+}
+
+/**
+ * Returns the arguments for the constructor of a WebSocket. A browser sends a URL's password
+ * itself, but Node's own WebSocket ignores it and takes headers instead.
+ */
+function socketArguments(text: string): [string, any?] {
+  const url = new URL(text);
+  const pair = `${url.username}:${url.password}`;
+  if (pair === ":" || !(globalThis as any).process?.versions?.node) return [text];
+  url.username = url.password = "";
+  // `unescape` yields one character for each byte, as `btoa` needs.
+  return [url.href, { headers: { authorization: `Basic ${btoa(unescape(pair))}` } }];
 }

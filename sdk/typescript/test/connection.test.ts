@@ -1,5 +1,6 @@
 // The connection and its calls against endpoints that fail, lie or stay silent.
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import { inspect } from "node:util";
@@ -527,4 +528,19 @@ test("a secret in the wrong place is not repeated", () => {
     inspect(Key.import(secret), { showHidden: true }) + JSON.stringify(Key.import(secret)),
     /abab|171\W+171/,
   );
+});
+
+test("a URL's password is sent, by Node's own WebSocket too", async (t) => {
+  for (const options of ["{}", "await import('ws')"]) {
+    const server = new WebSocketServer({ host: "127.0.0.1", port: 0 });
+    await once(server, "listening");
+    const url = `ws://test:123%C2%A3@127.0.0.1:${(server.address() as { port: number }).port}`;
+    const code = `import { Connection } from "./dist/smt-client.js";
+      new Connection("${url}", { WebSocket: (${options}).WebSocket });`;
+    const flags = ["--experimental-websocket", "--input-type=module", "--eval", code];
+    const child = spawn(process.execPath, flags, { env: {} });
+    t.after(() => (child.kill(), server.close()));
+    const [, request] = await once(server, "connection", { signal: AbortSignal.timeout(60_000) });
+    assert.equal(request.headers.authorization, "Basic dGVzdDoxMjPCow==");
+  }
 });
