@@ -28,6 +28,12 @@ source "$root/scripts/lib/setup.sh"
 
 # --- building -------------------------------------------------------------------------------------
 
+# Cargo's flags for the packages that `without` leaves out.
+excluded=()
+# The groups of `packages_of`.
+# shellcheck disable=SC2034
+outside_the_gate="zk pool benchmarks examples"
+
 # workspace COMMAND FLAG…: runs cargo over the whole workspace. For a single package, cargo would
 # choose other features of the libraries and compile them a second time.
 workspace() {
@@ -42,8 +48,29 @@ workspace() {
       unset RUSTC
       words+=(--config "target.'cfg(unix)'.runner = ['env', 'RUSTC=$out/wasm-toolchain/rustc']")
     fi
-    cargo "${words[@]}" --locked --workspace "$@"
+    cargo "${words[@]}" --locked --workspace "${excluded[@]}" "$@"
   )
+}
+
+# packages_of GROUP…: prints the packages of these groups, whose tests the gate does not compile.
+packages_of() {
+  local group
+  for group in "$@"; do
+    case "$group" in
+      zk) echo smt-zk ;;
+      pool) echo smt-pool smt-pool-program ;;
+      benchmarks) echo smt-bench ;;
+      examples) grep -h '^name = ' "$root"/sdk/{examples,fixtures}/*/Cargo.toml | cut -d'"' -f2 ;;
+    esac
+  done
+}
+
+# without GROUPS COMMAND…: runs the command with a `workspace` that leaves out these groups.
+without() {
+  local package excluded=()
+  # shellcheck disable=SC2086
+  for package in $(packages_of $1); do excluded+=("--exclude=$package"); done
+  "${@:2}"
 }
 
 # build [--release] FLAG…: builds the given targets, and sets `bin` to their folder.
@@ -90,7 +117,7 @@ nextest() {
   if [[ "$1" == default || "$1" == slow ]] && (($(cores) > 4)); then
     export NEXTEST_TEST_THREADS=${NEXTEST_TEST_THREADS:-num-cpus}
   fi
-  workspace nextest run --profile "$@" || status=$?
+  workspace nextest run --profile "$1" --tests "${@:2}" || status=$?
   if [[ -n "${SMT_TEST_RESULTS:-}" && -e "$results" ]]; then cp "$results" "$(results_file)"; fi
   return "$status"
 }

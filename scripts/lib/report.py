@@ -3,8 +3,7 @@
 
     report.py count FOLDER   prints how many tests have passed, failed and been skipped, and how
                              many of those skips could be avoided
-    report.py list FOLDER    prints the slowest tests, and names all that have been skipped or have
-                             failed
+    report.py list FOLDER    names all tests that were slow, have been skipped or have failed
 
 Both read all files in and below the folder: JUnit (*.xml) from nextest and pytest, and output in
 the style of `cargo test` (*.txt).
@@ -20,7 +19,8 @@ from pathlib import Path
 from typing import NamedTuple
 from xml.etree import ElementTree
 
-SLOWEST = 20
+#: The report names each test that takes longer, in seconds.
+SLOW_SECONDS = 20
 
 
 class Test(NamedTuple):
@@ -84,10 +84,13 @@ def section(title, lines):
 
 
 def name_tests(tests):
-    slowest = sorted((test for test in tests if test.seconds >= 1), key=lambda test: -test.seconds)[
-        :SLOWEST
-    ]
-    section("The slowest tests:", [f"{test.seconds:5.0f} s  {test.name}" for test in slowest])
+    slow = sorted(
+        (test for test in tests if test.seconds > SLOW_SECONDS), key=lambda test: -test.seconds
+    )
+    section(
+        f"Tests that took over {SLOW_SECONDS} s:",
+        [f"{test.seconds:5.0f} s  {test.name}" for test in slow],
+    )
     section(
         "Skipped:", [f"{test.name}: {test.reason}" for test in tests if test.outcome == "skipped"]
     )

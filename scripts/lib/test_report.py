@@ -11,9 +11,11 @@ from pathlib import Path
 import pytest
 
 SCRIPTS = Path(__file__).resolve().parents[1]
-TOOLS = "awk bash cat cmp cp dirname env grep mkdir mktemp nproc rm sed sh tee".split()
+TOOLS = (
+    "awk bash cat cmp cp cut dirname env grep mkdir mktemp nproc rm sed sh sleep tee uname".split()
+)
 
-PASSES = '<testcase classname="crate" name="passes" time="7.2"/>'
+PASSES = '<testcase classname="crate" name="passes" time="27.2"/>'
 FAILS = '<testcase classname="crate" name="fails"><failure/></testcase>'
 NO_TOOL = '<testcase classname="crate" name="traces"><system-out>SKIPPED: there is no tracer\n</system-out></testcase>'
 NO_PROCESSOR = '<testcase classname="crate" name="vectors"><system-out>SKIPPED: this processor has no AVX-512\n</system-out></testcase>'
@@ -25,6 +27,8 @@ class Checkout:
         shutil.copytree(SCRIPTS, folder / "scripts")
         for name in (
             "sdk/python/smt_client/requirements.txt",
+            "sdk/examples/counter/Cargo.toml",
+            "sdk/fixtures/club/Cargo.toml",
             "sysroot/lib/rustlib/wasm32-unknown-unknown/lib/libstd-0.rlib",
         ):
             self.write(name, "")
@@ -72,7 +76,9 @@ class Checkout:
             "preexec_fn": lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
         }
         output = {"text": True, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-        done = subprocess.run([self.folder / "scripts/test", *words], env=env, **terminal, **output)
+        done = subprocess.run(
+            [self.folder / "scripts/test", *words], env=env, timeout=120, **terminal, **output
+        )
         print(done.stdout)
         return done.returncode, done.stdout.splitlines()
 
@@ -83,10 +89,10 @@ def checkout(tmp_path):
 
 
 def test_all_runners_are_added_up_and_slow_tests_are_named(checkout):
-    checkout.cargo(doc="echo 'test src/lib.rs - add (line 3) ... ok'")
+    checkout.cargo(PASSES * 25, doc="echo 'test src/lib.rs - add (line 3) ... ok (20 s)'")
     code, lines = checkout.test("unit")
-    assert (code, lines[-1]) == (0, "2 passed, 0 failed, 0 skipped")
-    assert "      7 s  crate passes" in lines
+    assert (code, lines[-1]) == (0, "26 passed, 0 failed, 0 skipped")
+    assert [line for line in lines if " s  " in line] == ["     27 s  crate passes"] * 25
 
 
 def test_a_stage_that_fails_outside_any_test_counts_as_a_failure(checkout):
@@ -138,7 +144,8 @@ def test_a_stage_whose_only_test_is_skipped_has_passed_none(checkout):
 
 
 def test_ctrl_c_ends_the_whole_run_although_the_runner_catches_it(checkout):
-    checkout.cargo(doc="trap 'exit 0' INT; kill -INT 0")
+    # Bash was seen to spin for ever after a signal that came while it was starting the pipeline.
+    checkout.cargo(doc="trap 'exit 0' INT; sleep 1; kill -INT 0")
     code, lines = checkout.test("unit", "slow")
     assert code == 130 and "== slow" not in lines
 

@@ -68,22 +68,24 @@ fn seeds(bug: Bug, end: u64) -> impl Iterator<Item = u64> {
         Bug::SignWithWrongClock => 2,
         Bug::JoinUncheckedStamp | Bug::NegativeIntermediates => 3,
         Bug::IgnoreLock | Bug::IgnoreRates => 5,
-        Bug::ForgetLateBits => 6,
-        Bug::IgnorePrepared => 7,
-        Bug::ConsumeBeyondSupply => 10,
+        Bug::CountDroppedEntries => 7,
+        Bug::ConsumeBeyondSupply | Bug::ForgetLateBits | Bug::IgnorePrepared => 10,
         Bug::AskOneOnly => 15,
         Bug::MovingClockLimit => 17,
         Bug::PrepareWithoutProof => 35,
-        Bug::CountDroppedEntries => 54,
         Bug::FirstQuorumDecides => 60,
-        Bug::TakeEveryCertifiedBatch => 63,
+        Bug::KeepLockedBatches => 66,
+        Bug::TakeEveryCertifiedBatch => 111,
         Bug::LongBackOff => 179,
         Bug::DropLocksWithBatches => 199,
-        Bug::KeepLockedBatches => 237,
-        Bug::StormOfCuts => 892,
+        Bug::StormOfCuts => 1_309,
         _ => 0,
     };
-    std::iter::once(known).chain((0..end).filter(move |seed| *seed != known))
+    let search = std::iter::once_with(move || {
+        println!("{bug:?}: the recorded seed {known} is stale, so others are tried");
+        (0..end).filter(move |seed| *seed != known)
+    });
+    std::iter::once(known).chain(search.flatten())
 }
 
 fn caught(bug: Bug) -> Option<String> {
@@ -126,6 +128,7 @@ fn caught(bug: Bug) -> Option<String> {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn every_planted_bug_is_caught() {
     if are_left_out() {
         return;
@@ -174,6 +177,7 @@ fn is_promising(bug: Bug, faults: &Faults) -> bool {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn seeds_catch_every_planted_bug_of_progress() {
     if are_left_out() {
         return;
@@ -203,6 +207,7 @@ fn seeds_catch_every_planted_bug_of_progress() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn seeds_with_small_limits_catch_every_planted_bug_of_limits() {
     if are_left_out() {
         return;
@@ -232,6 +237,7 @@ fn seeds_with_small_limits_catch_every_planted_bug_of_limits() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn every_planted_bug_of_the_log_is_caught() {
     if are_left_out() {
         return;
@@ -248,6 +254,7 @@ fn every_planted_bug_of_the_log_is_caught() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn every_planted_bug_of_a_closing_cut_is_caught() {
     if are_left_out() {
         return;

@@ -516,6 +516,7 @@ proptest! {
     #![proptest_config(ProptestConfig { max_shrink_iters: 50, ..ProptestConfig::with_cases(12) })]
 
     #[test]
+    #[ignore = "slow: scripts/test networks"]
     fn after_any_calls_the_books_are_right_and_the_work_ends(steps in prop::collection::vec((0..20u32, any::<[u8; 3]>()), 60)) {
         let (mut market, objects) = market();
         let mut objects = objects.to_vec();

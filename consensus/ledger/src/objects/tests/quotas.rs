@@ -430,6 +430,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
     #[test]
+    #[ignore = "slow: scripts/test networks"]
     fn the_books_are_right_after_any_calls(
         has_prices in prop::bool::weighted(0.8),
         steps in prop::collection::vec((0..24u8, any::<usize>(), any::<u8>()), 120),
