@@ -65,7 +65,8 @@ const VERSION: &str = match option_env!("SMT_RELEASE") {
 )]
 struct Cli {
     /// Log filter, such as `info` or `smt_node=debug,info`. Logs go to standard error [env:
-    /// SMT_LOG] [default: smt_node=info,warn for `run` and `join`, and otherwise warn]
+    /// SMT_LOG] [default: smt_node=info,warn for `run`, and for `join` without a terminal;
+    /// otherwise warn]
     #[arg(long, global = true, value_name = "FILTER")]
     log: Option<String>,
     #[command(subcommand)]
@@ -234,7 +235,7 @@ fn warn_of_unknown_variables(ignored: &[String]) {
 /// Returns a command's exit code. An error is printed, and becomes exit code 1.
 fn exit_code(result: anyhow::Result<ExitCode>) -> ExitCode {
     result.unwrap_or_else(|error| {
-        say(&format!("error: {error:#}"));
+        say(&without_passwords(&format!("error: {error:#}")));
         ExitCode::FAILURE
     })
 }

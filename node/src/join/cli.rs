@@ -29,6 +29,7 @@ use smt_types::message::NodeId;
 use smt_types::{Digest, ShardAddress};
 use smt_wallet::names::{self, NetworkName};
 use std::hash::{BuildHasher as _, RandomState};
+use std::io::IsTerminal as _;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -72,7 +73,12 @@ impl JoinCommand {
     /// # Errors
     /// [`ConfigError`].
     pub fn settings(&self, log: Option<&str>) -> Result<Layered<RunSettings>, ConfigError> {
-        self.run.settings(log)
+        let layered = self.run.settings(log)?;
+        // On a terminal, a line for each connection would bury the progress of the join.
+        if layered.origin("log") == "default" && std::io::stderr().is_terminal() {
+            return self.run.settings(Some("warn"));
+        }
+        Ok(layered)
     }
 
     /// Obtains the genesis and the bootnodes, completes the settings, saves the network in the

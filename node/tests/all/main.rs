@@ -39,6 +39,7 @@ mod endpoint_fuzzer;
 mod explorer_files;
 mod first_start;
 mod founding;
+mod front_door;
 mod hostile;
 mod installation;
 mod join_command;
@@ -78,6 +79,7 @@ mod reference;
 mod rpc_server;
 mod settings;
 mod store_errors;
+#[cfg(target_os = "linux")]
 mod store_power_loss;
 mod store_space;
 mod testnet_guide;
