@@ -119,7 +119,7 @@ pub(super) fn warnings(run: &Outcome) -> Vec<String> {
         ));
     }
     if run.parameters.get("node_version").is_some_and(|version| version.contains("debug build")) {
-        warnings.push("A development build is several times slower than a release.".into());
+        warnings.push("This is a development build, which is much slower than a release.".into());
     }
     if run.commit.ends_with("+dirty") || run.commit == "unknown" {
         warnings.push(format!(

@@ -28,6 +28,7 @@ from pathlib import Path
 
 from .launcher import (
     ROOT,
+    TARGET,
     Failed,
     Process,
     environment,
@@ -41,7 +42,6 @@ RELEASE = "smt-node-" + re.search(r'^version = "(.*)"', (ROOT / "Cargo.toml").re
 SECONDS_MAX = 600  # For one command, which may have to wait for the first proof.
 WEB_PORT = "8000"  # That of a web server which a page starts.
 NOT_RUN = {
-    "./scripts/run": "it builds the program, and then runs smt-node dev",
     "./scripts/test": "it runs this test",
     "rustup target add wasm32-unknown-unknown": "it needs the internet; scripts/test provides the target",
     "pip install": "CLIENT_PYTHON has the libraries",
@@ -54,6 +54,8 @@ def blocks(page):
 
 
 def compare(command, expected, found):
+    if command.startswith("smt-bench"):  # The figures and what has limited them vary.
+        expected = re.sub(r"\b\d[\d,.]*|(?<=Limited by ).*", "…", expected)
     parts = re.split(
         r"^…\n *|…", expected.strip(), flags=re.M
     )  # A line with … alone may stand for no line at all.
@@ -75,12 +77,18 @@ class Terminal:
     …"""
 
     def __init__(self, node, folder):
-        self.folder, self.ports, self.count = folder, {}, 0
-        self.web_port = str(reserve_ports(1)[0])
+        self.folder, self.count, self.banner = folder, 0, ""
+        printed = [*map(str, range(9100, 9109)), WEB_PORT]
+        self.ports = dict(zip(printed, map(str, reserve_ports(len(printed)))))
+        (folder / "target").symlink_to(TARGET)
         install(node, folder / RELEASE)
         (folder / "rust-toolchain.toml").symlink_to(ROOT / "rust-toolchain.toml")
         env = environment(
-            SMT_RPC_PORT=0, SMT_LOG="error", XDG_DATA_HOME=folder, TMPDIR=folder, RUST_BACKTRACE=0
+            SMT_RPC_PORT=self.ports["9100"],
+            SMT_LOG="error",
+            XDG_DATA_HOME=folder,
+            TMPDIR=folder,
+            RUST_BACKTRACE=0,
         )
         # Shared with the test of the guide, so that the SDK's libraries, which the workspace's
         # build has fetched, are compiled once.
@@ -111,10 +119,9 @@ class Terminal:
         return path
 
     def with_real_ports(self, text):
-        ports = self.ports | {WEB_PORT: self.web_port}
         return re.sub(
             r"(?:(?<=127\.0\.0\.1:)|(?<=http\.server ))\d+",
-            lambda port: ports.get(port[0], port[0]),
+            lambda port: self.ports.get(port[0], port[0]),
             text,
         )
 
@@ -143,11 +150,16 @@ class Terminal:
         ):
             print(f"  not run: {command} ({reason})")
             return
-        is_network, is_page = (
-            command.startswith("smt-node dev"),
-            command.startswith("smt-node object dev"),
-        )
-        is_server, real = is_network or is_page, self.with_real_ports(command)
+        is_network = command.startswith(("smt-node dev", "./scripts/run"))
+        is_page = command.startswith("smt-node object dev")
+        is_server = is_network or is_page or command.startswith("smt-node join")
+        # The stage `prover` covers the circuit, which would take minutes to compile.
+        run = f"CARGO_TARGET_DIR='{TARGET}' SMT_PROVE=false '{ROOT}/scripts/run'"
+        real = self.with_real_ports(command).replace("./scripts/run", run)
+        if real.endswith(
+            "--genesis-hash HASH"
+        ):  # The reader pastes the line that `dev` has printed.
+            real = re.search(re.escape(real).replace("HASH", r"\w+"), self.banner)[0]
         if is_network:
             self.execute("wait")  # For a network that has been killed.
         code, found = self.execute(
@@ -158,8 +170,7 @@ class Terminal:
             raise Failed(f"$ {command}\n{found.strip()}\n-- ended with exit code {code}")
         if is_network:
             found = re.sub(r"^prover: .*\n", "", found, flags=re.M)
-            ports = re.findall(r"replica \d+ +http://127\.0\.0\.1:(\d+)", found)
-            self.ports = {str(9100 + index): port for index, port in enumerate(ports)}
+            self.banner = found
             self.run("export SMT_RPC=http://127.0.0.1:9100")
         if is_page:
             self.run("kill $(cat .page)")  # The reader's Ctrl-C.
@@ -179,7 +190,7 @@ def check_excerpt(path, excerpt):
 def run_page(terminal, page):
     if "$ tar " in page.read_text():  # The page installs the program itself.
         terminal.run(f"tar -czf {RELEASE}-x86_64-linux.tar.gz --remove-files {RELEASE}")
-    else:
+    elif page.name != "README.md":
         terminal.run(f'export PATH="$PWD/{RELEASE}/bin:$PATH"')
     if page.parent.name in ("apps", "operate"):
         terminal.run('export PATH="${CLIENT_PYTHON:+${CLIENT_PYTHON%/*}:}$PATH"')
@@ -188,7 +199,7 @@ def run_page(terminal, page):
     for language, text in blocks(page):
         if language == "sh" and text.startswith("$ "):
             for step in re.split(r"^\$ ", text, flags=re.M)[1:]:
-                command, _, expected = step.partition("\n")
+                command, expected = re.split(r"(?<!\\)\n", step, maxsplit=1)
                 terminal.run(re.sub(r"\s+# .*", "", command), expected)
         elif excerpt := re.fullmatch(r"(?://|#) from (\S+)\n(.*)", text, re.S):
             check_excerpt(*excerpt.groups())
