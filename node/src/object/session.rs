@@ -199,7 +199,12 @@ impl Session {
         self.parse(text).or_else(|failure| self.named_key(text).ok_or(failure))
     }
 
+    /// Looks up a key. The names of the built-in objects never mean one, or `fund table` could pay
+    /// for a key.
     fn named_key(&self, name: &str) -> Option<Address> {
+        if matches!(name, "table" | "registry") {
+            return None;
+        }
         self.keyring().ok()?.address(&name.parse().ok()?).ok()
     }
 
