@@ -78,7 +78,7 @@ struct Cli {
 #[derive(Subcommand)]
 enum Command {
     Dev(DevCommand),
-    Join(JoinCommand),
+    Join(Box<JoinCommand>),
     Wallet(WalletCommand),
     Object(ObjectCommand),
     Network(NetworkCommand),
