@@ -275,7 +275,8 @@ fn fuzz(test: &str, is_follower: bool) {
         "payment": payment, "payments": vec![&payment; 100], "operation": operation,
     });
     let document = endpoint.client.call_value("rpc.discover", Map::new().into()).unwrap();
-    let methods = document["methods"].as_array().unwrap();
+    let mut methods = document["methods"].as_array().unwrap().clone();
+    methods.push(json!({ "name": "rpc.discover", "params": [] }));
 
     let (pid, host) = (running.process.pid(), endpoint.client.url().trim_start_matches("http://"));
     let idle = Usage::until(endpoint, pid, Instant::now() + Duration::from_secs(5));

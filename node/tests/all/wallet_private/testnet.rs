@@ -108,7 +108,7 @@ fn phrase_and_genesis_hash_restore_the_private_balance_and_pay_a_shop() {
     let mut old = funded();
     old.url.clone_from(&network.running[&node(of_shop, 1)].rpc);
     let create = format!("pool create {} KEY --yes", home.path("pool.key").display());
-    assert!(old.fails(&create, 2, "usage").contains("the pool lives in shard 0"));
+    assert_eq!(old.get(&create, "key"), "solo", "an endpoint of another shard serves it too");
     let shielded: u64 = old.get("shield KEY --amount all", "shielded").parse().unwrap();
     let mut alice = User::new("");
     alice.write("phrase", &old.read("phrase"));
