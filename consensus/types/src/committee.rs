@@ -225,6 +225,15 @@ impl Committee {
         if self.size() <= 3 { 0 } else { self.size().saturating_sub(self.quorum()) }
     }
 
+    /// Returns how many members must make a statement for it to count as true without other proof.
+    ///
+    /// That is 2q − n, as many as it takes to fork the shard, and at least two. A smaller number,
+    /// n − q + 1, only shows that data is available.
+    #[must_use]
+    pub fn witnesses(&self) -> usize {
+        self.quorum().saturating_mul(2).saturating_sub(self.size()).max(2)
+    }
+
     /// Returns all replica indices.
     pub fn indices(&self) -> impl Iterator<Item = ReplicaIndex> + use<> {
         (0..u8::try_from(self.size()).unwrap_or(u8::MAX)).map(ReplicaIndex)

@@ -110,20 +110,16 @@ pub(super) fn check(
     cx.ledger.check_cut(value, &payments, &credits)
 }
 
-/// Returns whether a point of a source's chain of credits is *attested*, which means that more than
-/// n − q reports name it. n is the size of the committee, and q that of a quorum.
-///
-/// At most n − q replicas may be faulty or down. So at least one of these reports is from an honest
-/// replica that stays up. That replica has verified and stored the credits, and others can fetch
-/// them from it.
+/// Returns whether a point of a source's chain of credits is *attested*: so many reports name it
+/// that their signers could also fork the shard. So one of them is honest, and has verified the
+/// credits against a header. They are also more than may be down, so the credits can be fetched.
 fn is_attested(id: &Identity, reports: &[Report], point: &SourceCount) -> bool {
     let agrees = |report: &&Report| {
         report
             .source(point.source)
             .is_some_and(|own| (own.count, own.chain) == (point.count, point.chain))
     };
-    reports.iter().filter(agrees).count()
-        > id.committee.size().saturating_sub(id.committee.quorum())
+    reports.iter().filter(agrees).count() >= id.committee.witnesses()
 }
 
 impl EpochState {
