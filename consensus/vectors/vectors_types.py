@@ -628,6 +628,8 @@ def records_file():
     header = u32(NETWORK) + shard(home) + committee + u8(1) + u64(5) + root + u16(3) + stamp
     header_digest = digest("BatchHeader", header)
     batch = header + ed_sign(bytes([0x11]) * 32, header_digest) + many(signed)
+    excerpt = header + ed_sign(bytes([0x11]) * 32, header_digest) + many([signed[1]])
+    excerpt += u16(3) + u8(0b010) + many([leaves[0], leaves[2]])
     votes, parts = [], []
     for replica, bits in ((0, [1, 1, 1]), (2, [0, 1, 1])):
         key = bytes([0x10 + replica]) * 32
@@ -664,6 +666,7 @@ def records_file():
             "element": str(element),
         },
         "batch": {"root": root.hex(), "digest": header_digest.hex(), "bytes": batch.hex()},
+        "excerpt": {"bytes": excerpt.hex()},
         "votes": votes,
         "applied": [{"digest": d.hex(), "bytes": whole.hex()} for d, _, whole in parts],
         "receipts": receipts,
@@ -744,7 +747,10 @@ def seat_records(home, signed):
         + u32(0)
         + u8(1)
         + blake3(b"base")
-        + 3 * many([])
+        + many([])
+        + many([blake3(b"payer") + u64(4)])
+        + many([blake3(b"payer") + u64(4) + u16(9)])
+        + many([])
     )
     report += stamp + log + u8(0) + many([change, u8(1) + u16(2)])
     value = (

@@ -16,6 +16,7 @@ use crate::account::{Account, Accounts};
 use crate::history::{Entry, Fate};
 use crate::link::Link;
 use crate::objects::Objects;
+use smt_consensus::invariant;
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::{CutError, Joined, Known};
 use smt_consensus::routes::Routes;
@@ -169,6 +170,18 @@ impl Base<'_> {
         let levels = planner.levels(value)?;
         let supply = planner.supply()?;
         let accounts = planner.accounts()?;
+        let change =
+            |before: Amount, after: Amount| i128::from(after.0).saturating_sub(before.0.into());
+        let gained: i128 = accounts
+            .iter()
+            .map(|(address, after)| change(self.account(address).balance, after.balance))
+            .sum();
+        invariant!(
+            gained == change(self.supply, supply),
+            "cut {} adds {gained} to the balances, but moves the supply from {} to {supply}",
+            value.epoch,
+            self.supply
+        );
         let Planner { links, for_objects, fees, .. } = planner;
         let entry = |passed: &Passed<'_>| {
             let fate = passed.payment.map_or(Fate::Void, |joining| Fate::Payment(joining.id));

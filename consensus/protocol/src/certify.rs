@@ -10,9 +10,9 @@
 //!   that it accepts, and accepts no other payment there.
 //! - A cut *passes* a slot when it moves the payer's next seq beyond it, either with a payment or
 //!   by declaring the slot *void*. Until then the slot is *open*.
-//! - A batch is *live* while it is in memory. The *window* is the bounded set of live batches
-//!   through which a replica votes and applies payments. A live batch outside the window is a
-//!   *guest*, which is in memory only because a cut needs it.
+//! - A batch is *live* while it is in memory. The *window* is the bounded set of live batches,
+//!   through which a replica votes and applies payments.
+//!
 //!
 //! | file | contains |
 //! | --- | --- |
@@ -23,18 +23,20 @@
 //! | [`locks`] | locks that get no certificate: they move to disk, or their payments are batched again |
 //! | [`settle`] | certificates, applying payments, applied records, finality |
 //! | [`contest`] | slots at which a payer has signed two payments; the cut decides them ([`crate::epoch`]) |
-//! | [`forget`] | evicting batches from the window, guests, and rebuilding the window at a start |
-//! | [`closed`] | the batches of a committee that has closed |
+//! | [`forget`] | evicting batches from the window, and rebuilding the window at a start |
+//! | [`shelf`] | the payments that the cut in progress names and the window lacks |
+//! | [`receipts`] | receipts for batches outside the window |
 //!
 //! Every vote, applied record and batch is synced to disk before it is sent.
 
-pub(crate) mod closed;
 pub(crate) mod contest;
 pub(crate) mod forget;
 pub(crate) mod gateway;
 pub(crate) mod locks;
 pub(crate) mod mempool;
+pub(crate) mod receipts;
 pub(crate) mod settle;
+pub(crate) mod shelf;
 pub(crate) mod thrifty;
 pub(crate) mod voter;
 
@@ -60,48 +62,22 @@ const RETRY_DOUBLINGS: u32 = 6;
 /// The position of a payment: the digest of its batch's header, and its index in that batch.
 pub(crate) type Position = (Digest, u16);
 
-/// Why a batch is in memory.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
-    /// The batch occupies one of its gateway's places in the window. Payments are voted on and
-    /// applied only through such batches, which bounds the size of a report.
-    Window,
-    /// The batch has no place in the window. It is in memory only so that the cut of this epoch can
-    /// be verified and executed.
-    Guest(Epoch),
-}
-
-/// Whether the cut in progress needs a batch.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Need {
-    None,
-    /// A report or a proposal names the batch. That proves nothing, because its signer may be
-    /// Byzantine.
-    Claimed,
-    /// The decided value of the cut names the batch.
-    Decided,
-}
-
 /// A live batch, with its votes and progress. Each bitmap has one bit per payment of the batch.
 #[derive(Clone, Debug)]
 pub(crate) struct BatchState {
     pub(crate) batch: Batch,
-    pub(crate) place: Place,
     /// The ids and slots of the payments, computed once.
     pub(crate) ids: Vec<PaymentId>,
     pub(crate) slots: Vec<Slot>,
-    /// The first vote received from each replica, including our own.
-    pub(crate) votes: BTreeMap<ReplicaIndex, VotePart>,
-    /// Extra certificates, for payments that the votes in `votes` do not suffice to certify.
-    /// `proved` has the bits of those payments. Such certificates exist only if a voter has sent
-    /// different votes to different replicas.
-    pub(crate) proofs: Vec<Certificate>,
-    pub(crate) proved: Bitmap,
+    /// All known votes, including our own.
+    pub(crate) votes: Certificate,
     /// The payments that have q votes or are in a decided cut.
     pub(crate) certified: Bitmap,
     /// The payments that are in decided cuts, and the epoch of the newest such cut.
     pub(crate) decided: Bitmap,
     pub(crate) decided_at: Epoch,
+    /// The void payments whose records in the store point to this batch.
+    pub(crate) voided: Bitmap,
     /// The payments whose slots a cut has passed. The cut may have included this payment, included
     /// a conflicting one, or voided the slot.
     pub(crate) passed: Bitmap,
@@ -113,8 +89,8 @@ pub(crate) struct BatchState {
     pub(crate) finals: Bitmap,
     /// The payments that this replica has voted for. Their slots are locked.
     pub(crate) locked: Bitmap,
-    /// Whether this replica has voted on the batch or never will. It never votes on a guest, nor on
-    /// a batch whose gateway has already used the same number for another batch.
+    /// Whether this replica has voted on the batch or never will. It never votes on a batch whose
+    /// gateway has already used the same number for another batch.
     pub(crate) voted: bool,
     /// The certified payments that this replica has already announced to its peers.
     pub(crate) sent: Bitmap,
@@ -137,25 +113,23 @@ pub(crate) struct BatchState {
 impl BatchState {
     /// Creates the state of a batch that becomes live at `now`, with no votes yet. `payments` has
     /// the ids and slots that were computed when the batch was verified.
-    pub(crate) fn new(now: u64, batch: Batch, payments: BatchPayments, place: Place) -> BatchState {
+    pub(crate) fn new(now: u64, batch: Batch, payments: BatchPayments) -> BatchState {
         let (count, BatchPayments { ids, slots, .. }) = (batch.header.count, payments);
         BatchState {
+            votes: Certificate::empty(&batch.header),
             batch,
-            place,
             ids,
             slots,
-            votes: BTreeMap::new(),
-            proofs: Vec::new(),
-            proved: Bitmap::zeros(count),
             certified: Bitmap::zeros(count),
             decided: Bitmap::zeros(count),
             decided_at: Epoch(0),
+            voided: Bitmap::zeros(count),
             passed: Bitmap::zeros(count),
             applied: BTreeMap::new(),
             applied_here: Bitmap::zeros(count),
             finals: Bitmap::zeros(count),
             locked: Bitmap::zeros(count),
-            voted: place != Place::Window,
+            voted: false,
             sent: Bitmap::zeros(count),
             returned: false,
             since: now,
@@ -176,12 +150,9 @@ impl BatchState {
         !bits.without(&self.certified).without(&self.applied_here).is_empty()
     }
 
-    /// Returns the certified payments that this replica has applied. If the batch is a guest, a
-    /// payment counts only once a cut has passed its slot, because our reports never list a guest's
-    /// payments.
+    /// Returns the certified payments that this replica has applied.
     pub(crate) fn applied_bits(&self) -> Bitmap {
-        let bits = self.certified.both(&self.applied_here);
-        if self.place == Place::Window { bits } else { bits.both(&self.passed) }
+        self.certified.both(&self.applied_here)
     }
 
     /// Returns the payment at `index` with its id and slot, in the form that the ledger expects.
@@ -268,18 +239,6 @@ pub(crate) struct Load {
     pub(crate) payments: usize,
 }
 
-/// A batch that was live when its committee handed the shard over to the next one.
-#[derive(Clone, Debug)]
-pub(crate) struct ClosedBatch {
-    gateway: ReplicaIndex,
-    number: BatchNumber,
-    /// The batch's payments whose slots cuts have passed.
-    passed: Bitmap,
-    /// Whether a receipt is incomplete: for some payment in `passed`, this replica has at least one
-    /// applied record, but fewer than q.
-    lacks_receipts: bool,
-}
-
 /// All certification state of one replica.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Certify {
@@ -289,8 +248,12 @@ pub(crate) struct Certify {
     pub(crate) numbers: BTreeMap<(ReplicaIndex, BatchNumber), Digest>,
     /// How much of the window each gateway occupies.
     pub(crate) load: BTreeMap<ReplicaIndex, Load>,
-    /// The batches of closed committees, which are kept for some epochs.
-    pub(crate) closed: BTreeMap<Digest, ClosedBatch>,
+    /// The payments that have been fetched for the cut in progress.
+    pub(crate) shelf: shelf::Shelf,
+    /// The batches outside the window whose receipts may be incomplete.
+    pub(crate) pending_receipts: BTreeMap<Digest, receipts::PendingReceipts>,
+    /// Those of them for which we may still owe an applied record.
+    pub(crate) unsigned: BTreeSet<Digest>,
     /// The index of the payments that are in cuts.
     pub(crate) index: Index,
     /// The number of this replica's next batch.
@@ -318,8 +281,8 @@ pub(crate) struct Certify {
     /// The slots with two known payments. Both payments have been sent to the peers.
     pub(crate) contested: BTreeSet<Slot>,
     /// The payments for contested slots that this replica has learned outside of batches, at most
-    /// two per slot.
-    pub(crate) rivals: BTreeMap<Slot, Vec<SignedPayment>>,
+    /// two per slot, with the peer that sent the first.
+    pub(crate) rivals: BTreeMap<Slot, (ReplicaIndex, Vec<SignedPayment>)>,
     /// The contested slots that our reports for the next cut list. This replica neither votes nor
     /// applies at them until it has executed that cut.
     pub(crate) frozen: BTreeSet<Slot>,
@@ -362,9 +325,7 @@ impl Certify {
         });
         newest.or_else(|| {
             entry.positions.iter().find_map(|(other, digest, index)| {
-                let is_certified = |state: &BatchState| {
-                    state.place == Place::Window && state.certified.get(*index)
-                };
+                let is_certified = |state: &BatchState| state.certified.get(*index);
                 let here = other == id && self.batches.get(digest).is_some_and(is_certified);
                 here.then_some((*digest, *index))
             })

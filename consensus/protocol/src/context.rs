@@ -14,6 +14,7 @@ use crate::peer_clocks::{ClockStatus, PeerClocks};
 use crate::ports::{Column, Ledger, Reader, Write};
 use crate::stored;
 use crate::timeouts::{RoundTrip, RoundTrips, Wait};
+use smt_types::batch::MAX_BATCH_PAYMENTS;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::Report;
@@ -98,6 +99,12 @@ impl Identity {
     /// batches of all gateways together fit into one report.
     pub(crate) fn gateway_batches(&self) -> usize {
         self.share_of(self.params.window_batches.min(Report::batches_max(self.committee.quorum())))
+    }
+
+    /// Returns how many payments each gateway can have in the window. Its last batch may exceed its
+    /// share.
+    pub(crate) fn gateway_payments_max(&self) -> usize {
+        self.share_of(self.params.window_payments).saturating_add(MAX_BATCH_PAYMENTS.into())
     }
 
     /// Returns 75 % to 125 % of the delay `base`, so that the replicas' timers do not all fire
@@ -335,6 +342,11 @@ impl Cx<'_> {
         let is_below =
             || stored::watermark(self.reader, self.id.committee.since(), gateway) >= Some(number);
         self.numbered(gateway, number).is_none() && is_below()
+    }
+
+    /// Returns whether an executed cut has moved the payer's next seq beyond `slot`.
+    pub(crate) fn is_passed(&self, slot: &Slot) -> bool {
+        slot.seq < self.ledger.cut_seq(&slot.payer)
     }
 
     /// Returns the highest known batch number of a gateway in the current committee.

@@ -112,7 +112,7 @@ pub enum Reject {
     },
     /// A cut has skipped the slot without applying any payment there.
     #[error(
-        "seq {seq} is void: two payments were signed at it, and neither will be applied; sign the \
+        "seq {seq} is void: two payments were signed at it or at an earlier seq; sign the \
          payment again at the next seq, {next}"
     )]
     Void {

@@ -43,7 +43,7 @@ pub(crate) mod value;
 pub(crate) mod views;
 pub mod vote_keeper;
 
-use crate::certify::{Certify, Need};
+use crate::certify::Certify;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Event, Ignored};
@@ -61,7 +61,7 @@ use smt_types::hierarchy::is_ahead;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::{BatchBits, Report};
 use smt_types::{
-    BatchNumber, CutValue, Digest, Epoch, LogPoint, PaymentId, Reconfiguration, ReplicaIndex,
+    CutValue, Digest, Epoch, Excerpt, LogPoint, PaymentId, Reconfiguration, ReplicaIndex,
     SnapshotHeader, View,
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -155,6 +155,12 @@ pub(crate) struct EpochState {
     pub(crate) propose_at: u64,
     /// The first batch in a view's proposal that this replica lacked when it last checked.
     pub(crate) lacking: Option<(View, BatchBits)>,
+    /// The replicas whose reports have turned out not to be sound. Their lists cannot change in
+    /// this epoch.
+    unsound: BTreeSet<ReplicaIndex>,
+    /// The last view whose value has been checked in full, so that a wrong one is not checked
+    /// again.
+    judged: Option<View>,
     /// Our headers that lack a quorum of signatures.
     pub(crate) open_headers: BTreeMap<Epoch, OpenHeader>,
     /// The other members' signatures of headers, by epoch.
@@ -205,6 +211,8 @@ impl EpochState {
             propose_armed: false,
             propose_at: 0,
             lacking: None,
+            unsound: BTreeSet::new(),
+            judged: None,
             open_headers: BTreeMap::new(),
             header_signatures: BTreeMap::new(),
             unpublished: BTreeSet::new(),
@@ -248,6 +256,8 @@ impl EpochState {
         self.decision = None;
         self.propose_at = 0;
         self.lacking = None;
+        self.unsound.clear();
+        self.judged = None;
     }
 
     /// Resets the state after the next committee has taken over.
@@ -378,20 +388,35 @@ impl EpochState {
         Wanted { last, at_any_time: has_tried_all && cx.id.is_pair_enough() }
     }
 
-    /// Returns whether the cut in progress names the batch with this [key](BatchBits::key), and
-    /// whether that cut is decided.
-    pub(crate) fn need_for(&self, id: &Identity, key: (ReplicaIndex, BatchNumber, Digest)) -> Need {
-        let (value, reports) = self.in_progress(id);
-        let mut lists = value
-            .map(|value| &*value.bits)
-            .into_iter()
-            .chain(reports.iter().map(|report| &*report.bits));
-        match lists.any(|bits| bits.binary_search_by_key(&key, BatchBits::key).is_ok()) {
-            true if self.decision.is_some() => Need::Decided,
-            // Only a report or a proposal names the batch, and its signer may be Byzantine.
-            true => Need::Claimed,
-            false => Need::None,
+    /// Returns the lists of payments that this replica needs for the cut in progress, each with the
+    /// replica that must be able to supply it. A decided value comes with `None`, because any
+    /// replica may have it.
+    ///
+    /// Lists of earlier views are included, so that fetching goes on when a view times out.
+    fn lists(&self, id: &Identity) -> Vec<(Option<ReplicaIndex>, &[BatchBits])> {
+        if let Some(decision) = &self.decision {
+            return vec![(None, &decision.value.bits)];
         }
+        let mut lists = Vec::new();
+        for view in (0..=self.keeper.view().0).rev().take(id.committee.size()).map(View) {
+            if self.is_proposer(id, view) {
+                lists.extend(
+                    self.reports.values().map(|report| (Some(report.replica), &*report.bits)),
+                );
+            } else if let Some(Proposal { replica, reports, .. }) = self.proposals.get(&view) {
+                lists.extend(reports.iter().map(|report| (Some(*replica), &*report.bits)));
+            }
+        }
+        lists
+    }
+
+    /// Returns the suppliers of those `lists` that name exactly the payments of `excerpt`.
+    pub(crate) fn named_by(&self, id: &Identity, excerpt: &Excerpt) -> Vec<Option<ReplicaIndex>> {
+        let Excerpt { header, bits, .. } = excerpt;
+        let (gateway, number) = (header.gateway, header.number);
+        let entry = BatchBits { gateway, number, header: header.digest(), bits: bits.clone() };
+        let lists = self.lists(id).into_iter();
+        lists.filter(|(_, list)| list.binary_search(&entry).is_ok()).map(|(by, _)| by).collect()
     }
 
     /// Returns the incoming credits that the cut in progress names. They come from the cut's value
@@ -399,13 +424,11 @@ impl EpochState {
     /// allowed to consume are left out.
     pub(crate) fn named_sources(&self, cx: &Cx<'_>) -> Vec<Named> {
         let (value, reports) = self.in_progress(cx.id);
-        let proposal = self.proposals.get(&self.keeper.view());
         let mut named = Vec::new();
         for point in value.iter().flat_map(|value| value.consumed.iter()) {
             // Credits are *vouched* for if an honest replica is known to have verified them. We can
             // then accept them without a header of the shard that sent them.
-            let is_vouched = self.decision.is_some()
-                || proposal.is_some_and(|proposal| self.vouches(cx.id, proposal, point));
+            let is_vouched = self.decision.is_some() || value::is_attested(cx.id, &reports, point);
             named.push(Named { point: *point, by: None, is_vouched });
         }
         for report in reports.iter().filter(|_| value.is_none()) {
@@ -419,35 +442,18 @@ impl EpochState {
         named
     }
 
-    /// Appends to `missing` what this replica must fetch to advance the cut: decisions, batches
-    /// with their certificates, and signatures for its own headers. Each request is paired with the
+    /// Appends to `missing` what this replica must fetch to advance the cut: decisions, payments
+    /// with their votes, and signatures for its own headers. Each request is paired with the
     /// replica that claims to have the item, if any.
     pub(crate) fn missing(&self, cx: &Cx<'_>, certify: &Certify, missing: &mut Vec<Missing>) {
-        let (value, reports) = self.in_progress(cx.id);
-        if let Some(decision) = &self.decision {
-            let lacking = decision
-                .value
-                .bits
-                .iter()
-                .filter(|entry| !certify.batches.contains_key(&entry.header));
-            missing.extend(lacking.map(|entry| (Ask::Batch(entry.header), None)));
-        } else {
-            if self.claimed > self.decided && !self.is_closed(cx.id) {
-                missing.push((Ask::Cut(self.current()), None));
-            }
-            let proposed = value.into_iter().map(|value| (&*value.bits, None));
-            let reported = reports.iter().map(|report| (&*report.bits, Some(report.replica)));
-            for (bits, by) in reported.chain(proposed) {
-                // Before the decision, we need each batch and also proof that its listed payments
-                // are certified. The answer to `Ask::Batch` brings both.
-                let lacking: Vec<&BatchBits> =
-                    bits.iter().filter(|entry| !certify.holds_batch_bits(entry)).collect();
-                // If a report or value lists payments that an earlier cut has already decided,
-                // request none of its batches. Peers may have dropped those batches.
-                if !lacking.iter().any(|entry| certify.is_stale(cx, entry)) {
-                    missing.extend(lacking.iter().map(|entry| (Ask::Batch(entry.header), by)));
-                }
-            }
+        if self.decision.is_none() && self.claimed > self.decided && !self.is_closed(cx.id) {
+            missing.push((Ask::Cut(self.current()), None));
+        }
+        for (by, list) in self.lists(cx.id) {
+            let is_here = if by.is_some() { Certify::confirms } else { Certify::has };
+            let lacking = list.iter().filter(|entry| !is_here(certify, entry));
+            missing
+                .extend(lacking.map(|entry| (Ask::Excerpt(entry.header, entry.bits.clone()), by)));
         }
         // Request the signatures for our oldest uncertified header once they are overdue.
         let open = self.open_headers.first_key_value();

@@ -20,15 +20,14 @@ use crate::timeouts::{RoundTrip, Wait};
 use smt_types::batch::MAX_BATCH_PAYMENTS;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::vote::{Applied, Certificate};
-use smt_types::{CutValue, Digest, ReplicaIndex};
+use smt_types::{Digest, ReplicaIndex};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A peer's quota of requests in one round, if each answer may be as large as a full batch.
 const REQUESTS_PER_PEER: usize = 16;
 
-/// A peer's quota of requests in one round, if they are all for batches that a decided cut shows to
-/// be small. It is higher because a replica that is catching up must fetch batches faster than its
-/// shard can make them.
+/// A peer's quota of requests in one round, if they are all for few payments. It is higher because
+/// a replica that is catching up must fetch batches faster than its shard can make them.
 const SMALL_REQUESTS_PER_PEER: usize = 256;
 
 /// The maximum number of times that the delay between requests for one item doubles. It doubles
@@ -45,6 +44,12 @@ const HINTS_PER_PEER: usize = 32;
 
 /// How long a hint lasts, in microseconds.
 const HINT_US: u64 = 10_000_000;
+
+/// The rate at which a replica answers each peer, in bytes per microsecond.
+const ANSWER_BYTES_PER_US: u64 = 64;
+
+/// How far a peer's requests may run ahead of that rate, in microseconds.
+const ANSWER_BURST_US: u64 = 500_000;
 
 /// The request for a missing item, and the replica of our shard that claims to have it, if any.
 pub(crate) type Missing = (Ask, Option<ReplicaIndex>);
@@ -100,6 +105,8 @@ impl Early {
 pub(crate) struct Fetcher {
     open: BTreeMap<Ask, Request>,
     hints: BTreeMap<Digest, Hint>,
+    /// When each peer's leaky bucket for our answers is empty again.
+    answered_until: BTreeMap<NodeId, u64>,
     /// The replica of our shard that sent the newest message, and so is probably up.
     last_sender: Option<ReplicaIndex>,
 }
@@ -116,19 +123,9 @@ impl Fetcher {
     ) -> Option<&mut Early> {
         cx.ask_soon();
         let has_room = self.hints.values().filter(|hint| hint.by == by).count() < HINTS_PER_PEER;
-        (has_room || self.hints.contains_key(&batch)).then(|| self.expect(cx.now, by, batch))
-    }
-
-    /// Records a hint regardless of the limit per replica, for a certified batch that the cut in
-    /// progress names. Returns the buffer for the batch's early records.
-    pub(crate) fn expect(&mut self, now: u64, by: ReplicaIndex, batch: Digest) -> &mut Early {
-        let new = || Hint { by, until: now.saturating_add(HINT_US), early: Early::default() };
-        &mut self.hints.entry(batch).or_insert_with(new).early
-    }
-
-    /// Returns the certificate that has arrived before its batch, if any.
-    pub(crate) fn early_certificate(&self, batch: &Digest) -> Option<&Certificate> {
-        self.hints.get(batch)?.early.certificate.as_ref()
+        let new = Hint { by, until: cx.now.saturating_add(HINT_US), early: Early::default() };
+        (has_room || self.hints.contains_key(&batch))
+            .then(|| &mut self.hints.entry(batch).or_insert(new).early)
     }
 
     /// Removes and returns the records that have arrived before their batch.
@@ -149,6 +146,19 @@ impl Fetcher {
         self.last_sender = Some(replica);
     }
 
+    /// Returns whether `peer` has some of its share of our answers left.
+    pub(crate) fn may_answer(&self, now: u64, peer: NodeId) -> bool {
+        self.answered_until
+            .get(&peer)
+            .is_none_or(|until| until.saturating_sub(now) < ANSWER_BURST_US)
+    }
+
+    /// Charges `bytes` that were read or sent for an answer to the share of `peer`.
+    pub(crate) fn charge(&mut self, now: u64, peer: NodeId, bytes: usize) {
+        let until = self.answered_until.entry(peer).or_default();
+        *until = now.max(*until).saturating_add(bytes as u64 / ANSWER_BYTES_PER_US);
+    }
+
     /// Drops the hints that have expired or whose batches are no longer `wanted`.
     pub(crate) fn drop_hints(&mut self, now: u64, wanted: impl Fn(&Digest) -> bool) {
         self.hints.retain(|digest, hint| now < hint.until && wanted(digest));
@@ -160,21 +170,11 @@ impl Fetcher {
     }
 
     /// Runs one round: sends each request in `missing` that is due. `missing` lists the most urgent
-    /// items first. `decided` is the value of a decided cut that waits for some of them.
-    pub(crate) fn ask(
-        &mut self,
-        cx: &mut Cx<'_>,
-        mut missing: Vec<Missing>,
-        decided: Option<&CutValue>,
-    ) {
+    /// items first.
+    pub(crate) fn ask(&mut self, cx: &mut Cx<'_>, mut missing: Vec<Missing>) {
         let mut before = std::mem::take(&mut self.open);
-        let sizes = decided
-            .into_iter()
-            .flat_map(|value| value.bits.iter())
-            .map(|entry| (entry.header, entry.bits.count()));
-        let mut quotas = Quotas { used: BTreeMap::new(), sizes: sizes.collect() };
-        let mut known = BTreeSet::new();
-        missing.retain(|(ask, _)| known.insert(ask.clone()));
+        let mut quotas =
+            Quotas { used: BTreeMap::new(), claims: missing.iter().cloned().collect() };
         // Interleave the claimants' items, so that a claimant which names many items that do not
         // exist cannot delay the others.
         let mut turns: BTreeMap<Option<ReplicaIndex>, usize> = BTreeMap::new();
@@ -183,6 +183,8 @@ impl Fetcher {
             *turn = turn.saturating_add(1);
             *turn
         });
+        let mut known = BTreeSet::new();
+        missing.retain(|(ask, _)| known.insert(ask.clone()));
         // Here `hint` is the item's claimant, not a `Hint`.
         for (ask, hint) in missing {
             let mut request = before.remove(&ask);
@@ -218,9 +220,8 @@ impl Fetcher {
 /// request is charged the number of payments that its answer may contain.
 struct Quotas {
     used: BTreeMap<NodeId, usize>,
-    /// The sizes of the batches that a decided cut names, which can be trusted. Every other answer
-    /// counts as a full batch.
-    sizes: BTreeMap<Digest, u16>,
+    /// All missing items with all their claimants.
+    claims: BTreeSet<Missing>,
 }
 
 impl Quotas {
@@ -229,10 +230,18 @@ impl Quotas {
 
     /// Charges a request to `holder`'s quota for this round, and returns whether it fits.
     fn take(&mut self, holder: NodeId, ask: &Ask) -> bool {
-        let known =
-            if let Ask::Batch(digest) = ask { self.sizes.get(digest).copied() } else { None };
-        let size = usize::from(known.unwrap_or(MAX_BATCH_PAYMENTS))
-            .max(Self::PER_PEER / SMALL_REQUESTS_PER_PEER);
+        let mut size = usize::from(MAX_BATCH_PAYMENTS);
+        if let Ask::Excerpt(_, bits) = ask {
+            // Until the cut is decided, only those who name payments are asked for them. So a liar
+            // cannot make honest peers serve its list.
+            if ![None, Some(holder.replica)]
+                .iter()
+                .any(|by| self.claims.contains(&(ask.clone(), *by)))
+            {
+                return false;
+            }
+            size = (bits.ones() as usize).max(Self::PER_PEER / SMALL_REQUESTS_PER_PEER);
+        }
         let used = self.used.entry(holder).or_default();
         *used = used.saturating_add(size);
         *used <= Self::PER_PEER

@@ -12,7 +12,7 @@ use crate::{index, links, stored};
 use smt_types::credit::{ChainPart, Stretch};
 use smt_types::cut::Decision;
 use smt_types::message::{Ask, Message, Time};
-use smt_types::{Digest, Epoch, ShardAddress};
+use smt_types::{Bitmap, Digest, Epoch, ShardAddress};
 
 /// The maximum number of headers in one answer.
 const HEADERS_MAX: usize = 16;
@@ -44,16 +44,7 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
             .collect(),
         // Send the hand-overs after the committees that the follower already knows.
         Ask::HandOvers(known) => stored::hand_overs_for(reader, known),
-        // Batches and entries can carry a vote as their second field. A follower gets none.
-        Ask::Batch(digest) => {
-            let batch = stored::batch(reader, digest)
-                .map(|(batch, _)| Message::Batch(Box::new(batch), None));
-            let certificates = stored::certificates(reader, digest).into_iter();
-            batch
-                .into_iter()
-                .chain(certificates.map(|votes| Message::Certificate(Box::new(votes))))
-                .collect()
-        }
+        Ask::Excerpt(digest, bits) => excerpt(reader, digest, bits).into_iter().collect(),
         Ask::Log(term, position) => {
             let entries =
                 stored::answer_entries(reader, *term, *position, ANSWER_BYTES).into_iter();
@@ -80,8 +71,12 @@ pub fn cut(
     // A cut that came with a state fetched from peers (`is_fetched`) has no batches in this store.
     let decision =
         stored::decision(reader, epoch).filter(|_| !stored::is_fetched(reader, epoch))?;
-    let batches: Vec<Part> =
-        decision.value.bits.iter().map(|entry| Part::Batch(entry.header)).collect();
+    let batches: Vec<Part> = decision
+        .value
+        .bits
+        .iter()
+        .map(|entry| Part::Excerpt(entry.header, entry.bits.clone()))
+        .collect();
     let mut parts = vec![Part::Decision(Box::new(decision))];
     for (source, ends) in index::consumed_parcels(reader, epoch) {
         parts.extend(
@@ -98,12 +93,15 @@ pub fn cut(
         Part::Entry(position, term) => {
             Some(Message::Entry(Box::new(stored::entry(reader, position, term)?), None))
         }
-        Part::Batch(digest) => {
-            Some(Message::Batch(Box::new(stored::batch(reader, &digest)?.0), None))
-        }
+        Part::Excerpt(digest, bits) => excerpt(reader, &digest, &bits),
         Part::Header => Some(Message::Header(Box::new(stored::header(reader, here, epoch)?))),
     };
     Some(parts.into_iter().chain(batches).chain([Part::Header]).skip(skip).filter_map(read))
+}
+
+/// Returns the message with stored payments of a decided cut.
+pub(crate) fn excerpt(reader: &dyn Reader, digest: &Digest, bits: &Bitmap) -> Option<Message> {
+    Some(Message::Excerpt(Box::new(stored::batch(reader, digest)?.0.only(bits)?), None))
 }
 
 /// One message of a cut, or the key by which it can be read from the store.
@@ -112,7 +110,7 @@ enum Part {
     Chain(ChainPart),
     /// A log entry's position and term.
     Entry(u64, Epoch),
-    Batch(Digest),
+    Excerpt(Digest, Bitmap),
     Header,
 }
 

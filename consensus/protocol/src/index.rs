@@ -83,7 +83,7 @@ impl Manifest {
             self.batches.iter().map(|digest| stored::batch(reader, digest)).collect();
         let payment = |position: &(u16, u16)| {
             let (batch, _) = batches.get(usize::from(position.0))?.as_ref()?;
-            Some(convert(*position, batch.payments.get(usize::from(position.1))?))
+            Some(convert(*position, batch.payment(position.1)?))
         };
         self.payments.iter().filter_map(payment).collect()
     }

@@ -46,6 +46,7 @@ pub mod executor;
 mod fetch;
 pub mod follow;
 pub mod index;
+mod invariant;
 pub mod links;
 pub mod order;
 mod pacing;

@@ -6,11 +6,12 @@
 
 use crate::certify::Certify;
 use crate::context::{Cx, Voting};
-use crate::effect::Ignored;
+use crate::effect::{Effect, Ignored};
 use crate::epoch::{EpochState, schedule};
 use crate::fetch::{Fetcher, Missing};
 use crate::links::Links;
 use crate::order::Order;
+use crate::ports::Column;
 use crate::stored;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId, Time};
@@ -69,11 +70,7 @@ impl Parts {
             // A hint records that a peer has mentioned a batch that we lack.
             self.fetcher.drop_hints(cx.now, |digest| certify.lacks(reader, digest));
             let missing = self.missing(cx);
-            self.fetcher.ask(
-                cx,
-                missing,
-                self.epoch.decision.as_ref().map(|decision| &decision.value),
-            );
+            self.fetcher.ask(cx, missing);
         }
     }
 
@@ -94,16 +91,12 @@ impl Parts {
         self.links.missing(cx, &self.epoch.named_sources(cx), &mut missing);
         // The proposer has everything that its proposal refers to, so ask it first.
         if let Some(holder) = self.epoch.holder() {
-            let named = |ask: &Ask| {
-                matches!(
-                    ask,
-                    Ask::Batch(_) | Ask::Log(..) | Ask::Credits { .. } | Ask::Chain { .. }
-                )
-            };
+            let named =
+                |ask: &Ask| matches!(ask, Ask::Log(..) | Ask::Credits { .. } | Ask::Chain { .. });
             missing.iter_mut().filter(|(ask, _)| named(ask)).for_each(|(_, by)| *by = Some(holder));
         }
-        // Last come the batches that peers have mentioned, and the applied records that batches of
-        // closed committees still lack.
+        // Last come the batches that peers have mentioned, and the applied records that batches
+        // outside the window still lack.
         missing.extend(self.fetcher.hinted());
         missing.extend(self.certify.missing_receipts());
         missing
@@ -112,6 +105,9 @@ impl Parts {
     /// Serves a request from another replica. Replicas of other shards may ask only about credits
     /// and hand-overs. If we lack the requested data, we send no answer.
     pub(crate) fn on_ask(&mut self, cx: &mut Cx<'_>, from: NodeId, ask: Ask) {
+        if !self.fetcher.may_answer(cx.now, from) {
+            return cx.ignore(Ignored::Full);
+        }
         let here = cx.me().shard;
         let before = cx.effects.out.len();
         match ask {
@@ -157,11 +153,19 @@ impl Parts {
                     cx.send(from, Message::Header(Box::new(header)));
                 }
             }
-            // Send the batch with its certificates and, if its committee has closed, its applied
-            // records.
-            Ask::Batch(digest) => {
-                self.certify.send_certificate(cx, from, &digest);
-                self.certify.send_closed_applied(cx, from, &digest);
+            Ask::Batch(digest) => self.certify.send_certificate(cx, from, &digest),
+            Ask::Applied(digest) => {
+                for applied in stored::applied(cx.reader, &digest) {
+                    cx.send(from, Message::Applied(Box::new(applied)));
+                }
+            }
+            Ask::Excerpt(digest, bits) => {
+                // Even a short answer, or none, can take reading and hashing the whole batch.
+                let bytes = cx.reader.get(Column::Batch, &digest.0).map_or(0, |row| row.len());
+                self.fetcher.charge(cx.now, from, bytes);
+                if let Some(excerpt) = self.certify.excerpt(cx, &digest, &bits) {
+                    cx.send(from, excerpt);
+                }
             }
             Ask::Log(term, position) => self.order.answer(cx, from, term, position),
             Ask::Cut(epoch) => {
@@ -202,6 +206,11 @@ impl Parts {
                         cx.send(from, Message::Evidence(Box::new(evidence)));
                     }
                 }
+            }
+        }
+        for effect in cx.effects.out.iter().skip(before) {
+            if let Effect::Send(_, answer) = effect {
+                self.fetcher.charge(cx.now, from, borsh::object_length(answer).unwrap_or(0));
             }
         }
         if cx.effects.out.len() == before {

@@ -113,8 +113,14 @@ pub enum Bug {
     KeepLockedBatches,
     /// Limits: a lock is lost when its batch leaves the window.
     DropLocksWithBatches,
-    /// Limits: a certified batch enters the window even if that is full.
-    TakeEveryCertifiedBatch,
+    /// Limits: a batch enters the window even if that is full.
+    OverfillWindow,
+    /// Limits: the store keeps whole batches, whatever cuts have taken of them.
+    KeepJunk,
+    /// Progress: the proposer keeps a report that makes the union impossible to execute.
+    KeepUnsoundReports,
+    /// Credits need no header if n − q + 1 reports name them.
+    AttestByFew,
     /// Limits: a cut consumes credits of any amount.
     ConsumeBeyondSupply,
     /// Limits: a replica identifies the credits that a cut consumes by their count alone, ignoring
@@ -197,7 +203,7 @@ impl Bug {
     pub const LIMITS: [Bug; 5] = [
         Bug::KeepLockedBatches,
         Bug::DropLocksWithBatches,
-        Bug::TakeEveryCertifiedBatch,
+        Bug::OverfillWindow,
         Bug::ConsumeBeyondSupply,
         Bug::CountCreditsOnly,
     ];
@@ -234,13 +240,29 @@ pub const ARE_BUILT_IN: bool = cfg!(planted);
 
 thread_local!(static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) });
 
-/// Switches one bug on for this thread, or all off.
+thread_local!(static ASSERTS: Cell<bool> = const { Cell::new(true) });
+
+/// Switches one bug on for this thread, or all off. A bug also switches
+/// `invariant!` off, so that the simulator has to catch it by its consequences.
 ///
 /// # Panics
 /// In a release build, which contains no bug to switch on.
 pub fn plant(bug: Option<Bug>) {
     assert!(ARE_BUILT_IN || bug.is_none(), "a release build contains no planted bugs");
     PLANTED.set(bug);
+    ASSERTS.set(bug.is_none());
+}
+
+/// Works like [`plant`], but leaves the assertions on, in order to test them.
+pub fn plant_with_assertions(bug: Bug) {
+    plant(Some(bug));
+    ASSERTS.set(true);
+}
+
+/// Returns whether invariants are asserted, which they always are in a node.
+#[must_use]
+pub fn asserts() -> bool {
+    !ARE_BUILT_IN || ASSERTS.get()
 }
 
 /// Returns whether `bug` is on.

@@ -47,20 +47,18 @@ columns! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Column {
-    /// header digest → (batch, our vote if any).
+    /// header digest → (an excerpt of the batch, our vote if any). The excerpt is whole while the
+    /// batch is in the window.
     Batch = 1,
     /// (first epoch of the committee, gateway, batch number) big endian → header digest. The key
     /// without a batch number holds the gateway's watermark, the highest number that has been
     /// pruned.
     Number = 2,
-    /// The batches that are in memory: header digest → `true` if the batch is in the window for
-    /// voting and applying, or `false` if it was loaded only because the next cut needs it.
+    /// The batches that are in memory: header digest → `None` if the batch is in the window, or
+    /// else the payments that cuts have taken of it, whose receipts are pending.
     Live = 3,
     /// header digest → a certificate with all known votes.
-    ///
-    /// header digest ‖ index → an extra certificate that certifies further payments. It is needed
-    /// if a voter has sent different votes to different replicas.
-    Certificate = 4,
+Certificate = 4,
     /// (header digest, replica) → that replica's applied record that covers the most payments.
     Applied = 5,
     /// (epoch, view) big endian → our report.
@@ -114,7 +112,7 @@ pub enum Column {
     /// - (epoch big endian, header digest) → (gateway, number), where the epoch is that of the
     ///   newest cut at the time of the eviction;
     /// - (the highest possible epoch, header digest) → the epoch of the batch's last eviction. This
-    ///   is needed because a batch can be loaded and evicted again.
+    ///   is needed because a later cut can take payments of an evicted batch.
     Forgotten = 22,
     /// (shard level, shard index, closing epoch) big endian → hand-over. Never deleted.
     HandOver = 23,
@@ -186,6 +184,11 @@ pub enum Column {
     /// A row means that the id or address occurs in that archived epoch. Empty key → the epochs
     /// that have been indexed.
     Archived = 48,
+    /// header digest → (excerpt, votes): the payments that were fetched for the cut in progress.
+    Shelf = 49,
+    /// (epoch big endian, header digest) → (gateway, number). These are like the notes in
+    /// `Forgotten`, but for batches of which no payment is kept, so they are pruned sooner.
+    Unused = 50,
 }
 }
 

@@ -47,7 +47,6 @@ pub use retention::{Retention, Written};
 use crate::index::UnindexedCut;
 use crate::ports::{Column, Reader, Write};
 use crate::stored::{self, shard_key};
-use smt_types::batch::MAX_BATCH_PAYMENTS;
 use smt_types::committee::MAX_REPLICAS;
 use smt_types::log::Entry;
 use smt_types::message::MAX_MESSAGE_BYTES;
@@ -210,6 +209,7 @@ impl Pruner {
             Pruner::prune_index,
             Pruner::prune_voids,
             Pruner::prune_batches,
+            Pruner::prune_unused,
             Pruner::prune_log,
             Pruner::prune_cuts,
             Pruner::prune_credits,
@@ -290,11 +290,23 @@ impl Pruner {
         rows.into_iter().flat_map(both).collect()
     }
 
-    /// Deletes a slice of the batches evicted in old epochs, and raises their gateways' watermarks.
+    /// Deletes a slice of the batches evicted in old epochs.
     fn prune_batches(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
-        // `Forgotten` has the notes, each of which maps (epoch, digest) to (gateway, number).
-        let rows = self.old_rows(reader, Column::Forgotten, &[], horizon.epoch.0, SLICE_LARGE_ROWS);
-        self.resume_after(Column::Forgotten, &[], &rows);
+        self.delete_noted(reader, Column::Forgotten, horizon.epoch)
+    }
+
+    /// Deletes a slice of the batches of which no cut has taken anything. Nobody has paid for them,
+    /// so they go even if all payments are kept.
+    fn prune_unused(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+        self.delete_noted(reader, Column::Unused, horizon.whole.max(horizon.epoch))
+    }
+
+    /// Deletes a slice of the batches with `notes` from before `end`, and raises their gateways'
+    /// watermarks.
+    fn delete_noted(&mut self, reader: &dyn Reader, notes: Column, end: Epoch) -> Vec<Write> {
+        // Each note maps (epoch, digest) to (gateway, number).
+        let rows = self.old_rows(reader, notes, &[], end.0, SLICE_LARGE_ROWS);
+        self.resume_after(notes, &[], &rows);
         if rows.is_empty() {
             return Vec::new();
         }
@@ -326,12 +338,8 @@ impl Pruner {
                     // and after a restart the gateway may ask us for the last batch that it has
                     // signed. Move the note to a later epoch, so that a later pass checks the batch
                     // again.
-                    let later = stored::forgotten_key(horizon.epoch, &digest);
-                    writes.push(Write {
-                        column: Column::Forgotten,
-                        key: later,
-                        value: Some(value),
-                    });
+                    let later = stored::forgotten_key(end, &digest);
+                    writes.push(Write { column: notes, key: later, value: Some(value) });
                 } else {
                     writes.extend(delete_batch(reader, &digest));
                     if let Some(since) = since {
@@ -346,7 +354,7 @@ impl Pruner {
                     }
                 }
             }
-            writes.push(stored::delete(Column::Forgotten, key));
+            writes.push(stored::delete(notes, key));
         }
         let raise = |((since, gateway), number)| {
             stored::put(Column::Number, stored::watermark_key(since, gateway), &number)
@@ -522,8 +530,8 @@ impl Pruner {
 }
 
 /// Returns whether the note at `key` is the batch's last note, so that the batch may be deleted.
-/// That is not the case if the batch has since been loaded again for a cut. Its next eviction
-/// leaves another note, and the batch is deleted through that one.
+/// That is not the case if a cut has since taken payments of the batch. That leaves another note,
+/// and the batch is deleted through that one.
 fn is_last_note(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
     // The replica may be evicting the batch right now, which moves it from `Live` to `Forgotten`.
     // Read the columns in that same order, so that we see the batch in at least one of them.
@@ -539,16 +547,9 @@ fn is_last_note(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
 fn delete_batch(reader: &dyn Reader, digest: &Digest) -> Vec<Write> {
     let key = digest.0.to_vec();
     let mut writes = vec![stored::delete(Column::Forgotten, stored::last_forgotten_key(digest))];
-    for (column, limit) in
-        [(Column::Applied, MAX_REPLICAS), (Column::Certificate, usize::from(MAX_BATCH_PAYMENTS))]
-    {
-        writes.extend(
-            reader
-                .range(column, &key, &key, limit)
-                .into_iter()
-                .map(|(key, _)| stored::delete(column, key)),
-        );
-    }
+    let applied = reader.range(Column::Applied, &key, &key, MAX_REPLICAS);
+    writes.extend(applied.into_iter().map(|(key, _)| stored::delete(Column::Applied, key)));
+    writes.push(stored::delete(Column::Certificate, key.clone()));
     writes.push(stored::delete(Column::Batch, key));
     writes
 }

@@ -176,6 +176,12 @@ impl<L: Ledger> Replica<L> {
         })
     }
 
+    /// Returns the number of payments that were fetched for the cut in progress.
+    #[must_use]
+    pub fn shelved(&self) -> usize {
+        self.parts.certify.shelf.len()
+    }
+
     /// Returns the number of slots for which a payer is known to have signed two payments.
     #[must_use]
     pub fn contested(&self) -> usize {

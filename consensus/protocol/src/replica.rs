@@ -11,6 +11,7 @@
 //! | `Vote` | `Certify::on_vote` | `certify/gateway.rs` |
 //! | `Certificate`, `Applied` | `Certify::on_certificate`, `on_applied` | `certify/settle.rs` |
 //! | `Contested` | `Certify::on_contested` | `certify/contest.rs` |
+//! | `Excerpt` | `Certify::on_excerpt` | `certify/shelf.rs` |
 //! | `Report` | `Parts::on_report` | `epoch/report.rs` |
 //! | `Proposal`, `CutVote` | `Parts::on_proposal`, `on_cut_vote` | `epoch/agree.rs` |
 //! | `ViewChange` | `Parts::on_view_change` | `epoch/views.rs` |
@@ -406,41 +407,43 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
         parts.fetcher.note_sender(from.replica);
     }
     if let Some(reason) = why_irrelevant(parts, cx, &message) {
-        return match message {
-            // An applied record of another committee is still stored, because receipts need it.
-            Message::Applied(applied) => parts.certify.on_closed_applied(cx, *applied),
-            _ => cx.ignore(reason),
-        };
+        // An applied record of another committee is still stored, because receipts need it.
+        if let Message::Applied(applied) = message {
+            parts.certify.on_late_applied(cx, *applied);
+        }
+        return cx.ignore(reason);
     }
     let Parts { certify, epoch, links, order, fetcher } = parts;
     // An arm with a value tells whether the cut in progress may have been waiting for the message.
     // The other arms return at once.
     let may_advance_cut = match message {
-        // `vote` is the gateway's own vote. Here and for a certificate, `need` tells the handler
-        // whether the cut in progress names the batch, and whether that cut is decided.
+        // `vote` is the gateway's own vote.
         Message::Batch(batch, vote) => {
-            let need = epoch.need_for(
-                cx.id,
-                (batch.header.gateway, batch.header.number, batch.header.digest()),
-            );
-            let vote = vote.map(|vote| *vote);
-            certify.on_batch(cx, fetcher, from, (*batch, payments), vote, need).may_advance_cut()
+            certify.on_batch(cx, fetcher, from, (*batch, payments), vote.map(|vote| *vote))
+        }
+        Message::Excerpt(excerpt, votes) => {
+            let named_by = epoch.named_by(cx.id, &excerpt);
+            certify.on_excerpt(
+                cx,
+                fetcher,
+                (*excerpt, payments),
+                votes.map(|votes| *votes),
+                &named_by,
+            )
         }
         // `advice` has the voter's reasons for the payments that it has not accepted.
         Message::Vote(vote, advice) => certify.on_vote(cx, *vote, advice.into_inner()),
         Message::Certificate(certificate) => {
-            let need = epoch
-                .need_for(cx.id, (certificate.gateway, certificate.number, certificate.header));
-            certify.on_certificate(cx, fetcher, from, *certificate, need)
+            certify.on_certificate(cx, fetcher, from, *certificate)
         }
         // The next two bring credits from another shard. `Credits` has the newest ones with a
         // header that proves them, and `Chain` has credits without a header. `named_sources` lists
         // the incoming credits that the cut in progress needs.
         Message::Chain(part) => links.on_chain(cx, from, &part, &epoch.named_sources(cx)),
         Message::Credits(credits) => links.on_credits(cx, from, *credits, &epoch.named_sources(cx)),
-        Message::Applied(applied) => return certify.on_applied(cx, fetcher, *applied),
+        Message::Applied(applied) => return certify.on_applied(cx, fetcher, from, *applied),
         // A payer has signed these two payments for one slot.
-        Message::Contested(pair) => return certify.on_contested(cx, *pair),
+        Message::Contested(pair) => return certify.on_contested(cx, from.replica, *pair),
         Message::Report(report) => return parts.on_report(cx, from, *report),
         Message::Proposal(proposal) => return parts.on_proposal(cx, from, *proposal),
         Message::CutVote(vote) => return parts.on_cut_vote(cx, from, *vote),

@@ -14,7 +14,7 @@ use smt_types::cut::Phase;
 use smt_types::evidence::SignedBatchHeader;
 use smt_types::message::{Ask, Message, NodeId, Records};
 use smt_types::vote::Vote;
-use smt_types::{Batch, Bounded, Digest, ReplicaIndex};
+use smt_types::{Bounded, Digest, ReplicaIndex};
 use std::collections::BTreeMap;
 
 /// Handles a new connection to a peer of our shard, by requesting the peer's time and the records
@@ -113,6 +113,7 @@ impl Parts {
             self.certify.dirty.insert(digest);
         }
         self.certify.settle(cx);
+        self.certify.sign_pending_receipts(cx);
         // Sign the headers of the cuts that we have executed meanwhile, and resend our messages for
         // the current view of the cut in progress.
         self.epoch.sign_open_headers(cx);
@@ -137,17 +138,17 @@ impl Parts {
     pub(crate) fn records_of(&self, cx: &Cx<'_>, asker: ReplicaIndex) -> Records {
         let reader = cx.reader;
         let mut votes: BTreeMap<ReplicaIndex, Vote> = BTreeMap::new();
-        let mut batch: Option<&Batch> = None;
+        let mut batch = None;
         let mut applied = None;
         // The batches in memory are sorted by gateway and number, so a record for a gateway's later
         // batch replaces that for an earlier one.
         for ((gateway, _), digest) in &self.certify.numbers {
             let Some(state) = self.certify.batches.get(digest) else { continue };
             if *gateway == asker {
-                batch = Some(&state.batch);
+                batch = Some((&state.batch.header, state.batch.signature));
             }
             applied = state.applied.get(&asker).or(applied);
-            if let Some(part) = state.votes.get(&asker) {
+            if let Some(part) = state.votes.by(asker) {
                 votes.insert(*gateway, state.vote_of(*digest, part));
             }
         }
@@ -169,7 +170,7 @@ impl Parts {
         let stored = stored.and_then(|number| cx.numbered(asker, number));
         let stored =
             stored.and_then(|digest| stored::batch(reader, &digest)).map(|(batch, _)| batch);
-        let batch = batch.or(stored.as_ref());
+        let batch = batch.or(stored.as_ref().map(|batch| (&batch.header, batch.signature)));
         let (log_vote, entry) = self.order.records_of(asker);
         Records {
             votes: Bounded::truncated(votes.into_values().collect()),
@@ -178,7 +179,7 @@ impl Parts {
             cut_votes: Bounded::truncated(cut_votes),
             view_change: self.epoch.keeper.newest_change(asker).cloned(),
             batch: batch
-                .map(|b| SignedBatchHeader { header: b.header.clone(), signature: b.signature }),
+                .map(|(header, signature)| SignedBatchHeader { header: header.clone(), signature }),
             log_vote,
             entry,
         }

@@ -14,7 +14,7 @@
 
 use crate::planted::{Bug, planted};
 use crate::ports::{Column, Reader, Write};
-use smt_types::batch::{Batch, MAX_BATCH_PAYMENTS};
+use smt_types::batch::Batch;
 use smt_types::credit::{Credit, Parcel, Stretch};
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal, ViewChange};
 use smt_types::evidence::{Evidence, SignedHeader};
@@ -26,8 +26,9 @@ use smt_types::report::Report;
 use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::vote::{Applied, Certificate, Vote};
 use smt_types::{
-    Address, BatchNumber, Canonical, Committee, CutValue, Digest, Epoch, HandOver, OperationId,
-    PaymentId, PublicKey, ReplicaIndex, Seq, ShardAddress, SignedPayment, Slot, Succession, View,
+    Address, BatchHeader, BatchNumber, Bitmap, Canonical, Committee, CutValue, Digest, Epoch,
+    Excerpt, HandOver, OperationId, PaymentId, PublicKey, ReplicaIndex, Seq, ShardAddress,
+    SignedPayment, Slot, Succession, View,
 };
 use std::sync::Arc;
 
@@ -45,18 +46,14 @@ pub(crate) fn forgotten_key(epoch: Epoch, header: &Digest) -> Vec<u8> {
     key
 }
 
-/// Returns the writes that mark a batch as forgotten while `epoch` is the newest cut.
-pub(crate) fn forget(
-    header: &Digest,
-    number: (ReplicaIndex, BatchNumber),
-    epoch: Epoch,
-) -> [Write; 3] {
+/// Returns the writes that mark a batch as forgotten while `epoch` is the newest cut. Its note goes
+/// into the column `notes`, which determines when the batch is pruned.
+pub(crate) fn forget(notes: Column, header: &BatchHeader, epoch: Epoch) -> [Write; 3] {
+    let digest = header.digest();
     [
-        // Remove the batch from the list of those in memory, write its note, and record when it was
-        // last forgotten.
-        delete(Column::Live, header.0.to_vec()),
-        put(Column::Forgotten, forgotten_key(epoch, header), &number),
-        put(Column::Forgotten, last_forgotten_key(header), &epoch),
+        delete(Column::Live, digest.0.to_vec()),
+        put(notes, forgotten_key(epoch, &digest), &(header.gateway, header.number)),
+        put(Column::Forgotten, last_forgotten_key(&digest), &epoch),
     ]
 }
 
@@ -226,8 +223,20 @@ pub fn delete(column: Column, key: Vec<u8>) -> Write {
     Write { column, key, value: None }
 }
 
-/// A batch as it is stored, together with this replica's vote on it, if any.
-pub type StoredBatch = (Batch, Option<Vote>);
+/// What the store keeps of a batch, together with this replica's vote on it, if any.
+pub type StoredBatch = (Excerpt, Option<Vote>);
+
+/// Returns the write that stores a whole batch as a [`StoredBatch`], without copying it first.
+pub(crate) fn put_batch(digest: &Digest, batch: &Batch, vote: Option<&Vote>) -> Write {
+    let (bits, siblings) = (Bitmap::from_fn(batch.header.count, |_| true), Vec::<Digest>::new());
+    put(Column::Batch, digest.0.to_vec(), &(batch, bits, siblings, vote))
+}
+
+/// Returns the payments that were fetched for the cut in progress, with their votes.
+pub fn shelved(reader: &dyn Reader) -> impl Iterator<Item = (Excerpt, Certificate)> {
+    rows(reader, Column::Shelf, &[], &[])
+        .filter_map(|(_, value)| Canonical::from_bytes(&value, MAX_MESSAGE_BYTES).ok())
+}
 
 /// Reads and decodes the value at `key`. Returns `None` if it is missing or cannot be decoded.
 fn get<T: Canonical>(reader: &dyn Reader, column: Column, key: &[u8]) -> Option<T> {
@@ -437,18 +446,10 @@ pub fn hand_overs_for(reader: &dyn Reader, known: &[(ShardAddress, Epoch)]) -> V
     decoded.take(HAND_OVERS_MAX).map(|hand_over| Message::HandOver(Box::new(hand_over))).collect()
 }
 
-/// Returns a certificate with all known votes for a batch. If voters have sent different votes to
-/// different replicas, further certificates follow that certify more payments.
+/// Returns a certificate with all known votes for a batch.
 #[must_use]
-pub fn certificates(reader: &dyn Reader, header: &Digest) -> Vec<Certificate> {
-    scan(reader, Column::Certificate, &header.0, &header.0, usize::from(MAX_BATCH_PAYMENTS))
-}
-
-/// Returns the key of a batch's extra certificate number `index`. See `certificates` for why a
-/// batch can have several.
-#[must_use]
-pub fn proof_key(header: &Digest, index: usize) -> Vec<u8> {
-    [&header.0[..], &u16::try_from(index).unwrap_or(u16::MAX).to_be_bytes()].concat()
+pub fn certificate(reader: &dyn Reader, header: &Digest) -> Option<Certificate> {
+    get(reader, Column::Certificate, &header.0)
 }
 
 /// Returns the applied records for a batch.
@@ -472,7 +473,7 @@ pub fn report(reader: &dyn Reader, epoch: Epoch, view: View) -> Option<Report> {
 /// Returns all our reports for an epoch, in order of view.
 #[must_use]
 pub fn reports(reader: &dyn Reader, epoch: Epoch) -> Vec<Report> {
-    scan(reader, Column::Report, &epoch_key(epoch), &epoch_key(epoch), 1024)
+    scan(reader, Column::Report, &epoch_key(epoch), &epoch_key(epoch), usize::MAX)
 }
 
 /// Returns our cut vote for an epoch, view and phase.
@@ -484,13 +485,13 @@ pub fn cut_vote(reader: &dyn Reader, epoch: Epoch, view: View, phase: Phase) -> 
 /// Returns all our cut votes for an epoch.
 #[must_use]
 pub fn cut_votes(reader: &dyn Reader, epoch: Epoch) -> Vec<CutVote> {
-    scan(reader, Column::CutVote, &epoch_key(epoch), &epoch_key(epoch), 1024)
+    scan(reader, Column::CutVote, &epoch_key(epoch), &epoch_key(epoch), usize::MAX)
 }
 
 /// Returns all our view changes for an epoch, in order of view.
 #[must_use]
 pub fn view_changes(reader: &dyn Reader, epoch: Epoch) -> Vec<ViewChange> {
-    scan(reader, Column::ViewChange, &epoch_key(epoch), &epoch_key(epoch), 1024)
+    scan(reader, Column::ViewChange, &epoch_key(epoch), &epoch_key(epoch), usize::MAX)
 }
 
 /// Returns the highest prepared value of an epoch.
@@ -789,7 +790,7 @@ pub(crate) fn was_applied_deleted(reader: &dyn Reader, open_epoch: Epoch) -> boo
     // Suppose that our newest cut was e when we signed the record. Its batch can be pruned together
     // with cut e. `open_epoch` is e + 1, or e + 2 if we had already reported for the next cut. So e
     // is at least `open_epoch` − 2.
-    Epoch(open_epoch.0.saturating_sub(2)) < pruned(reader) && !is_in_gap(reader, open_epoch)
+    Epoch(open_epoch.0.saturating_sub(2)) < thinned(reader) && !is_in_gap(reader, open_epoch)
 }
 
 /// Returns whether `epoch` lies in a gap, so that the replica cannot have signed a record for that

@@ -25,8 +25,8 @@ use smt_types::message::{Message, NodeId, Records, VoteRefusal};
 use smt_types::report::Report;
 use smt_types::vote::{Applied, Certificate, Vote};
 use smt_types::{
-    Canonical as _, Checker, Committee, Digest, Domain, PublicKey, ReplicaIndex, Signature,
-    SignedOperation, SignedPayment, hash,
+    Canonical as _, Checker, Committee, Digest, Domain, Excerpt, PublicKey, ReplicaIndex,
+    Signature, SignedOperation, SignedPayment, hash,
 };
 use std::sync::Arc;
 use verified::BatchPayments;
@@ -72,6 +72,11 @@ fn caller(signed: &SignedOperation) -> ([u8; 32], Signed) {
     hasher.update(&id.0);
     hasher.update(&signature.0);
     (*hasher.finalize().as_bytes(), (operation.caller, id, *signature))
+}
+
+/// Returns the key, digest and signature to verify for a payment.
+fn payer(signed: &SignedPayment) -> Signed {
+    (signed.payment.payer, signed.payment.id().0, signed.signature)
 }
 
 impl Gate {
@@ -220,15 +225,11 @@ impl Gate {
             Message::Batch(batch, vote) => {
                 let mut items = gate.gateway_signatures(batch, vote.as_deref())?;
                 if !certified.contains(&batch.header.digest()) {
-                    items.extend(
-                        batch
-                            .payments
-                            .iter()
-                            .map(|p| (p.payment.payer, p.payment.id().0, p.signature)),
-                    );
+                    items.extend(batch.payments.iter().map(payer));
                 }
                 Some(items)
             }
+            Message::Excerpt(excerpt, _) => gate.excerpt_signatures(excerpt),
             Message::Certificate(certificate) => {
                 certified.extend(gate.can_skip_payers(certificate).map(|_| certificate.header));
                 gate.votes(certificate)
@@ -313,22 +314,22 @@ impl CommitteeGate<'_> {
             | Message::Time(_)
             | Message::Chain(_) => {}
             Message::Batch(batch, vote) => return self.batch(batch, vote.as_deref()),
+            Message::Excerpt(excerpt, votes) => return self.excerpt(excerpt, votes.as_deref()),
             Message::Vote(vote, advice) => {
                 self.vote(vote)?;
                 // `advice` has the voter's reasons for refusing payments. If a reason cites a
                 // conflicting payment, the payer must really have signed that payment.
                 for (_, refusal) in advice.iter() {
                     let VoteRefusal::Locked(other) = refusal else { continue };
-                    if !self.checker.check(
-                        &other.payment.payer,
-                        &other.payment.id().0,
-                        &other.signature,
-                    ) {
-                        return Err(Refused::Signature("locked payment"));
-                    }
+                    self.check_signatures(&[payer(other)], "locked payment")?;
                 }
             }
-            Message::Certificate(certificate) => self.certificate(certificate)?,
+            Message::Certificate(certificate) => {
+                self.certificate(certificate)?;
+                if let Some(count) = self.can_skip_payers(certificate) {
+                    self.certified.hold(&certificate.header.0, count);
+                }
+            }
             Message::Applied(applied) => self.applied(applied)?,
             Message::Report(report) => self.report(report)?,
             Message::Proposal(proposal) => self.proposal(proposal)?,
@@ -349,7 +350,7 @@ impl CommitteeGate<'_> {
                 if a.payment.slot() != b.payment.slot() || a.payment.id() == b.payment.id() {
                     return Err(Refused::Malformed("contested pair"));
                 }
-                let items = [a, b].map(|p| (p.payment.payer, p.payment.id().0, p.signature));
+                let items = [a, b].map(payer);
                 self.check_signatures(&items, "contested pair")?;
             }
             Message::Evidence(evidence) => {
@@ -427,6 +428,7 @@ impl CommitteeGate<'_> {
         let is_ours = |signed: &SignedPayment| signed.payment.network == self.network.id;
         let are_ours = match message {
             Message::Batch(batch, _) => batch.payments.iter().all(is_ours),
+            Message::Excerpt(excerpt, _) => excerpt.selected.iter().all(is_ours),
             Message::Contested(pair) => pair.iter().all(is_ours),
             Message::Vote(_, advice) => advice.iter().all(|(_, refusal)| match refusal {
                 VoteRefusal::Locked(other) => is_ours(other),
@@ -486,7 +488,7 @@ impl CommitteeGate<'_> {
         let is_certified = self.certified.take(&digest.0) == Some(header.count);
         let (own, payments) = (
             items.len(),
-            BatchPayments { are_verified: !is_certified, ..BatchPayments::of(batch) },
+            BatchPayments { are_verified: !is_certified, ..BatchPayments::of(&batch.payments) },
         );
         if payments.are_verified {
             items.extend(
@@ -522,6 +524,36 @@ impl CommitteeGate<'_> {
             })))
         });
         Err(evidence.map_or(Refused::Signature("payment"), |e| Refused::Misbehaviour(Box::new(e))))
+    }
+
+    /// Verifies an excerpt with the signatures of its gateway and payers, and the votes for it.
+    fn excerpt(
+        &self,
+        excerpt: &Excerpt,
+        votes: Option<&Certificate>,
+    ) -> Result<BatchPayments, Refused> {
+        let (header, digest) = (&excerpt.header, excerpt.header.digest());
+        if header.network != self.network.id || header.shard != self.node.shard {
+            return Err(Refused::Foreign("excerpt"));
+        }
+        let fits = |votes: &Certificate| {
+            (votes.gateway, votes.number, votes.header) == (header.gateway, header.number, digest)
+                && votes.is_well_formed(self.committee, header.count)
+        };
+        if !excerpt.is_consistent() || !votes.is_none_or(fits) {
+            return Err(Refused::Malformed("excerpt"));
+        }
+        votes.map_or(Ok(()), |votes| self.certificate(votes))?;
+        let items = self.excerpt_signatures(excerpt).ok_or(Refused::Foreign("excerpt"))?;
+        self.check_signatures(&items, "excerpt")?;
+        Ok(BatchPayments::of(&excerpt.selected))
+    }
+
+    /// Returns the signatures in an excerpt, or `None` if its gateway is not a member.
+    fn excerpt_signatures(&self, excerpt: &Excerpt) -> Option<Vec<Signed>> {
+        let Excerpt { header, signature, selected, .. } = excerpt;
+        let gateway = self.with_member_key(header.gateway, header.digest(), *signature)?;
+        Some(selected.iter().map(payer).chain([gateway]).collect())
     }
 
     /// Verifies a log entry, its sequencer's vote, and the operations in it.
@@ -572,8 +604,7 @@ impl CommitteeGate<'_> {
         self.check_signature(vote.replica, vote.digest(), vote.signature, "vote")
     }
 
-    /// Verifies the form of a batch's certificate and all its votes. If the certificate lets us
-    /// skip the payers' signatures, remembers that for when the batch arrives.
+    /// Verifies the form of a batch's certificate and all its votes.
     fn certificate(&self, certificate: &Certificate) -> Result<(), Refused> {
         self.check_committee(&certificate.committee, "certificate")?;
         let count = certificate.votes.first().map_or(0, |part| part.bits.count());
@@ -583,11 +614,7 @@ impl CommitteeGate<'_> {
         self.check_signatures(
             &self.votes(certificate).ok_or(Refused::Foreign("certificate"))?,
             "certificate",
-        )?;
-        if let Some(count) = self.can_skip_payers(certificate) {
-            self.certified.hold(&certificate.header.0, count);
-        }
-        Ok(())
+        )
     }
 
     /// Returns the signatures of a certificate, to be verified. Returns `None` if a voter is not a

@@ -16,7 +16,9 @@ use smt_types::log::{Entry, LogCertificate};
 use smt_types::message::NodeId;
 use smt_types::report::Report;
 use smt_types::vote::Vote;
-use smt_types::{Batch, Bounded, Canonical, Digest, Epoch, HandOver, ShardAddress, SnapshotHeader};
+use smt_types::{
+    Bounded, Canonical, Digest, Epoch, Excerpt, HandOver, ShardAddress, SnapshotHeader,
+};
 use std::collections::BTreeSet;
 
 /// How many bytes of already delivered credits an export keeps per channel by default. This is
@@ -51,7 +53,7 @@ pub struct Export {
     /// The hand-overs of all shards.
     pub hand_overs: Vec<HandOver>,
     /// The batches that may have payments beyond the cut, each with all votes that are known.
-    pub batches: Vec<(Batch, Vec<Vote>)>,
+    pub batches: Vec<(Excerpt, Vec<Vote>)>,
     /// The entries of the log beyond the cut.
     pub entries: Vec<Entry>,
     /// The newest quorum of prepare votes for a log entry.
@@ -186,7 +188,7 @@ fn newest_header(
 
 /// Returns the batches that may still have payments outside any cut, and the batches of the most
 /// recent cuts, each with its votes.
-fn batches(store: &dyn Reader, epoch: Epoch) -> Vec<(Batch, Vec<Vote>)> {
+fn batches(store: &dyn Reader, epoch: Epoch) -> Vec<(Excerpt, Vec<Vote>)> {
     // `Column::Live` lists the batches that the replica had in memory.
     let live = stored::rows(store, Column::Live, &[], &[])
         .filter_map(|(key, _)| key.try_into().ok().map(Digest));
@@ -198,13 +200,14 @@ fn batches(store: &dyn Reader, epoch: Epoch) -> Vec<(Batch, Vec<Vote>)> {
     }
     let with_votes = |digest: &Digest| {
         let (batch, own) = stored::batch(store, digest)?;
-        let certificates = stored::certificates(store, digest);
+        let certificate = stored::certificate(store, digest);
         Some((
             batch,
-            certificates.iter().flat_map(|certificate| certificate.votes()).chain(own).collect(),
+            certificate.iter().flat_map(|certificate| certificate.votes()).chain(own).collect(),
         ))
     };
-    digests.iter().filter_map(with_votes).collect()
+    let shelved = stored::shelved(store).map(|(excerpt, votes)| (excerpt, votes.votes().collect()));
+    digests.iter().filter_map(with_votes).chain(shelved).collect()
 }
 
 /// Returns parcels of the channel with `peer`, newest first: those with the credits `first..end`,

@@ -8,7 +8,9 @@
 
 use crate::base::{Base, Sources};
 use smt_types::log::{Entry, Item};
-use smt_types::{Batch, Bitmap, Committee, Digest, Epoch, Payment, ReplicaIndex, SignedOperation};
+use smt_types::{
+    Bitmap, Committee, Digest, Epoch, Excerpt, Payment, ReplicaIndex, SignedOperation,
+};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Sources<'_> {
@@ -18,19 +20,21 @@ impl Sources<'_> {
         // The certificates of a committee stop counting once it has been replaced. So consider only
         // the committee in office right after the base state, and later ones.
         let open = self.succession.at(Epoch(base.last.epoch.0.saturating_add(1))).since();
-        let committee_of = |batch: &Batch| {
+        let committee_of = |batch: &Excerpt| {
             let mut committees =
                 self.succession.committees().filter(|committee| committee.since() >= open);
             committees.find(|committee| committee.digest() == batch.header.committee)
         };
         type Votes = BTreeMap<ReplicaIndex, Bitmap>;
-        let mut united: BTreeMap<Digest, (&Batch, &Committee, Votes)> = BTreeMap::new();
+        let mut united: BTreeMap<Digest, (Vec<&Excerpt>, &Committee, Votes)> = BTreeMap::new();
         for (batch, votes) in self.exports.iter().flat_map(|(_, export)| &export.batches) {
             let Some(committee) = committee_of(batch).filter(|_| batch.is_consistent()) else {
                 continue;
             };
             let digest = batch.header.digest();
-            let (_, _, known) = united.entry(digest).or_insert((batch, committee, Votes::new()));
+            let (excerpts, _, known) =
+                united.entry(digest).or_insert((Vec::new(), committee, Votes::new()));
+            excerpts.push(batch);
             for vote in votes
                 .iter()
                 .filter(|vote| vote.header == digest && vote.committee == committee.digest())
@@ -46,12 +50,11 @@ impl Sources<'_> {
             }
         }
         let mut payments = Vec::new();
-        for (batch, committee, votes) in united.into_values() {
-            let bits = Bitmap::at_least(batch.header.count, committee.quorum(), votes.values());
-            payments.extend(
-                bits.iter()
-                    .filter_map(|index| Some(&batch.payments.get(usize::from(index))?.payment)),
-            );
+        for (excerpts, committee, votes) in united.into_values() {
+            let count = excerpts.first().map_or(0, |excerpt| excerpt.header.count);
+            let bits = Bitmap::at_least(count, committee.quorum(), votes.values());
+            let payment = |index| excerpts.iter().find_map(|excerpt| excerpt.payment(index));
+            payments.extend(bits.iter().filter_map(payment).map(|signed| &signed.payment));
         }
         payments
     }

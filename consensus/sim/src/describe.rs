@@ -80,6 +80,12 @@ pub fn brief(message: &Message) -> String {
         Message::Credits(b) => {
             format!("credits {} under header {}", numbers(&b.parcels), b.header.header.epoch)
         }
+        Message::Excerpt(excerpt, _) => format!(
+            "payments {:?} of batch {}/{}",
+            excerpt.bits.iter().collect::<Vec<_>>(),
+            excerpt.header.gateway,
+            excerpt.header.number
+        ),
         Message::Chain(part) => format!("credits {} of {}", numbers(&part.parcels), part.source),
         Message::Ask(ask) => format!("{ask:?}"),
         Message::Operations(list) => {

@@ -310,6 +310,7 @@ impl Liar {
             base: value.digest(),
             bits: Bounded::default(),
             contested: Bounded::default(),
+            runs: Bounded::default(),
             sources: Bounded::default(),
             lamport: value.lamport,
             dense: value.dense,

@@ -10,6 +10,10 @@ use crate::payment::SignedPayment;
 use crate::{BatchNumber, DenseTime, Lamport, NetworkId, ReplicaIndex, ShardAddress, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
+mod excerpt;
+
+pub use excerpt::Excerpt;
+
 /// The maximum number of payments in a batch.
 pub const MAX_BATCH_PAYMENTS: u16 = 1024;
 
@@ -104,8 +108,9 @@ fn node(left: &Digest, right: &Digest) -> Digest {
 /// hashing again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchTree {
-    /// The levels of the tree, from the leaves to the root.
-    levels: Vec<Vec<Digest>>,
+    /// The levels of the tree, from the leaves to the root. The tree of an [`Excerpt`] lacks the
+    /// nodes that no path of its payments needs.
+    levels: Vec<Vec<Option<Digest>>>,
 }
 
 impl BatchTree {
@@ -116,21 +121,48 @@ impl BatchTree {
         if leaves.len() > usize::from(MAX_BATCH_PAYMENTS) {
             return None;
         }
-        let mut levels = vec![leaves];
-        while let Some(level) = levels.last().filter(|level| level.len() > 1) {
-            levels.push(level.chunks(2).map(parent).collect());
+        BatchTree::complete(leaves.into_iter().map(Some).collect(), |_, _| None)
+    }
+
+    /// Builds the tree above the known `leaves`. Where a known node lacks its sibling, `sibling`
+    /// gets that sibling's height and position, and must supply it.
+    fn complete(
+        leaves: Vec<Option<Digest>>,
+        mut sibling: impl FnMut(usize, usize) -> Option<Digest>,
+    ) -> Option<BatchTree> {
+        let (mut levels, mut level) = (Vec::new(), leaves);
+        while level.len() > 1 {
+            let mut parents = Vec::with_capacity(level.len().div_ceil(2));
+            for (pair, position) in level.chunks_mut(2).zip((0..).step_by(2)) {
+                match pair {
+                    [left @ None, Some(_)] => *left = Some(sibling(levels.len(), position)?),
+                    [Some(_), right @ None] => *right = Some(sibling(levels.len(), position | 1)?),
+                    _ => {}
+                }
+                parents.push(match pair {
+                    [Some(left), Some(right)] => Some(node(left, right)),
+                    [single] => *single,
+                    _ => None,
+                });
+            }
+            levels.push(std::mem::replace(&mut level, parents));
         }
+        levels.push(level);
         Some(BatchTree { levels })
+    }
+
+    fn node_at(&self, height: usize, position: usize) -> Option<Digest> {
+        *self.levels.get(height)?.get(position)?
     }
 
     /// Returns the path of leaf `index`, or `None` if there is no such leaf.
     #[must_use]
     pub fn path(&self, index: u16) -> Option<BatchPath> {
         let mut position = usize::from(index);
-        self.levels.first()?.get(position)?;
+        self.node_at(0, position)?;
         let mut siblings = Vec::new();
         for level in self.levels.iter().filter(|level| level.len() > 1) {
-            siblings.extend(level.get(position ^ 1));
+            siblings.extend(level.get(position ^ 1).copied().flatten());
             position /= 2;
         }
         Some(BatchPath { index, siblings: Bounded::truncated(siblings) })

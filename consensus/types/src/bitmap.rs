@@ -165,6 +165,14 @@ impl Bitmap {
         self.bytes.iter().map(|byte| byte.count_ones()).sum()
     }
 
+    /// Returns the number of set bits below `index`.
+    #[must_use]
+    pub fn ones_before(&self, index: u16) -> usize {
+        let whole = self.bytes.iter().take(usize::from(index / 8)).copied();
+        let rest = self.bytes.get(usize::from(index / 8)).map(|byte| byte & !(0xff << (index % 8)));
+        whole.chain(rest).map(|byte| byte.count_ones() as usize).sum()
+    }
+
     /// Returns whether no bit is set.
     #[must_use]
     pub fn is_empty(&self) -> bool {

@@ -59,7 +59,7 @@ pub mod signer;
 pub mod vote;
 
 pub use amount::Amount;
-pub use batch::{Batch, BatchHeader};
+pub use batch::{Batch, BatchHeader, Excerpt};
 pub use bitmap::Bitmap;
 pub use clock::{DenseTime, HybridClock, Lamport};
 pub use committee::{Committee, ReplicaKeys};

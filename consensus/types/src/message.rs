@@ -154,6 +154,10 @@ pub enum Ask {
     /// Requests the peer's wall clock. The number is the asker's own wall clock, in microseconds
     /// since 1970. Answer: `Time`, from a member of the asker's committee.
     Time(u64),
+    /// Requests these payments of the batch with this header digest, for a cut. Answer: `Excerpt`.
+    Excerpt(Digest, crate::Bitmap),
+    /// Requests the applied records of the batch with this header digest. Answer: `Applied`.
+    Applied(Digest),
 }
 
 /// A reading of a replica's wall clock. It is not signed, so it counts only as the reading of the
@@ -259,6 +263,9 @@ pub enum Message {
     Time(Time),
     /// Answer to [`Ask::Chain`].
     Chain(Box<ChainPart>),
+    /// Answer to [`Ask::Excerpt`], with the votes that certify the payments. The payments of a
+    /// decided cut need none.
+    Excerpt(Box<crate::Excerpt>, Option<Box<Certificate>>),
 }
 
 impl Message {
@@ -289,6 +296,7 @@ impl Message {
             Message::HandOver(_) => "hand_over",
             Message::Time(_) => "time",
             Message::Chain(_) => "chain",
+            Message::Excerpt(..) => "excerpt",
         }
     }
 
@@ -298,6 +306,7 @@ impl Message {
     pub fn is_of(&self, committee: &Committee) -> bool {
         let named = match self {
             Message::Batch(batch, _) => Some(batch.header.committee),
+            Message::Excerpt(excerpt, _) => Some(excerpt.header.committee),
             Message::Vote(vote, _) => Some(vote.committee),
             Message::Certificate(certificate) => Some(certificate.committee),
             Message::Applied(applied) => Some(applied.committee),

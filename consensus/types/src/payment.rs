@@ -101,6 +101,13 @@ pub struct Slot {
     pub seq: Seq,
 }
 
+impl Slot {
+    /// Returns the payer's later slots, in order.
+    pub fn following(self) -> impl Iterator<Item = Slot> {
+        (self.seq.0..=u64::MAX).skip(1).map(move |seq| Slot { seq: Seq(seq), ..self })
+    }
+}
+
 /// An order to pay `amount` to `payee`, which the payer signs as its payment number `seq`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Payment {

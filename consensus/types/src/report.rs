@@ -31,8 +31,8 @@ pub const MAX_CUT_BATCHES: usize = MAX_REPLICAS * MAX_REPORT_BATCHES;
 /// committee.
 pub const MAX_CONTESTED: usize = 1024;
 
-/// Bytes that a contested slot takes in a report.
-pub const CONTESTED_BYTES: usize = 40;
+/// Bytes that a contested slot takes in a report, together with its run.
+pub const CONTESTED_BYTES: usize = 82;
 
 /// A selection of the payments of one batch. Lists of these are sorted by (gateway, number,
 /// header).
@@ -99,6 +99,9 @@ pub struct Report {
     pub bits: Bounded<BatchBits, MAX_REPORT_BATCHES>,
     /// Slots for which the reporter knows two payments, ascending.
     pub contested: Bounded<Slot, MAX_CONTESTED>,
+    /// The contested slots behind which the reporter holds locks, ascending. Each comes with its
+    /// *run*: the number of the payer's following seqs that are locked.
+    pub runs: Bounded<(Slot, u16), MAX_CONTESTED>,
     /// Credits that the reporter has verified and stored, and that the cut could consume. Ascending
     /// by source.
     pub sources: Bounded<SourceCount, MAX_SOURCES>,
@@ -168,7 +171,7 @@ impl Report {
                     self.replica,
                     self.base,
                 ),
-                (&self.bits, &self.contested, &self.sources, self.lamport, self.dense),
+                (&self.bits, &self.contested, &self.runs, &self.sources, self.lamport, self.dense),
                 (self.log, self.doubt, &self.approvals),
             ),
         )
@@ -178,6 +181,20 @@ impl Report {
     #[must_use]
     pub fn lists(&self, slot: &Slot) -> bool {
         self.contested.binary_search(slot).is_ok()
+    }
+
+    /// Returns the run that this report states for `slot`.
+    #[must_use]
+    pub fn run_behind(&self, slot: &Slot) -> u16 {
+        let found = self.runs.binary_search_by_key(slot, |(slot, _)| *slot).ok();
+        found.and_then(|at| self.runs.get(at)).map_or(0, |(_, run)| *run)
+    }
+
+    /// Returns whether both reports have the same *list*: the payments, contested slots and runs. A
+    /// replica's first report of an epoch fixes its list for all views.
+    #[must_use]
+    pub fn has_list_of(&self, other: &Report) -> bool {
+        (&self.bits, &self.contested, &self.runs) == (&other.bits, &other.contested, &other.runs)
     }
 
     /// Returns how far the reporter has verified the credits from `source`, if this report lists
@@ -194,6 +211,7 @@ impl Report {
         ascends(&self.bits, BatchBits::key)
             && self.bits.iter().all(|entry| !entry.bits.is_empty())
             && ascends(&self.contested, |slot| *slot)
+            && ascends(&self.runs, |(slot, _)| *slot)
             && ascends(&self.sources, |entry| entry.source)
             && ascends(&self.approvals, Canonical::to_bytes)
             && usize::from(self.replica.0) < MAX_REPLICAS

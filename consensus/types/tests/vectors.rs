@@ -11,7 +11,7 @@
 mod values;
 
 use serde_json::Value;
-use smt_types::batch::{self, BatchPath};
+use smt_types::batch::{self, BatchPath, Excerpt};
 use smt_types::claim::{Claim, Tiling};
 use smt_types::crypto::{Field, JubSecretKey, SecretKey};
 use smt_types::cut::Phase;
@@ -97,6 +97,8 @@ fn records() {
     let header = &batch.header;
     let leaves: Vec<Digest> = payments.iter().map(SignedPayment::leaf).collect();
     assert!(batch.is_consistent());
+    let second = Excerpt::from(batch.clone()).only(&Bitmap::from_fn(3, |index| index == 1));
+    assert_eq!(second, Some(exact(&data(&file["excerpt"], "bytes"))));
     assert_eq!(*batch.payments, *payments);
     assert_eq!(batch::root(&leaves).to_hex(), text(row, "root"));
     assert_eq!(header.digest().to_hex(), text(row, "digest"));
@@ -234,6 +236,7 @@ fn seat_records() {
         report.is_well_formed()
             && genesis.members()[1].ed25519.verify(&report.digest().0, &report.signature)
     );
+    assert_eq!(report.run_behind(&report.contested[0]), 9);
     let value: CutValue = exact(&data(&seats["value"], "bytes"));
     assert_eq!(value.digest().to_hex(), text(&seats["value"], "digest"));
     assert_eq!(value.announced, Some(change));
@@ -373,6 +376,7 @@ fn accepted_records_have_one_form() {
     let file = read();
     one_form::<SignedPayment>(&data(&rows(&file, "payments")[1], "bytes"));
     one_form::<Bounded<ReplicaKeys, 27>>(&data(&file["committee"], "members"));
+    one_form::<Excerpt>(&data(&file["excerpt"], "bytes"));
     one_form::<Batch>(&data(&file["batch"], "bytes"));
     one_form::<Vote>(&data(&rows(&file, "votes")[0], "bytes"));
     one_form::<Applied>(&data(&rows(&file, "applied")[0], "bytes"));

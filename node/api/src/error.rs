@@ -212,7 +212,8 @@ kinds! {
     /// The payment has not reached the wanted stage in time. `data.stage` is the stage it has
     /// reached. The payment is still being processed.
     Timeout = "timeout", -32002, true;
-    /// The payment's slot is void, because the payer has signed two payments with that seq.
+    /// The payment's slot is void, because the payer has signed two payments with that seq or an
+    /// earlier one.
     SlotVoid = "void", -32003, false;
     /// The amount is too large for the faucet, or today's limit is reached. In the second case,
     /// `retry_after_ms` is the time until the limit resets.

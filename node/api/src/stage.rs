@@ -30,8 +30,8 @@ pub enum Stage {
     Credited,
     /// The payment is refused permanently, and was never certified.
     Rejected,
-    /// A cut has voided the payment's seq, because the payer has signed two payments with it. The
-    /// payment will never be applied.
+    /// A cut has voided the payment's seq, because the payer has signed two payments with it or
+    /// with an earlier one. The payment will never be applied.
     Void,
     /// This node has stopped retrying. The payment may still succeed, so resubmit the same bytes
     /// and never sign another payment with that seq. The node remembers this for ten minutes.

@@ -290,6 +290,11 @@ fn messages() -> Vec<Message> {
     let chain = chain.unwrap();
     messages.push(Message::Ask(message::Ask::Chain { source: chain.source, first: 0, count: 1 }));
     messages.push(Message::Chain(Box::new(chain)));
+    let excerpt = messages.iter().find_map(|message| match message {
+        Message::Batch(batch, _) => Some(Box::new(batch.as_ref().clone().into())),
+        _ => None,
+    });
+    messages.extend(excerpt.map(|excerpt| Message::Excerpt(excerpt, None)));
     messages
 }
 
@@ -407,6 +412,7 @@ fn receipt() -> Receipt {
     let State { store, node, .. } = state();
     let digest = stored::number(store, Epoch(0), node.replica, smt_types::BatchNumber(0)).unwrap();
     let (batch, _) = stored::batch(store, &digest).unwrap();
+    let batch = batch.into_batch().unwrap();
     let leaves: Vec<Digest> = batch.payments.iter().map(SignedPayment::leaf).collect();
     let applied =
         stored::applied(store, &digest).into_iter().filter(|record| record.bits.get(0)).take(2);

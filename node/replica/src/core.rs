@@ -589,12 +589,12 @@ impl Core {
     /// Returns whether a request can be skipped because the stream task, which downloads decided
     /// cuts in order, is fetching the same data. If the stream fails, the core repeats the request.
     fn is_left_to_stream(&self, ask: &message::Ask) -> bool {
-        use message::Ask::{Batch, Chain, Cut, Log};
+        use message::Ask::{Batch, Chain, Cut, Excerpt, Log};
         match ask {
             // A follower always gets its cuts from the stream.
             Cut(_) if self.queries.is_some() => true,
-            // These request a cut or its parts: a batch, log entries, or credits (`Chain`).
-            Cut(_) | Batch(_) | Log(..) | Chain { .. } => {
+            // These request a cut or its parts: payments, log entries, or credits (`Chain`).
+            Cut(_) | Batch(_) | Excerpt(..) | Log(..) | Chain { .. } => {
                 self.gauges.is_streaming(self.clock.now())
             }
             _ => false,

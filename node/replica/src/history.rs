@@ -9,7 +9,9 @@ use smt_archive::body::Decided;
 use smt_consensus::Reader;
 use smt_consensus::stored::{self, HistoryRow};
 use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
-use smt_types::{Address, Amount, Batch, Canonical, Digest, Epoch, PaymentId, Seq, SignedPayment};
+use smt_types::{
+    Address, Amount, Canonical, Digest, Epoch, Excerpt, PaymentId, Seq, SignedPayment,
+};
 use std::collections::BTreeMap;
 
 /// An entry in an account's history: a payment, or the fees that the account has collected in a
@@ -45,7 +47,7 @@ const MAX_ROW_BYTES: usize = 1 + MAX_CREDIT_BYTES;
 pub struct HistoryReader<'a> {
     reader: &'a dyn Reader,
     /// The batches read so far, by digest. `None` means that the batch could not be read.
-    batches: BTreeMap<Digest, Option<Batch>>,
+    batches: BTreeMap<Digest, Option<Excerpt>>,
 }
 
 impl<'a> HistoryReader<'a> {
@@ -65,7 +67,7 @@ impl<'a> HistoryReader<'a> {
                 let reader = self.reader;
                 let read = || stored::batch(reader, &digest).map(|(batch, _)| batch);
                 let batch = self.batches.entry(digest).or_insert_with(read).as_ref()?;
-                let payment = &batch.payments.get(usize::from(index))?.payment;
+                let payment = &batch.payment(index)?.payment;
                 Some(entry_for(&Credit::of_payment(payment), out, epoch))
             }
             // A credit from another shard, given by that shard and the credit's number.

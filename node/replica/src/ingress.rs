@@ -264,11 +264,15 @@ pub(crate) async fn check_all(
     Some((taken, valid))
 }
 
-/// Returns the number of clients' signatures in a message, as an estimate of the cost of verifying
-/// it.
+/// Returns the number of clients' signatures and double votes in a message, as an estimate of the
+/// cost of verifying it.
 fn signatures(message: &Message) -> usize {
     match message {
         Message::Batch(batch, _) => batch.payments.len(),
+        Message::Excerpt(excerpt, votes) => {
+            excerpt.selected.len().max(votes.as_ref().map_or(0, |votes| votes.votes.len()))
+        }
+        Message::Certificate(votes) => votes.votes.len().saturating_sub(votes.voters()),
         Message::Operations(operations) => operations.len(),
         Message::Entry(entry, _) => entry.items.len(),
         _ => 0,

@@ -25,7 +25,7 @@ use smt_types::evidence::{Acceptance, Evidence};
 use smt_types::message::Message;
 use smt_types::report::{MAX_CONTESTED, Report};
 use smt_types::vote::VotePart;
-use smt_types::{Digest, PaymentId, ReplicaIndex, SignedPayment, Slot};
+use smt_types::{Digest, Domain, PaymentId, ReplicaIndex, SignedPayment, Slot, hash};
 use std::collections::BTreeSet;
 
 /// If a peer's report omits contested slots, we send the peer the payments of at most this many of
@@ -59,14 +59,17 @@ impl Certify {
         !self.frozen.is_empty() && self.frozen.contains(slot) && !planted(Bug::IgnoreFreeze)
     }
 
+    fn rivals_at(&self, slot: &Slot) -> impl Iterator<Item = &SignedPayment> {
+        self.rivals.get(slot).into_iter().flat_map(|(_, payments)| payments)
+    }
+
     /// Returns the ids of the payments known for a slot: the payments in live batches, the payment
     /// that we have locked, and the rivals.
     pub(crate) fn known_at(&self, slot: &Slot) -> BTreeSet<PaymentId> {
         let entry = self.slots.get(slot);
         let batched =
             entry.into_iter().flat_map(|e| e.positions.iter().map(|(id, _, _)| *id).chain(e.lock));
-        let rivals =
-            self.rivals.get(slot).into_iter().flatten().map(|payment| payment.payment.id());
+        let rivals = self.rivals_at(slot).map(|payment| payment.payment.id());
         batched.chain(rivals).collect()
     }
 
@@ -85,14 +88,7 @@ impl Certify {
                 .and_then(|state| state.item(*index))
                 .map(|(payment, _, _)| payment.clone())
         });
-        let rivals = || {
-            self.rivals
-                .get(slot)
-                .into_iter()
-                .flatten()
-                .find(|payment| fits(&payment.payment.id()))
-                .cloned()
-        };
+        let rivals = || self.rivals_at(slot).find(|payment| fits(&payment.payment.id())).cloned();
         batched.or_else(rivals).or_else(|| {
             self.locks.stored_payment(reader, slot).filter(|payment| fits(&payment.payment.id()))
         })
@@ -123,14 +119,16 @@ impl Certify {
 
     /// Makes room for the rivals of `slot`, and returns whether that succeeded.
     ///
-    /// The number of slots with rivals is limited, but a slot that occurs in a live batch is always
-    /// accepted. At the limit, this evicts the slot that is furthest ahead of its payer's next seq,
-    /// provided that `slot` is less far ahead. So one payer cannot crowd out the others.
-    fn make_room(&mut self, cx: &Cx<'_>, slot: &Slot) -> bool {
-        if self.rivals.len() < MAX_CONTESTED || self.slots.contains_key(slot) {
+    /// Each sender has an equal share of the slots with rivals, but a slot that occurs in a live
+    /// batch is always accepted. At the limit, this evicts the sender's slot that is furthest ahead
+    /// of its payer's next seq, provided that `slot` is less far ahead. So one payer cannot crowd
+    /// out the others.
+    fn make_room(&mut self, cx: &Cx<'_>, sender: ReplicaIndex, slot: &Slot) -> bool {
+        let sent = self.rivals.iter().filter(|(_, (by, _))| *by == sender);
+        if self.slots.contains_key(slot) || sent.clone().count() < cx.id.share_of(MAX_CONTESTED) {
             return true;
         }
-        let furthest = self.rivals.keys().map(|other| (seqs_ahead(cx, other), *other)).max();
+        let furthest = sent.map(|(other, _)| (seqs_ahead(cx, other), *other)).max();
         let Some((_, furthest)) = furthest.filter(|(distance, _)| *distance > seqs_ahead(cx, slot))
         else {
             return false;
@@ -143,7 +141,12 @@ impl Certify {
     }
 
     /// Handles a peer's message with two payments for one slot.
-    pub(crate) fn on_contested(&mut self, cx: &mut Cx<'_>, pair: [SignedPayment; 2]) {
+    pub(crate) fn on_contested(
+        &mut self,
+        cx: &mut Cx<'_>,
+        sender: ReplicaIndex,
+        pair: [SignedPayment; 2],
+    ) {
         let [first, _] = &pair;
         let slot = first.payment.slot();
         // A peer must not be able to fill our memory with invented slots. So accept only a bounded
@@ -152,32 +155,35 @@ impl Certify {
             cx.ignore(Ignored::FarSlot);
             return;
         }
-        if !self.rivals.contains_key(&slot) && !self.make_room(cx, &slot) {
+        if !self.rivals.contains_key(&slot) && !self.make_room(cx, sender, &slot) {
             cx.ignore(Ignored::Full);
             return;
         }
         for payment in pair {
-            self.learn_rival(cx, payment);
+            // Do not broadcast the pair, or its sender could fill our share at the other peers.
+            if self.learn_rival(cx, sender, payment) {
+                self.contested.insert(slot);
+            }
         }
     }
 
-    /// Records a payment that a peer has sent outside a batch, and marks its slot as contested once
-    /// two payments are known there. Two payments prove the conflict, so a third is not kept.
-    pub(crate) fn learn_rival(&mut self, cx: &mut Cx<'_>, payment: SignedPayment) {
+    /// Records a payment that a peer has sent outside a batch, and returns whether two payments are
+    /// now known at its slot. Two prove the conflict, so a third is not kept.
+    pub(crate) fn learn_rival(
+        &mut self,
+        cx: &Cx<'_>,
+        sender: ReplicaIndex,
+        payment: SignedPayment,
+    ) -> bool {
         let (slot, id) = (payment.payment.slot(), payment.payment.id());
-        // Ignore a slot that a cut has already decided, or that belongs to another shard.
-        if slot.seq < cx.ledger.cut_seq(&slot.payer)
-            || slot.payer.shard(cx.id.network.level) != cx.me().shard
-        {
-            return;
+        if cx.is_passed(&slot) || !cx.me().shard.contains(&slot.payer) {
+            return false;
         }
         let known = self.known_at(&slot);
         if known.len() < 2 && !known.contains(&id) {
-            self.rivals.entry(slot).or_default().push(payment);
+            self.rivals.entry(slot).or_insert((sender, Vec::new())).1.push(payment);
         }
-        if self.known_at(&slot).len() > 1 {
-            self.note_contested(cx, slot);
-        }
+        self.known_at(&slot).len() > 1
     }
 
     /// Drops the contested slots that no cut will decide soon. If the payer later reaches such a
@@ -193,18 +199,21 @@ impl Certify {
     }
 
     /// Returns the contested slots for a report, in ascending order. If there are more than `room`,
-    /// the slots nearest to their payers' next seqs are chosen.
-    pub(crate) fn contested_slots(&self, cx: &Cx<'_>, room: usize) -> Vec<Slot> {
+    /// the slots nearest to their payers' next seqs are chosen. Among those, `base`, the digest of
+    /// the newest cut, draws lots, so that no choice of addresses keeps another payer out.
+    pub(crate) fn contested_slots(&self, cx: &Cx<'_>, base: Digest, room: usize) -> Vec<Slot> {
         let mut slots: Vec<Slot> =
             self.contested.iter().copied().filter(|slot| is_due(cx, slot)).collect();
-        slots.sort_by_cached_key(|slot| seqs_ahead(cx, slot));
+        slots.sort_by_cached_key(|slot| {
+            (seqs_ahead(cx, slot), hash::hash_of(Domain::Report, &(base, slot.payer)))
+        });
         slots.truncate(room.min(MAX_CONTESTED));
         slots.sort_unstable();
         slots
     }
 
     /// Tells the signer of `report` about contested slots that the report omits, by sending it both
-    /// payments of each. A cut voids a slot only if every report in the cut lists that slot.
+    /// payments of each. A cut voids a slot only if a quorum of its reports lists that slot.
     pub(crate) fn send_unlisted(&self, cx: &mut Cx<'_>, report: &Report) {
         let is_listed = |slot: &Slot| report.lists(slot);
         let unlisted = self.contested.iter().filter(|slot| is_due(cx, slot) && !is_listed(slot));
@@ -249,9 +258,7 @@ impl Certify {
         else {
             return Vec::new();
         };
-        // `proofs` are extra certificates, with the second votes of voters that have voted twice.
-        let proofs = state.proofs.iter().flat_map(|proof| proof.votes.iter());
-        let accepting = state.votes.values().chain(proofs).filter(|part| part.bits.get(index));
+        let accepting = state.votes.votes.iter().filter(|part| part.bits.get(index));
         let acceptance = |part: &VotePart| Acceptance {
             vote: state.vote_of(digest, part),
             header: state.batch.header.clone(),

@@ -1,9 +1,8 @@
-//! Evicts batches from memory, reloads them when a cut needs them, and restores them at startup
-//! (protocol.md 5.6).
+//! Evicts batches from the window, and restores them at startup (protocol.md 5.6).
 //!
-//! A batch is *live* while it is in memory. Most live batches are in the *window*, the bounded set
-//! of batches whose payments this replica votes on and applies. A *guest* is a live batch outside
-//! the window, which is loaded only because the next cut needs it.
+//! A batch is *live* while it is in the *window*, the bounded set of batches in memory whose
+//! payments this replica votes on and applies.
+//!
 //!
 //! A slot is *open* until a cut *passes* it, that is, moves the payer's next seq beyond it. A batch
 //! is normally evicted once cuts have passed all of its slots. Some slots stay open for ever, so
@@ -15,7 +14,7 @@
 //!
 //! `planted(..)` is false except in tests that switch on a deliberate bug.
 
-use super::{BatchState, Certify, Place, SlotState};
+use super::{BatchState, Certify, SlotState};
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
@@ -23,18 +22,19 @@ use crate::ports::Column;
 use crate::stored;
 use crate::verify::verified::BatchPayments;
 use smt_types::batch::Batch;
-use smt_types::vote::{Vote, VotePart};
-use smt_types::{BatchNumber, Bitmap, Canonical as _, CutValue, Digest, Epoch, PaymentId, Slot};
-use std::collections::BTreeSet;
+use smt_types::vote::Vote;
+use smt_types::{
+    BatchNumber, Bitmap, Canonical, Digest, Epoch, Excerpt, PaymentId, SignedPayment, Slot,
+};
 
 /// The maximum number of epochs for which a batch stays live after its cut, waiting for a quorum of
 /// applied records.
-const KEEP_FOR_RECEIPTS: u64 = 16;
+pub(super) const KEEP_FOR_RECEIPTS: u64 = 16;
 
 /// Limits how many batches of other gateways stay live only to await applied records. Together they
 /// may occupy 1 / `ROOM_DIVISOR` of one gateway's share of the window.
 ///
-/// A node that has fetched a cut's batches never receives their applied records. Without this
+/// A node that has fetched batches never receives their applied records. Without this
 /// limit, those batches would soon leave it no room for new ones.
 const ROOM_DIVISOR: usize = 16;
 
@@ -55,53 +55,44 @@ impl Certify {
     }
 
     /// Returns whether a batch may be evicted, leaving aside any wait for applied records.
-    /// `decided` is the epoch of the newest cut.
-    fn is_evictable(&self, cx: &Cx<'_>, state: &BatchState, decided: Epoch) -> bool {
+    ///
+    fn is_evictable(&self, cx: &Cx<'_>, state: &BatchState, has_prepared: bool) -> bool {
         // After the timeout, an open slot keeps its batch live only if this replica has applied a
-        // payment at that slot. The next cut will include that payment, so the wait is short. Any
-        // other open slot might stay open for ever.
+        // payment at that slot. The next cut will include that payment, so the wait is short. A
+        // certified payment also stays until the cut if we have prepared a value, which may name
+        // it. Any other open slot might stay open for ever.
         let pins_batch = |index: u16| {
             let entry = state.slots.get(usize::from(index)).and_then(|slot| self.slots.get(slot));
             entry.is_some_and(|entry| entry.applied.is_some())
+                || (has_prepared && state.certified.get(index))
                 || (planted(Bug::KeepLockedBatches) && state.locked.get(index))
         };
-        match state.place {
-            // A guest is needed only for the cut of this epoch.
-            Place::Guest(epoch) => decided >= epoch,
-            Place::Window if state.passed.is_full() => true,
-            Place::Window => {
-                cx.now >= state.since.saturating_add(cx.id.params.keep_open_us)
-                    && !(0..state.count())
-                        .any(|index| !state.passed.get(index) && pins_batch(index))
-            }
-        }
+        let is_old = cx.now >= state.since.saturating_add(cx.id.params.keep_open_us);
+        state.passed.is_full()
+            || (is_old
+                && !(0..state.count()).any(|index| !state.passed.get(index) && pins_batch(index)))
     }
 
     /// Evicts the batches that are no longer needed, and the slots that no live batch names.
-    /// `decided` is the epoch of the newest cut. `next` is the value of the following cut, if that
-    /// is decided but not executed yet.
+    /// `decided` is the epoch of the newest cut. `has_prepared` tells whether we have voted to
+    /// prepare a value for the following cut.
     ///
     /// The caller must end the current `Replica::step` before another batch becomes live. Eviction
     /// moves locks to the store, and a step cannot read its own writes, so the replica could
     /// otherwise vote without seeing those locks.
-    pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch, next: Option<&CutValue>) {
-        let needed: BTreeSet<Digest> =
-            next.iter().flat_map(|value| value.bits.iter()).map(|entry| entry.header).collect();
-        let is_done = |digest: &Digest, state: &BatchState| {
-            !needed.contains(digest) && self.is_evictable(cx, state, decided)
-        };
+    pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch, has_prepared: bool) {
         // `done` collects the batches to evict. `waiting` collects the batches that only await
-        // applied records, and that are evicted too if they take too much room. Our own batches in
-        // the window are exempt from that.
+        // applied records, and that are evicted too if they take too much room. Our own batches are
+        // exempt from that.
         let (mut done, mut waiting, mut waiting_payments) = (Vec::new(), Vec::new(), 0usize);
-        for (digest, state) in self.batches.iter().filter(|(digest, state)| is_done(digest, state))
-        {
+        let evictable =
+            self.batches.iter().filter(|(_, state)| self.is_evictable(cx, state, has_prepared));
+        for (digest, state) in evictable {
             let kept_long = decided.0.saturating_sub(state.decided_at.0) >= KEEP_FOR_RECEIPTS;
             // `finals` has the payments with a quorum of applied records.
             if kept_long || state.applied_bits().is_subset(&state.finals) {
                 done.push(*digest);
-            } else if state.batch.header.gateway != cx.me().replica || state.place != Place::Window
-            {
+            } else if state.batch.header.gateway != cx.me().replica {
                 waiting.push(*digest);
                 waiting_payments = waiting_payments.saturating_add(state.count().into());
             }
@@ -121,10 +112,7 @@ impl Certify {
         self.forget_contests(cx);
         // Our next batch may have been waiting for room in the window, so try to make it now.
         self.flush_if_delayed(cx);
-        if decided.0.saturating_sub(cx.id.committee.since().0) >= KEEP_FOR_RECEIPTS {
-            // Peers have had time to complete the receipts of earlier committees' batches.
-            self.forget_closed(cx, decided);
-        }
+        self.expire_pending_receipts(cx, decided);
     }
 
     /// Evicts one batch from memory, and moves its locks on open slots to the store.
@@ -134,14 +122,16 @@ impl Certify {
         if self.numbers.get(&(header.gateway, header.number)) == Some(&digest) {
             self.numbers.remove(&(header.gateway, header.number));
         }
-        if let Some(load) =
-            self.load.get_mut(&header.gateway).filter(|_| state.place == Place::Window)
-        {
+        if let Some(load) = self.load.get_mut(&header.gateway) {
             load.batches = load.batches.saturating_sub(1);
             load.payments = load.payments.saturating_sub(usize::from(header.count));
         }
-        // Mark the batch as no longer live. It stays in the store until it is pruned.
-        cx.effects.writes.extend(stored::forget(&digest, (header.gateway, header.number), decided));
+        // Other records point to the payments that cuts have taken or voided, so those must stay.
+        let mut kept = state.decided.clone();
+        kept.join(&state.voided);
+        let notes = if kept.is_empty() { Column::Unused } else { Column::Forgotten };
+        cx.effects.writes.extend(stored::forget(notes, header, decided));
+        thin(cx, digest, &state, &kept);
         self.locks.store(cx, &state);
         // This only loads the slots into the CPU cache.
         self.slots.prefetch_values(&state.slots, SlotState::touch);
@@ -179,20 +169,6 @@ impl Certify {
         self.line_up(cx, slot.payer);
     }
 
-    /// Loads a batch as a guest, because the next cut needs it and it has no place in the window.
-    /// Its stored votes, certificates and applied records are loaded too.
-    pub(crate) fn load_guest(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch) {
-        let (batch, vote) = stored::batch(cx.reader, &digest).unwrap_or((batch, None));
-        let place = if planted(Bug::TakeEveryCertifiedBatch) { Place::Window } else { guest(cx) };
-        self.restore_batch(cx, digest, batch, vote.clone(), place);
-        if let Some(state) = self.batches.get_mut(&digest) {
-            // This flag keeps the replica from ever voting on the batch.
-            state.voted = true;
-        }
-        // Store the batch, and mark it to be reloaded after a restart.
-        self.keep_batch(cx, &digest, vote);
-    }
-
     /// Restores the live batches from the store at startup.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
@@ -202,19 +178,18 @@ impl Certify {
             let Ok(bytes) = <[u8; 32]>::try_from(key.as_slice()) else { continue };
             let digest = Digest(bytes);
             let Some((batch, vote)) = stored::batch(cx.reader, &digest) else { continue };
-            if batch.header.committee == cx.id.committee.digest()
-                || planted(Bug::CountOldCertificates)
-            {
-                let place =
-                    // The stored value is `true` for a batch in the window.
-                    if bool::from_bytes(&value, 1) == Ok(true) { Place::Window } else { guest(cx) };
-                self.restore_batch(cx, digest, batch, vote, place);
-            } else {
+            let is_current = batch.header.committee == cx.id.committee.digest();
+            if !is_current && !planted(Bug::CountOldCertificates) {
                 // The batch is of an earlier committee, so it does not become live. Its payments
                 // with open slots can return to the mempool.
                 self.restore_closed(cx, digest, batch, vote.is_some());
+            } else if let Ok(Some(taken)) = Canonical::from_bytes(&value, value.len()) {
+                self.await_receipts(cx, batch.header, taken, true);
+            } else if let Some(batch) = batch.into_batch() {
+                self.restore_batch(cx, digest, batch, vote);
             }
         }
+        self.shelf.restore(cx);
         // Our batch numbers continue after the highest that was ever used, even by an evicted
         // batch.
         let newest = cx.newest_number(me);
@@ -233,14 +208,7 @@ impl Certify {
     }
 
     /// Makes a batch live again, with our `vote` and its stored certificates and applied records.
-    fn restore_batch(
-        &mut self,
-        cx: &mut Cx<'_>,
-        digest: Digest,
-        batch: Batch,
-        vote: Option<Vote>,
-        place: Place,
-    ) {
+    fn restore_batch(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch, vote: Option<Vote>) {
         let me = cx.me().replica;
         let header = batch.header.clone();
         // If a gateway has signed several batches with one number, only the one stored under that
@@ -250,9 +218,9 @@ impl Certify {
         // clock the stamp may be, which depends on whether we have issued it ourselves.
         let limit = if header.gateway == me { Limit::Own } else { Limit::Merge };
         cx.clocks.merge_within(cx.now, limit, Stamp::new(header.lamport, header.dense));
-        let payments = BatchPayments::of(&batch);
+        let payments = BatchPayments::of(&batch.payments);
         // Put the batch into memory, and index its payments by slot.
-        self.make_live(cx, batch, payments, digest, place);
+        self.make_live(cx, batch, payments, digest);
         if is_first {
             self.numbers.insert((header.gateway, header.number), digest);
         } else if let Some(state) = self.batches.get_mut(&digest) {
@@ -263,11 +231,9 @@ impl Certify {
             self.lock(cx, &digest, &vote.bits);
             // The voter is not always `me`. A replica whose key has been replaced is a follower,
             // and the vote belongs to its former seat.
-            let part =
-                VotePart { replica: vote.replica, bits: vote.bits, signature: vote.signature };
             if let Some(state) = self.batches.get_mut(&digest) {
                 state.voted = true;
-                state.votes.insert(part.replica, part);
+                state.votes.add(vote.into());
             }
         }
         let applied = stored::applied(cx.reader, &digest);
@@ -285,20 +251,32 @@ impl Certify {
                 state.applied.values().map(|record| &record.bits),
             );
         }
-        for certificate in stored::certificates(cx.reader, &digest) {
+        if let Some(certificate) = stored::certificate(cx.reader, &digest) {
             for vote in certificate.votes().filter(|vote| vote.replica != me) {
                 self.merge_vote(cx, vote);
             }
-            // Only a voter's first vote is merged. If the certificate has a different one that
-            // certifies more payments, keep that vote separately.
-            self.keep_extra_certificate(cx, &certificate);
         }
         // Count the votes, and queue the certified payments to be applied.
         self.recount(cx, digest);
     }
 }
 
-/// Returns the `Place` of a batch that is loaded only for the next cut.
-fn guest(cx: &Cx<'_>) -> Place {
-    Place::Guest(Epoch(cx.ledger.epoch().0.saturating_add(1)))
+/// Reduces an evicted batch in the store to the payments `kept`, unless they are at least half of
+/// its bytes (rule "thin" in protocol.md). Our vote stays, so that we never vote on it again.
+fn thin(cx: &mut Cx<'_>, digest: Digest, state: &BatchState, kept: &Bitmap) {
+    let bytes = |payment: &SignedPayment| borsh::object_length(payment).unwrap_or(0);
+    let kept_bytes = kept.iter().filter_map(|index| Some(bytes(state.item(index)?.0)));
+    if kept.is_full()
+        || kept_bytes.sum::<usize>() >= state.batch.payments.iter().map(bytes).sum::<usize>() / 2
+        || planted(Bug::KeepJunk)
+    {
+        return;
+    }
+    if let Some(excerpt) = Excerpt::from(state.batch.clone()).only(kept) {
+        let vote = state.votes.by(cx.me().replica).map(|part| state.vote_of(digest, part));
+        cx.write(stored::put(Column::Batch, digest.0.to_vec(), &(excerpt, vote)));
+        let mut votes = state.votes.clone();
+        votes.reduce_to(&state.decided);
+        cx.write(stored::put(Column::Certificate, digest.0.to_vec(), &votes));
+    }
 }

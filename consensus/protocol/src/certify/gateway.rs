@@ -23,15 +23,14 @@
 
 use super::mempool::Pending;
 use super::thrifty::Spared;
-use super::{BatchState, Certify, Place, RETRY_DOUBLINGS};
+use super::{BatchState, Certify, RETRY_DOUBLINGS};
 use crate::clocks::Stamp;
 use crate::context::{Cx, Timer};
 use crate::effect::{Effect, Event, Ignored, Reject, Stage, Token};
-use crate::pacing;
 use crate::ports::{Ledger, Reader};
-use crate::stored;
 use crate::timeouts::Wait;
 use crate::verify::verified::{BatchPayments, Submission, Verified};
+use crate::{invariant, pacing, stored};
 use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::message::{Message, VoteRefusal};
 use smt_types::vote::{Vote, VotePart};
@@ -237,7 +236,7 @@ impl Certify {
         let is_full = self.mempool.fresh >= usize::from(params.batch_max);
         // A batch is `returned` once its uncertified payments have gone back to the mempool.
         let open = own.take_while(|state| {
-            !is_full && !state.returned && state.votes.len() < cx.id.committee.quorum()
+            !is_full && !state.returned && state.votes.voters() < cx.id.committee.quorum()
         });
         let for_answers = pacing::for_answers_us(params, open.map(BatchState::count));
         let live = self.load.get(&me).map_or(0, |load| load.batches);
@@ -338,9 +337,8 @@ impl Certify {
             pending.in_batch = true;
             batch.push((pending.payment.clone(), pending.id, slot));
             (next, left) = (after, rest);
-            // Stop after a contested slot. A cut decides only one contested slot per payer, so the
-            // payer's later payments could not be applied yet. They would only be locked, and then
-            // batched again after each cut.
+            // Stop after a contested slot. The payer's later payments could not be applied yet.
+            // They would only be locked, and a cut that voids the slot would void them too.
             if self.contested.contains(&slot) {
                 break;
             }
@@ -383,18 +381,13 @@ impl Certify {
             lamport,
             dense,
         };
+        invariant!(!self.is_window_full(cx, me.replica), "batch {} has no room", header.number);
         self.next_number = after;
         let digest = header.digest();
         let signature = cx.id.signer.sign(&digest);
         let batch = Batch { header, signature, payments: Bounded::truncated(payments) };
         // Put the batch into the window, and index its payments by slot.
-        self.make_live(
-            cx,
-            batch,
-            BatchPayments { ids, slots, are_verified: true },
-            digest,
-            Place::Window,
-        );
+        self.make_live(cx, batch, BatchPayments { ids, slots, are_verified: true }, digest);
         self.vote_on(cx, digest, me);
         if let Some(request) = self.vote_request(cx, &digest) {
             // In a triad, this may ask only the faster of the two peers (`thrifty.rs`).
@@ -416,7 +409,7 @@ impl Certify {
     /// vote.
     pub(super) fn vote_request(&self, cx: &Cx<'_>, digest: &Digest) -> Option<Message> {
         let state = self.batches.get(digest)?;
-        let own = state.votes.get(&cx.me().replica).filter(|_| cx.id.is_pair_enough());
+        let own = state.votes.by(cx.me().replica).filter(|_| cx.id.is_pair_enough());
         let vote = own.map(|part| Box::new(state.vote_of(*digest, part)));
         Some(Message::Batch(Box::new(state.batch.clone()), vote))
     }
@@ -459,7 +452,9 @@ impl Certify {
                 && other.payment.slot() == slot
             {
                 // The voter has locked another payment. Record it, which makes the slot contested.
-                self.learn_rival(cx, *other);
+                if self.learn_rival(cx, voter, *other) {
+                    self.note_contested(cx, slot);
+                }
             }
         }
         // Send the certificate before our applied record, because a replica that got the record
@@ -467,7 +462,7 @@ impl Certify {
         self.distribute_certificate(cx, digest, voter);
         self.settle(cx);
         let all =
-            self.batches.get(&digest).is_some_and(|s| s.votes.len() >= cx.id.committee.size());
+            self.batches.get(&digest).is_some_and(|s| s.votes.voters() >= cx.id.committee.size());
         if all {
             self.return_uncertified(cx, &digest);
         }
@@ -493,7 +488,7 @@ impl Certify {
         // voter already knows that the payments which we both accepted are certified. It needs our
         // certificate only if further payments are certified. The batch timer takes care of voters
         // that have not answered.
-        let Some(own) = state.votes.get(&me) else { return };
+        let Some(own) = state.votes.by(me) else { return };
         let lacks = |part: &&VotePart| {
             let knows = part.bits.both(&own.bits);
             part.replica != me
@@ -501,7 +496,7 @@ impl Certify {
                 && !state.certified.is_subset(&knows)
         };
         let lacking: Vec<ReplicaIndex> =
-            state.votes.values().filter(lacks).map(|part| part.replica).collect();
+            state.votes.votes.iter().filter(lacks).map(|part| part.replica).collect();
         for replica in lacking {
             if let Some(certificate) = self.certificate(&digest) {
                 cx.send(cx.id.peer(replica), Message::Certificate(Box::new(certificate)));
@@ -556,7 +551,7 @@ impl Certify {
         state.resent = state.resent.saturating_add(1);
         let times = 1 << state.resent.min(6);
         let unanswered: Vec<_> =
-            committee.indices().filter(|r| *r != me && !state.votes.contains_key(r)).collect();
+            committee.indices().filter(|r| *r != me && state.votes.by(*r).is_none()).collect();
         let unapplied: Vec<_> = committee
             .indices()
             .filter(|r| *r != me && !state.certified.is_empty())

@@ -29,6 +29,7 @@ use crate::ports::{Column, Reader};
 use crate::stored;
 use crate::table::Table;
 use crate::timeouts::Wait;
+use smt_types::report::MAX_CONTESTED;
 use smt_types::{Address, Bitmap, Digest, PaymentId, Seq, SignedPayment, Slot};
 use std::collections::BTreeMap;
 
@@ -209,6 +210,21 @@ impl Certify {
             }
         }
         stays_awake
+    }
+
+    /// Returns the runs for a report that lists the slots `contested`: how many consecutive seqs
+    /// behind each are locked here.
+    pub(crate) fn runs(&self, reader: &dyn Reader, contested: &[Slot]) -> Vec<(Slot, u16)> {
+        // A cut has room for only so many void slots, so counting further would be wasted.
+        let longest = MAX_CONTESTED.checked_div(contested.len()).unwrap_or(0);
+        let run = |slot: &Slot| {
+            let locked = slot
+                .following()
+                .take(longest)
+                .take_while(|later| self.locked_payment(reader, later).is_some());
+            Some((*slot, u16::try_from(locked.count()).ok().filter(|run| *run > 0)?))
+        };
+        contested.iter().filter_map(run).collect()
     }
 
     /// Returns the payment that is locked at a slot, in memory or in the store.

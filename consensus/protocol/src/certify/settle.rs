@@ -5,9 +5,8 @@
 //! payment is *final*, and the records form its *receipt*. Votes and records have one bit per
 //! payment.
 //!
-//! A batch is *live* while it is in memory. A *guest* is a live batch that is loaded only so that
-//! the next cut can be checked and executed. This replica neither votes on a guest nor applies its
-//! payments ahead of that cut.
+//! A batch is *live* while it is in memory.
+//!
 //!
 //! A slot is *open* until a cut *passes* it, that is, moves the payer's next seq beyond it.
 //!
@@ -17,26 +16,22 @@
 //! `cx.ignore` only records why a message has changed nothing. `planted(..)` is false except in
 //! tests that switch on a deliberate bug.
 
-use super::{BatchState, Certify, Need, Place, SlotState};
+use super::{BatchState, Certify, SlotState};
 use crate::context::Cx;
 use crate::effect::{Event, Ignored, Stage};
 use crate::fetch::Fetcher;
 use crate::planted::{Bug, planted};
 use crate::ports::{ApplyError, Column};
-use crate::stored;
+use crate::{invariant, stored};
 use smallvec::SmallVec;
-use smt_types::batch::Batch;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
-use smt_types::vote::{Applied, Certificate, Vote, VotePart};
-use smt_types::{
-    Address, Bitmap, Bounded, Digest, Epoch, PaymentId, ReplicaIndex, Signature, Slot,
-};
+use smt_types::vote::{Applied, Certificate, Vote};
+use smt_types::{Address, Bitmap, Digest, Epoch, PaymentId, Signature, Slot};
 use std::collections::BTreeMap;
 
 impl Certify {
-    /// Handles a certificate, which any node may have sent. `need` tells whether the cut in
-    /// progress names the certificate's batch.
+    /// Handles a certificate, which any node may have sent.
     ///
     /// Returns `true` if the votes were added to a live batch. The caller then tries to advance the
     /// cut, which may have been waiting for them.
@@ -46,7 +41,6 @@ impl Certify {
         fetcher: &mut Fetcher,
         from: NodeId,
         certificate: Certificate,
-        need: Need,
     ) -> bool {
         let digest = certificate.header;
         if let Some(state) = self.batches.get(&digest) {
@@ -61,21 +55,13 @@ impl Certify {
             }
             return true;
         }
-        let is_named = need != Need::None || planted(Bug::TakeEveryCertifiedBatch);
         match stored::batch(cx.reader, &digest) {
             // The certificate is of the current committee but the batch is not, so its signers are
             // Byzantine.
             Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => {
                 cx.ignore(Ignored::Unfit)
             }
-            // The batch was evicted, but the cut needs it, so load it again.
-            Some((batch, _)) if is_named && self.certifies_open(cx, &batch, &certificate) => {
-                self.load_guest(cx, digest, batch);
-                self.merge_certificate(cx, certificate);
-                self.settle(cx);
-                return true;
-            }
-            // The batch was evicted and is not needed. The sender may still lack our applied
+            // The batch was evicted. The sender may still lack our applied
             // record.
             Some(_) => {
                 cx.ignore(Ignored::Decided);
@@ -87,40 +73,14 @@ impl Certify {
                 // Keep the certificate until its batch arrives, but do not request the batch at
                 // once. The answer to such a request contains the certificate again. That could
                 // trigger another request, in a loop as fast as the network.
-                let early = match is_named {
-                    _ if certificate.certified(count, cx.id.committee.quorum()).is_empty() => None,
-                    // `expect` is like `hint`, but ignores the limit on hints per peer.
-                    true => Some(fetcher.expect(cx.now, from.replica, digest)),
-                    false => fetcher.hint(cx, from.replica, digest),
-                };
-                if let Some(early) = early {
-                    early.certificate = Some(certificate);
+                if !certificate.certified(count, cx.id.committee.quorum()).is_empty()
+                    && let Some(early) = fetcher.hint(cx, from.replica, digest)
+                {
+                    early.certificate.get_or_insert_with(|| certificate.clone()).join(&certificate);
                 }
             }
         }
         false
-    }
-
-    /// Returns whether `certificate` certifies a payment of `batch` whose slot no cut has passed.
-    pub(super) fn certifies_open(
-        &self,
-        cx: &Cx<'_>,
-        batch: &Batch,
-        certificate: &Certificate,
-    ) -> bool {
-        self.selects_open_slot(
-            cx,
-            batch,
-            &certificate.certified(batch.header.count, cx.id.committee.quorum()),
-        )
-    }
-
-    /// Returns whether `bits` selects a payment of `batch` whose slot no cut has passed.
-    pub(crate) fn selects_open_slot(&self, cx: &Cx<'_>, batch: &Batch, bits: &Bitmap) -> bool {
-        let slots = bits.iter().filter_map(|index| batch.payments.get(usize::from(index)));
-        slots
-            .map(|signed| signed.payment.slot())
-            .any(|slot| slot.seq >= cx.ledger.cut_seq(&slot.payer))
     }
 
     /// Adds the votes of a certificate to its live batch, and counts them.
@@ -129,54 +89,12 @@ impl Certify {
         for vote in certificate.votes() {
             self.merge_vote(cx, vote);
         }
-        self.keep_extra_certificate(cx, &certificate);
+
         self.recount(cx, digest);
     }
 
-    /// Keeps an extra certificate for a batch on which a Byzantine voter has cast two different
-    /// votes.
-    ///
-    /// We count only the first vote that we receive from each voter. If `certificate` contains the
-    /// voter's other vote, it may certify payments that our count does not. In that case this
-    /// stores a certificate with the other vote, so that the payments count as certified here too
-    /// and we can prove that to peers.
-    pub(crate) fn keep_extra_certificate(&mut self, cx: &mut Cx<'_>, certificate: &Certificate) {
-        let (quorum, me) = (cx.id.committee.quorum(), cx.me().replica);
-        let Some(state) = self.batches.get_mut(&certificate.header) else { return };
-        let (count, header) = (state.count(), &state.batch.header);
-        let same_batch =
-            (header.gateway, header.number) == (certificate.gateway, certificate.number);
-        let differs = |part: &&VotePart| {
-            let known = state.votes.get(&part.replica);
-            part.replica != me
-                && part.bits.count() == count
-                && known.is_some_and(|known| known.bits != part.bits)
-        };
-        let others: Vec<VotePart> = certificate.votes.iter().filter(differs).cloned().collect();
-        if !same_batch || others.is_empty() {
-            return;
-        }
-        let proves = |votes: &BTreeMap<ReplicaIndex, VotePart>| {
-            Bitmap::at_least(count, quorum, votes.values().map(|part| &part.bits))
-        };
-        let mut votes = state.votes.clone();
-        votes.extend(others.into_iter().map(|part| (part.replica, part)));
-        let new = proves(&votes).without(&proves(&state.votes)).without(&state.proved);
-        if new.is_empty() {
-            return;
-        }
-        let proof = Certificate {
-            votes: Bounded::truncated(votes.into_values().collect()),
-            ..certificate.clone()
-        };
-        let key = stored::proof_key(&certificate.header, state.proofs.len());
-        cx.write(stored::put(Column::Certificate, key, &proof));
-        state.proved.join(&new);
-        state.proofs.push(proof);
-    }
-
     /// Adds one vote to its live batch. A second, different vote of the same voter is recorded as
-    /// evidence and is not counted.
+    /// evidence. It counts too, because peers may have certified payments with it.
     pub(crate) fn merge_vote(&mut self, cx: &mut Cx<'_>, vote: Vote) {
         if vote.replica == cx.me().replica {
             self.check_own_vote(cx, &vote);
@@ -190,20 +108,11 @@ impl Certify {
             cx.ignore(Ignored::Unfit);
             return;
         }
-        match state.votes.get(&vote.replica) {
-            None => {
-                let part =
-                    VotePart { replica: vote.replica, bits: vote.bits, signature: vote.signature };
-                state.votes.insert(vote.replica, part);
-            }
-            Some(part) if part.bits == vote.bits => {}
-            Some(part) => {
-                let first =
-                    Vote { bits: part.bits.clone(), signature: part.signature, ..vote.clone() };
-                let replica = vote.replica;
-                cx.record_misbehaviour(Evidence::Votes(Box::new([first, vote])), replica);
-            }
+        if let Some(first) = state.votes.by(vote.replica).filter(|first| first.bits != vote.bits) {
+            let pair = [state.vote_of(vote.header, first), vote.clone()];
+            cx.record_misbehaviour(Evidence::Votes(Box::new(pair)), vote.replica);
         }
+        state.votes.add(vote.into());
     }
 
     /// Recounts the votes of a batch for each payment, and handles the payments that are newly
@@ -212,18 +121,15 @@ impl Certify {
         let quorum = cx.id.committee.quorum();
         let Some(state) = self.batches.get_mut(&digest) else { return };
         let mut certified = count_bits(state, quorum);
-        // A payment also counts as certified if it is in a decided cut, or if an extra certificate
-        // proves it (see `keep_extra_certificate`).
+        // A payment also counts as certified if it is in a decided cut.
         certified.join(&state.decided);
-        certified.join(&state.proved);
+
         let fresh = certified.without(&state.certified);
         state.certified.join(&fresh);
         if fresh.is_empty() {
             return;
         }
-        if let Some(certificate) = self.certificate(&digest) {
-            cx.write(stored::put(Column::Certificate, digest.0.to_vec(), &certificate));
-        }
+        cx.write(stored::put(Column::Certificate, digest.0.to_vec(), &state.votes));
         // Have `settle` check whether the batch needs a new applied record.
         self.dirty.insert(digest);
         self.on_certified(cx, digest, &fresh);
@@ -233,8 +139,8 @@ impl Certify {
     /// the payments are applied.
     fn on_certified(&mut self, cx: &mut Cx<'_>, digest: Digest, fresh: &Bitmap) {
         let Certify { batches, slots, work, .. } = self;
-        // Payments are never applied through a guest.
-        let Some(state) = batches.get(&digest).filter(|state| state.place == Place::Window) else {
+
+        let Some(state) = batches.get(&digest) else {
             return;
         };
         // Warm the CPU cache, unless the batch has only just been loaded, which did so already.
@@ -378,24 +284,10 @@ impl Certify {
         if !has_new_bits || state.is_final_without_us(cx.id) || !cx.is_voting() {
             return;
         }
-        // Keep all bits of our previous record, even where a cut has since voided the slot, because
-        // that record may have made payments final (rule "applied-stays" in protocol.md).
-        if let Some(before) = state.applied.get(&me) {
-            bits.join(&before.bits);
+        for (_, id, slot) in bits.iter().filter_map(|index| state.item(index)) {
+            invariant!(!self.frozen.contains(&slot), "{id} is applied at the frozen {slot:?}");
         }
-        let mut applied = Applied {
-            committee: cx.id.committee.digest(),
-            header: *digest,
-            replica: me,
-            bits,
-            open_epoch: self.open_epoch,
-            signature: Signature([0; 64]),
-        };
-        applied.signature = cx.id.signer.sign(&applied.digest());
-        cx.write(stored::put(Column::Applied, stored::applied_key(digest, me), &applied));
-        if !planted(Bug::SkipAppliedSync) {
-            cx.sync();
-        }
+        let applied = self.applied_record(cx, digest, bits, state.applied.get(&me));
         let message = Message::Applied(Box::new(applied.clone()));
         // In a triad, a voter sends its record only to the gateway. The other voter does not need
         // it, because that voter's own record and the gateway's are already a quorum.
@@ -405,6 +297,38 @@ impl Certify {
             cx.broadcast(message);
         }
         self.merge_applied(cx, applied);
+    }
+
+    /// Signs and syncs our applied record for the payments `bits` of a batch. `before` is our
+    /// previous record.
+    pub(super) fn applied_record(
+        &self,
+        cx: &mut Cx<'_>,
+        digest: &Digest,
+        mut bits: Bitmap,
+        before: Option<&Applied>,
+    ) -> Applied {
+        // Keep all bits of our previous record, even where a cut has since voided the slot, because
+        // that record may have made payments final (rule "applied-stays" in protocol.md).
+        if let Some(before) = before {
+            bits.join(&before.bits);
+        }
+        let (me, open_epoch) = (cx.me().replica, self.open_epoch);
+        invariant!(open_epoch > cx.ledger.epoch(), "the open epoch {open_epoch} has its cut");
+        let mut applied = Applied {
+            committee: cx.id.committee.digest(),
+            header: *digest,
+            replica: me,
+            bits,
+            open_epoch,
+            signature: Signature([0; 64]),
+        };
+        applied.signature = cx.id.signer.sign(&applied.digest());
+        cx.write(stored::put(Column::Applied, stored::applied_key(digest, me), &applied));
+        if !planted(Bug::SkipAppliedSync) {
+            cx.sync();
+        }
+        applied
     }
 
     /// Broadcasts our applied record of a batch if some of its payments are not final yet. In a
@@ -421,7 +345,13 @@ impl Certify {
     /// Handles an applied record from a peer. If the batch is live, the record counts towards
     /// finality. If the batch has been evicted, the record is only stored for receipts. If the
     /// batch is unknown, it is requested, unless the record is from a pruned epoch.
-    pub(crate) fn on_applied(&mut self, cx: &mut Cx<'_>, fetcher: &mut Fetcher, applied: Applied) {
+    pub(crate) fn on_applied(
+        &mut self,
+        cx: &mut Cx<'_>,
+        fetcher: &mut Fetcher,
+        from: NodeId,
+        applied: Applied,
+    ) {
         if applied.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
             check_own_applied(cx, &applied);
@@ -431,7 +361,7 @@ impl Certify {
             if state.lacks(&applied.bits) {
                 // The peer has applied a payment that is neither certified nor applied here, so
                 // fetch the certificate.
-                fetcher.hint(cx, applied.replica, applied.header);
+                fetcher.hint(cx, from.replica, applied.header);
             }
             // In a triad, we may have sent this peer the proof of finality instead of asking for
             // its vote. Its record then shows that part of that proof was lost, so reply with our
@@ -444,22 +374,15 @@ impl Certify {
             }
             return;
         }
-        match stored::batch(cx.reader, &applied.header) {
-            // The record is of the current committee but the batch is not, so they do not fit.
-            Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => {
-                cx.ignore(Ignored::Unfit)
-            }
-            Some(_) => {
-                cx.ignore(Ignored::Decided);
-                keep_applied(cx, &applied);
-            }
-            None => {
-                cx.ignore(Ignored::NoBatch);
-                if applied.open_epoch > stored::pruned(cx.reader)
-                    && let Some(early) = fetcher.hint(cx, applied.replica, applied.header)
-                {
-                    early.applied.insert(applied.replica, applied);
-                }
+        if stored::has_batch(cx.reader, &applied.header) {
+            cx.ignore(Ignored::Decided);
+            self.on_late_applied(cx, applied);
+        } else {
+            cx.ignore(Ignored::NoBatch);
+            if applied.open_epoch > stored::pruned(cx.reader)
+                && let Some(early) = fetcher.hint(cx, from.replica, applied.header)
+            {
+                early.applied.insert(applied.replica, applied);
             }
         }
     }
@@ -518,35 +441,20 @@ impl Certify {
 
     /// Returns all known votes for a live batch, as a certificate.
     pub(crate) fn certificate(&self, digest: &Digest) -> Option<Certificate> {
-        let state = self.batches.get(digest)?;
-        let header = &state.batch.header;
-        Some(Certificate {
-            committee: header.committee,
-            gateway: header.gateway,
-            number: header.number,
-            header: *digest,
-            votes: Bounded::truncated(state.votes.values().cloned().collect()),
-        })
+        Some(self.batches.get(digest)?.votes.clone())
     }
 
-    /// Sends a batch with all certificates known for it.
+    /// Sends a batch with all votes known for it, unless the store has kept only a part of it.
     pub(crate) fn send_certificate(&self, cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {
-        let (batch, certificates) = match self.batches.get(digest) {
-            Some(state) => {
-                let proofs = state.proofs.iter().cloned();
-                (
-                    state.batch.clone(),
-                    self.certificate(digest).into_iter().chain(proofs).collect::<Vec<_>>(),
-                )
-            }
-            None => match stored::batch(cx.reader, digest) {
-                Some((batch, _)) => (batch, stored::certificates(cx.reader, digest)),
-                None => return,
-            },
+        let live = self.batches.get(digest).map(|state| state.batch.clone());
+        let Some(batch) = live.or_else(|| stored::batch(cx.reader, digest)?.0.into_batch()) else {
+            return;
         };
         cx.send(to, Message::Batch(Box::new(batch), None));
-        for certificate in certificates {
-            cx.send(to, Message::Certificate(Box::new(certificate)));
+        if let Some(votes) =
+            self.certificate(digest).or_else(|| stored::certificate(cx.reader, digest))
+        {
+            cx.send(to, Message::Certificate(Box::new(votes)));
         }
     }
 
@@ -560,7 +468,7 @@ impl Certify {
             // again after the pruning.
             return;
         }
-        let live = self.batches.get(&vote.header).and_then(|s| s.votes.get(&cx.me().replica));
+        let live = self.batches.get(&vote.header).and_then(|s| s.votes.by(cx.me().replica));
         let same = live.is_some_and(|part| part.bits == vote.bits)
             || stored.is_some_and(|own| own.bits == vote.bits);
         if !same {
@@ -612,17 +520,17 @@ fn send_applied(cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {
 /// Returns the payments of a batch that have a quorum of votes.
 fn count_bits(state: &BatchState, quorum: usize) -> Bitmap {
     let count = state.count();
-    let enough = state.votes.len() >= quorum;
+    let enough = state.votes.voters() >= quorum;
     if planted(Bug::AndInsteadOfCount) {
         Bitmap::from_fn(count, |index| {
-            enough && state.votes.values().all(|part| part.bits.get(index))
+            enough && state.votes.votes.iter().all(|part| part.bits.get(index))
         })
     } else if planted(Bug::CountVotesPerBatch) {
         Bitmap::from_fn(count, |index| {
-            enough && state.votes.values().any(|part| part.bits.get(index))
+            enough && state.votes.votes.iter().any(|part| part.bits.get(index))
         })
     } else {
-        Bitmap::at_least(count, quorum, state.votes.values().map(|part| &part.bits))
+        state.votes.certified(count, quorum)
     }
 }
 

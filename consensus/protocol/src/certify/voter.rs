@@ -8,35 +8,33 @@
 //! *open*, which is until a cut *passes* the slot by moving the payer's next seq beyond it.
 //!
 //! A batch is *live* while it is in memory. The *window* is the bounded set of live batches whose
-//! payments a replica votes on and applies. Each gateway has an equal share of the window. If a
-//! batch gets no place there but the cut in progress needs it, it is loaded as a *guest*, which
-//! gets no vote.
+//! payments a replica votes on and applies. Each gateway has an equal share of the window.
 //!
 //! `planted(..)` is false except in tests that switch on a deliberate bug.
 //!
 //! Three functions of `settle.rs` continue the work. `merge_vote` adds a vote to its batch, and
 //! `recount` finds the newly certified payments. `settle` applies them and signs applied records.
 
-use super::{BatchState, Certify, Need, Place};
+use super::{BatchState, Certify};
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::fetch::{Early, Fetcher};
 use crate::planted::{Bug, planted};
 use crate::ports::{Column, Known};
-use crate::stored;
 use crate::table::Table;
 use crate::timeouts::Wait;
 use crate::verify::verified::BatchPayments;
+use crate::{invariant, stored};
 use smt_types::batch::{Batch, BatchHeader};
 use smt_types::evidence::{Evidence, SignedBatchHeader};
 use smt_types::message::{Message, NodeId, VoteRefusal};
-use smt_types::vote::{Vote, VotePart};
+use smt_types::vote::Vote;
 use smt_types::{Address, Amount, Bitmap, Bounded, Digest, ReplicaIndex, Seq, Signature};
 
 /// What a replica does with a batch that it has received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum BatchOutcome {
+enum BatchOutcome {
     /// This replica has not voted on the batch yet. The batch enters the window, unless it is there
     /// already, and gets our vote if we are allowed to sign.
     New,
@@ -46,29 +44,19 @@ pub(crate) enum BatchOutcome {
     /// that we cannot tell. This replica may have voted on a batch with that number, so it must not
     /// vote on this one (rule "one-vote" in protocol.md).
     Conflicting,
-    /// The batch gets no place in the window, but the cut in progress needs it. It is loaded as a
-    /// guest, without a vote.
-    NeededForCut,
     /// The batch gets no place in the window for this reason, and is dropped.
     Refused(Ignored),
 }
 
-impl BatchOutcome {
-    /// Returns whether the cut in progress may have been waiting for this batch.
-    pub(crate) fn may_advance_cut(self) -> bool {
-        matches!(self, BatchOutcome::New | BatchOutcome::NeededForCut)
-    }
-}
-
 /// What this replica knows about the (gateway, number) of a batch that it has received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum NumberUse {
+pub(super) enum NumberUse {
     /// This replica has never accepted a batch with this number.
     Unused,
     /// The number belongs to the received batch.
     ThisBatch,
-    /// The number belongs to the batch with this header digest, so the gateway has equivocated.
-    OtherBatch(Digest),
+    /// The number belongs to another batch, so the gateway has equivocated.
+    OtherBatch,
     /// The number is so old that its record may have been pruned. This replica cannot tell whether
     /// it has voted on a batch with that number.
     Pruned,
@@ -89,8 +77,8 @@ struct Received {
 }
 
 impl Certify {
-    /// Handles a batch from its gateway, or from a peer that passes it on. `need` tells whether the
-    /// cut in progress names the batch.
+    /// Handles a batch from its gateway, or from a peer that passes it on. Returns whether the
+    /// batch is new, so that the cut in progress may have been waiting for it.
     pub(crate) fn on_batch(
         &mut self,
         cx: &mut Cx<'_>,
@@ -98,28 +86,19 @@ impl Certify {
         from: NodeId,
         (batch, payments): (Batch, BatchPayments),
         gateway_vote: Option<Vote>,
-        need: Need,
-    ) -> BatchOutcome {
+    ) -> bool {
         let digest = batch.header.digest();
         let gateway = NodeId { shard: from.shard, replica: batch.header.gateway };
-        let number = self.number_use(cx, &batch.header, digest);
-        match number {
-            NumberUse::OtherBatch(other) => self.record_two_batches(cx, &batch, other),
-            // The batch has our own signature but is not in our store, so the store has lost data.
-            // This replica stops voting. It still handles the batch, because it must be able to
-            // execute a cut that includes the batch.
-            NumberUse::Unused if gateway == cx.me() => cx.lost_record("a batch"),
-            NumberUse::Unused | NumberUse::ThisBatch | NumberUse::Pruned => {}
-        }
+        let number = self.check_number(cx, &batch.header, batch.signature);
         let is_from_gateway = from == gateway;
         let received =
             Received { batch, payments, digest, gateway, gateway_vote, is_from_gateway, number };
-        let outcome = self.classify(cx, fetcher, &received, need);
+        let outcome = self.classify(cx, &received);
         match outcome {
             BatchOutcome::New => self.on_new_batch(cx, fetcher, received),
             BatchOutcome::Duplicate => self.on_duplicate_batch(cx, received),
             BatchOutcome::Conflicting => self.ignore_batch(cx, digest, received.gateway_vote),
-            BatchOutcome::NeededForCut => self.on_needed_batch(cx, fetcher, received),
+
             BatchOutcome::Refused(reason) => {
                 // Keep fetching the batch only if it was refused for lack of room.
                 if reason != Ignored::Full {
@@ -128,42 +107,49 @@ impl Certify {
                 cx.ignore(reason);
             }
         }
-        outcome
+        outcome == BatchOutcome::New
     }
 
-    /// Looks up which batch the number in `header` belongs to. `digest` is that header's digest.
-    fn number_use(&self, cx: &Cx<'_>, header: &BatchHeader, digest: Digest) -> NumberUse {
+    /// Looks up which batch the number in `header` belongs to, and reacts if that reveals a fault.
+    pub(super) fn check_number(
+        &self,
+        cx: &mut Cx<'_>,
+        header: &BatchHeader,
+        signature: Signature,
+    ) -> NumberUse {
         let BatchHeader { gateway, number, .. } = *header;
         let live = self.numbers.get(&(gateway, number)).copied();
         match live.or_else(|| cx.numbered(gateway, number)) {
-            Some(known) if known == digest => NumberUse::ThisBatch,
-            Some(other) => NumberUse::OtherBatch(other),
+            Some(known) if known == header.digest() => NumberUse::ThisBatch,
+            Some(other) => {
+                if let Some((first, _)) = stored::batch(cx.reader, &other) {
+                    let pair = [(first.header, first.signature), (header.clone(), signature)]
+                        .map(|(header, signature)| SignedBatchHeader { header, signature });
+                    cx.record_misbehaviour(Evidence::Batches(Box::new(pair)), gateway);
+                }
+                NumberUse::OtherBatch
+            }
             None if cx.is_number_deleted(gateway, number) => NumberUse::Pruned,
-            None => NumberUse::Unused,
+            None => {
+                // If the batch has our own signature, our store has lost it.
+                if gateway == cx.me().replica {
+                    cx.lost_record("a batch");
+                }
+                NumberUse::Unused
+            }
         }
     }
 
     /// Decides what to do with a received batch, without changing anything. Only the outcome `New`
     /// leads to a vote, so this is what enforces one vote per (gateway, number).
-    fn classify(
-        &self,
-        cx: &Cx<'_>,
-        fetcher: &Fetcher,
-        received: &Received,
-        need: Need,
-    ) -> BatchOutcome {
+    fn classify(&self, cx: &Cx<'_>, received: &Received) -> BatchOutcome {
         let Received { ref batch, digest, is_from_gateway, number, .. } = *received;
         let live = self.batches.get(&digest);
         let refusal = if live.is_some() {
             None
         } else {
-            let is_used = number != NumberUse::Unused;
-            let is_wanted = is_from_gateway || need != Need::None;
-            self.why_no_place(cx, batch, is_used, is_wanted)
+            self.why_no_place(cx, batch, number != NumberUse::Unused, is_from_gateway)
         };
-        if refusal.is_some() && self.is_needed(cx, fetcher, batch, &digest, need) {
-            return BatchOutcome::NeededForCut;
-        }
         // A batch is live without our vote if, for example, it arrived while we could not sign.
         let awaits_our_vote = live.is_some_and(|state| !state.voted);
         let admission = refusal.map_or(BatchOutcome::New, BatchOutcome::Refused);
@@ -172,7 +158,7 @@ impl Certify {
             NumberUse::Unused => admission,
             NumberUse::ThisBatch if awaits_our_vote => BatchOutcome::New,
             NumberUse::ThisBatch => BatchOutcome::Duplicate,
-            NumberUse::OtherBatch(_) | NumberUse::Pruned => BatchOutcome::Conflicting,
+            NumberUse::OtherBatch | NumberUse::Pruned => BatchOutcome::Conflicting,
         }
     }
 
@@ -186,7 +172,7 @@ impl Certify {
         let may_vote = payments.are_verified && cx.is_working();
         let is_first_copy = matches!(number, NumberUse::Unused | NumberUse::Pruned);
         if !self.batches.contains_key(&digest) {
-            self.make_live(cx, batch, payments, digest, Place::Window);
+            self.make_live(cx, batch, payments, digest);
         }
         if let Some(vote) = gateway_vote {
             // The votes are counted after ours is added below.
@@ -237,16 +223,6 @@ impl Certify {
         }
     }
 
-    /// Loads a batch as a guest of the cut in progress. It gets no vote, now or later.
-    fn on_needed_batch(&mut self, cx: &mut Cx<'_>, fetcher: &mut Fetcher, received: Received) {
-        let Received { batch, digest, number, .. } = received;
-        self.load_guest(cx, digest, batch);
-        if number == NumberUse::Unused {
-            self.store_number(cx, &digest);
-        }
-        self.merge_early(cx, fetcher.take_early(&digest));
-    }
-
     /// Processes the certificate and the applied records that arrived before their batch.
     fn merge_early(&mut self, cx: &mut Cx<'_>, early: Early) {
         if let Some(certificate) = early.certificate {
@@ -257,51 +233,28 @@ impl Certify {
     }
 
     /// Returns why a batch that is not live gets no place in the window, or `None` if it gets one.
-    /// `is_used` means that its number has been seen before. `is_wanted` means that its gateway has
-    /// sent it or the cut in progress names it.
+    /// `is_used` means that its number has been seen before.
     fn why_no_place(
         &self,
         cx: &Cx<'_>,
         batch: &Batch,
         is_used: bool,
-        is_wanted: bool,
+        is_from_gateway: bool,
     ) -> Option<Ignored> {
         if is_used && !planted(Bug::RecomputeVote) {
             Some(Ignored::Known)
-        } else if !is_wanted
-            && !self.selects_open_slot(cx, batch, &Bitmap::from_fn(batch.header.count, |_| true))
+        } else if !is_from_gateway
+            && batch.payments.iter().all(|signed| cx.is_passed(&signed.payment.slot()))
         {
             // Cuts have passed all of the batch's slots, so it is of no use. If such batches were
             // admitted, a Byzantine replica could replay an honest gateway's old batches that we
             // have missed, and so fill that gateway's share of the window.
             Some(Ignored::Decided)
-        } else if self.is_window_full(cx, batch.header.gateway) {
+        } else if self.is_window_full(cx, batch.header.gateway) && !planted(Bug::OverfillWindow) {
             Some(Ignored::Full)
         } else {
             repeats_a_slot(batch).then_some(Ignored::Unfit)
         }
-    }
-
-    /// Returns whether a batch without a place in the window must be loaded as a guest. If only a
-    /// report or a proposal names the batch, it also needs a certificate, because a Byzantine
-    /// replica can name any number of batches.
-    fn is_needed(
-        &self,
-        cx: &Cx<'_>,
-        fetcher: &Fetcher,
-        batch: &Batch,
-        digest: &Digest,
-        need: Need,
-    ) -> bool {
-        let is_certified = || {
-            fetcher
-                .early_certificate(digest)
-                .is_some_and(|votes| self.certifies_open(cx, batch, votes))
-        };
-        // `Claimed` means that a report or a proposal names the batch, and `Decided` that the cut's
-        // decided value does.
-        let is_claimed = need == Need::Claimed || planted(Bug::TakeEveryCertifiedBatch);
-        need == Need::Decided || (is_claimed && is_certified())
     }
 
     /// Makes a batch live and indexes its payments by slot. It neither votes on the batch nor
@@ -315,16 +268,14 @@ impl Certify {
         batch: Batch,
         payments: BatchPayments,
         digest: Digest,
-        place: Place,
     ) {
         let header = &batch.header;
         self.numbers.entry((header.gateway, header.number)).or_insert(digest);
-        if place == Place::Window {
-            let load = self.load.entry(header.gateway).or_default();
-            load.batches = load.batches.saturating_add(1);
-            load.payments = load.payments.saturating_add(usize::from(header.count));
-        }
-        let mut state = BatchState::new(cx.now, batch, payments, place);
+
+        let load = self.load.entry(header.gateway).or_default();
+        load.batches = load.batches.saturating_add(1);
+        load.payments = load.payments.saturating_add(usize::from(header.count));
+        let mut state = BatchState::new(cx.now, batch, payments);
         // This only loads the slots and accounts into the CPU cache.
         state.prefetch(&self.slots, cx.ledger);
         let mut contested = Vec::new();
@@ -356,7 +307,15 @@ impl Certify {
             if entry.applied.is_none() && joined.is_some() {
                 (entry.applied, entry.credited) = (Some(id), true);
             }
-            entry.void |= passed && joined.is_none() && stored::void(cx.reader, &id).is_some();
+            if passed
+                && joined.is_none()
+                && let Some((batch, ..)) = stored::void(cx.reader, &id)
+            {
+                entry.void = true;
+                if batch == digest {
+                    state.voided.set(index);
+                }
+            }
             if entry.applied == Some(id) {
                 state.applied_here.set(index);
             }
@@ -377,29 +336,12 @@ impl Certify {
             || load.payments >= cx.id.share_of(cx.id.params.window_payments)
     }
 
-    /// Stores a batch and assigns its number to it. If the gateway signs other batches with that
-    /// number, only this one can get our vote.
-    fn store_batch(&mut self, cx: &mut Cx<'_>, digest: &Digest, vote: Option<Vote>) {
-        self.keep_batch(cx, digest, vote);
-        self.store_number(cx, digest);
-    }
-
-    /// Records in the store that a live batch's number belongs to that batch.
-    fn store_number(&self, cx: &mut Cx<'_>, digest: &Digest) {
-        let Some(state) = self.batches.get(digest) else { return };
-        let key = stored::number_key(
-            cx.id.committee.since(),
-            state.batch.header.gateway,
-            state.batch.header.number,
-        );
-        cx.write(stored::put(Column::Number, key, digest));
-    }
-
     /// Stores a live batch with our vote, if any, and marks it to be reloaded after a restart.
-    pub(super) fn keep_batch(&self, cx: &mut Cx<'_>, digest: &Digest, vote: Option<Vote>) {
+    fn store_batch(&self, cx: &mut Cx<'_>, digest: &Digest, vote: Option<&Vote>) {
         let Some(state) = self.batches.get(digest) else { return };
-        cx.write(stored::put(Column::Batch, digest.0.to_vec(), &(&state.batch, &vote)));
-        cx.write(stored::put(Column::Live, digest.0.to_vec(), &(state.place == Place::Window)));
+        cx.write(stored::put_batch(digest, &state.batch, vote));
+        cx.write(stored::put(Column::Live, digest.0.to_vec(), &None::<Bitmap>));
+        store_number(cx, &state.batch.header, digest);
     }
 
     /// Votes on a live batch. The batch and the vote are synced as one record before the vote is
@@ -416,6 +358,17 @@ impl Certify {
             cx.clocks.merge_within(cx.now, Limit::Merge, stamp);
             self.judge(cx, &digest)
         };
+        invariant!(
+            !state.voted && self.numbers.get(&(header.gateway, header.number)) == Some(&digest),
+            "batch {} of gateway {} gets a second vote",
+            header.number,
+            header.gateway
+        );
+        for (_, id, slot) in bits.iter().filter_map(|index| state.item(index)) {
+            let lock = self.slots.get(&slot).and_then(|entry| entry.lock);
+            invariant!(lock.is_none_or(|lock| lock == id), "{id} breaks the lock on {slot:?}");
+            invariant!(!self.frozen.contains(&slot), "{id} gets a vote at the frozen {slot:?}");
+        }
         let mut vote = Vote {
             committee: header.committee,
             gateway: header.gateway,
@@ -427,15 +380,13 @@ impl Certify {
         };
         vote.signature = cx.id.signer.sign(&vote.digest());
         self.lock(cx, &digest, &vote.bits);
-        self.store_batch(cx, &digest, Some(vote.clone()));
+        self.store_batch(cx, &digest, Some(&vote));
         if !planted(Bug::SkipVoteSync) {
             cx.sync();
         }
-        let part =
-            VotePart { replica: vote.replica, bits: vote.bits.clone(), signature: vote.signature };
         if let Some(state) = self.batches.get_mut(&digest) {
             state.voted = true;
-            state.votes.insert(vote.replica, part);
+            state.votes.add(vote.clone().into());
         }
         if gateway != cx.me() {
             let certified_in = self.certificates_for(&digest, &advice, gateway);
@@ -607,21 +558,6 @@ impl Certify {
             if due { self.certificates_for(digest, &advice, gateway) } else { Vec::new() };
         self.send_vote(cx, gateway, vote, advice, &certified_in);
     }
-
-    /// Records evidence that a gateway has signed both `batch` and the batch `other` with one
-    /// number.
-    fn record_two_batches(&mut self, cx: &mut Cx<'_>, batch: &Batch, other: Digest) {
-        let stored = match self.batches.get(&other) {
-            Some(state) => Some(state.batch.clone()),
-            None => stored::batch(cx.reader, &other).map(|(batch, _)| batch),
-        };
-        if let Some(first) = stored {
-            let signed =
-                |b: &Batch| SignedBatchHeader { header: b.header.clone(), signature: b.signature };
-            let pair = Box::new([signed(&first), signed(batch)]);
-            cx.record_misbehaviour(Evidence::Batches(pair), batch.header.gateway);
-        }
-    }
 }
 
 /// Returns whether a batch has two payments at one slot. No honest gateway makes such a batch, and
@@ -634,4 +570,11 @@ fn repeats_a_slot(batch: &Batch) -> bool {
         .collect();
     slots.sort_unstable();
     !smt_types::codec::ascends(&slots, |slot| *slot)
+}
+
+/// Records that a batch's number belongs to it, so that no other batch with that number gets our
+/// vote.
+pub(super) fn store_number(cx: &mut Cx<'_>, header: &BatchHeader, digest: &Digest) {
+    let key = stored::number_key(cx.id.committee.since(), header.gateway, header.number);
+    cx.write(stored::put(Column::Number, key, digest));
 }

@@ -6,23 +6,23 @@
 //! decides what they allow. This module validates values, and signs, stores and sends the records.
 //!
 //! A value *names* batches, credits and log entries by their digests. A replica proposes or
-//! prepares a value only once it has that data. `Cx::ask_soon` schedules requests for whatever is
-//! missing.
+//! prepares a new value only once it has that data. `Cx::ask_soon` schedules requests for whatever
+//! is missing.
 //!
 //! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::EpochState;
-use super::value::{Held, check};
+use super::value::{Held, check, is_attested};
 use super::vote_keeper::{Counted, Opening};
-use crate::clocks::Stamp;
+use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
 use crate::order::failover::PATIENCE_MAX;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
-use crate::stored;
 use crate::timeouts::Wait;
+use crate::{invariant, stored};
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
@@ -45,7 +45,8 @@ const UP_US: u64 = 5_000_000;
 const LAG_CUTS_MAX: u64 = 4;
 
 impl EpochState {
-    /// Records that `peer` has just sent a report for the cut of `epoch`, which may be long decided.
+    /// Records that `peer` has just sent a report for the cut of `epoch`, which may be long
+    /// decided.
     pub(super) fn note_report(&mut self, cx: &Cx<'_>, peer: ReplicaIndex, epoch: Epoch) {
         self.reported_at.insert(peer, cx.now);
         let lag_cuts = self.current().0.saturating_sub(epoch.0);
@@ -78,7 +79,7 @@ impl EpochState {
         // it. No report is expected from the replica `unlikely`.
         let awaits = |agrees: &dyn Fn(&Report) -> bool, unlikely: Option<ReplicaIndex>| {
             let may_agree = |replica: &ReplicaIndex| match self.reports.get(replica) {
-                Some(report) => agrees(report),
+                Some(report) => agrees(report) && !self.unsound.contains(replica),
                 None => Some(*replica) != unlikely && is_up(*replica),
             };
             backed.iter().filter(|report| agrees(report)).count() < committee.quorum()
@@ -90,10 +91,10 @@ impl EpochState {
         // to its maximum.
         let sequencer =
             Some(log.sequencer).filter(|_| self.announced.is_none() && log.patience < PATIENCE_MAX);
-        let lists_all = |report: &Report| own.contested.iter().all(|slot| report.lists(slot));
+
         // `doubt` means that a report suspects the sequencer.
         (own.doubt && awaits(&|report| report.doubt, sequencer))
-            || (!own.contested.is_empty() && awaits(&lists_all, None))
+            || own.contested.iter().any(|slot| awaits(&|report| report.lists(slot), None))
             || own.approvals.iter().any(|approval| {
                 let left_out = approval.left_out(committee);
                 awaits(
@@ -147,9 +148,6 @@ impl Parts {
             None => return,
             Some(Opening::Bound(prepared)) => {
                 let Some(value) = self.epoch.values.get(&prepared).cloned() else { return };
-                // This replica may lack data that the value names. The replicas that prepared the
-                // value have it.
-                cx.ask_soon();
                 (value, Vec::new())
             }
             Some(Opening::Free) => match self.own_value(cx) {
@@ -188,8 +186,9 @@ impl Parts {
         }
         let held = Held { certify, order };
         // A report is *backed* if we have its batches and log entries, and accept its stamp.
-        let backed: Vec<&Report> =
-            epoch.reports.values().filter(|report| held.backs(cx, report)).collect();
+        let sound =
+            epoch.reports.values().filter(|report| !epoch.unsound.contains(&report.replica));
+        let mut backed: Vec<&Report> = sound.filter(|report| held.backs(cx, report)).collect();
         // Expect no report from a seat that is being replaced and has no vote on that.
         let has_all_reports =
             backed.len().saturating_add(usize::from(epoch.left_out(cx.id).is_some()))
@@ -219,23 +218,28 @@ impl Parts {
             cx.ask_soon();
             return None;
         }
-        // Put our own report first. If the reports cannot all be merged, `best_value` prefers the
-        // earlier ones.
-        let (own, others): (Vec<&Report>, Vec<&Report>) =
-            backed.into_iter().partition(|report| report.replica == cx.me().replica);
-        let reports: Vec<Report> = own.into_iter().chain(others).cloned().collect();
-        let Some((mut value, chosen)) = epoch.best_value(cx, certify, links, &order.log, &reports)
-        else {
-            // No quorum of reports gives a usable value. Check whether the reason is two payments
-            // at one slot, which proves a fork.
-            if let Some(Err(error)) = epoch
-                .value_of(cx, certify, &order.log, &reports)
-                .map(|value| check(cx, certify, links, &value))
-            {
+        let mut value = epoch.fitting_value(cx, held, links, &mut backed)?;
+        let checked = check(cx, certify, links, &value).or_else(|_| {
+            // No sound report depends on the credits of its own cut, so try without them.
+            value.consumed = Bounded::default();
+            check(cx, certify, links, &value)
+        });
+        if let Err(error) = checked {
+            // Any union of sound reports can be executed unless the shard has forked. So judge each
+            // report by itself (rule "sound" in protocol.md).
+            value.voids = Bounded::default();
+            backed.retain(|report| {
+                value.bits = Bounded::truncated(report.bits.to_vec());
+                check(cx, certify, links, &value).is_err() && !planted(Bug::KeepUnsoundReports)
+            });
+            if backed.is_empty() {
                 epoch.note_fork(cx, &error);
+                return None;
             }
-            return None;
-        };
+            epoch.unsound.extend(backed.iter().map(|report| report.replica));
+            return self.own_value(cx);
+        }
+        invariant!(value.is_well_formed(), "the value for epoch {} is malformed", value.epoch);
         // Stamp the value above everything that it depends on, including its reports and the
         // headers that prove its credits. `least_next_cut` keeps the shard's time advancing even
         // while it is ahead of the wall clock.
@@ -248,10 +252,10 @@ impl Parts {
             .join(cx.clocks.least_next_cut(cx.now));
         Stamp { lamport: value.lamport, dense: value.dense } =
             cx.clocks.stamp_above(cx.now, causes)?;
-        Some((value, chosen))
+        Some((value, backed.into_iter().cloned().collect()))
     }
 
-    /// Handles a proposal from a peer. Each view keeps its first valid proposal.
+    /// Handles a proposal from a peer. Each view keeps its first justified proposal.
     pub(crate) fn on_proposal(&mut self, cx: &mut Cx<'_>, from: NodeId, proposal: Proposal) {
         // If the epoch is not ours, `is_current` also helps whichever side is behind to catch up.
         if !self.epoch.is_current(cx, from, proposal.epoch) {
@@ -274,99 +278,112 @@ impl Parts {
             self.record_view_change(change.clone());
         }
         self.follow_views(cx);
-        let Parts { certify, epoch, order, .. } = self;
-        let known = epoch.proposals.get(&proposal.view);
-        let has_valid_proposal =
-            known.is_some_and(|known| epoch.is_valid(cx, Held { certify, order }, known));
-        if !has_valid_proposal {
-            // Forget the value of the proposal that is being replaced, unless a vote refers to it.
-            if let Some(old) = known.map(|old| old.value.digest())
-                && !epoch.keeper.is_voted(&old)
-            {
-                epoch.values.remove(&old);
-            }
+        let epoch = &mut self.epoch;
+        if epoch.proposals.contains_key(&proposal.view) {
+            cx.ignore(Ignored::Known);
+        } else if epoch.is_justified(cx, &proposal) {
             epoch.values.insert(proposal.value.digest(), proposal.value.clone());
             epoch.proposals.insert(proposal.view, proposal);
-            epoch.lacking = None;
         } else {
-            cx.ignore(Ignored::Known);
+            cx.ignore(Ignored::Unfit);
         }
         cx.ask_soon();
         self.poll_epoch(cx);
     }
 
-    /// Votes to prepare the current view's proposal, if it is valid and this replica has everything
-    /// that it names.
+    /// Votes to prepare the current view's proposal, if its value is valid.
     fn try_prepare(&mut self, cx: &mut Cx<'_>) {
-        let Parts { certify, epoch, links, order, .. } = self;
-        let (number, view) = (epoch.current(), epoch.keeper.view());
-        if !cx.is_voting() || epoch.forked {
+        let (epoch, view) = (&self.epoch, self.epoch.keeper.view());
+        let is_answered = epoch.keeper.has_cast(view, Phase::Prepare) || epoch.judged == Some(view);
+        if !cx.is_voting() || epoch.forked || is_answered {
             return;
         }
-        let voted = epoch.keeper.has_cast(view, Phase::Prepare);
-        let Some(proposal) = epoch.proposals.get(&view).filter(|_| !voted) else { return };
+        let Some(proposal) = epoch.proposals.get(&view) else { return };
+        // A proposal without reports repeats a prepared value. A quorum has checked that value and
+        // stored its data (rule "prepared-is-proof" in protocol.md).
+        let value = if proposal.reports.is_empty() {
+            Some(proposal.value.digest())
+        } else {
+            self.validate(cx, view)
+        };
+        if let Some(value) = value {
+            self.cast(cx, view, Phase::Prepare, value);
+        }
+    }
+
+    /// Returns the digest of the new value of `view`, if this replica has everything that the
+    /// proposal names, the value follows from the reports, and the ledger can execute it.
+    fn validate(&mut self, cx: &mut Cx<'_>, view: View) -> Option<Digest> {
+        let Parts { certify, epoch, links, order, .. } = self;
+        let Proposal { value, reports, .. } = epoch.proposals.get(&view)?;
         // This function runs after every batch, vote and certificate. So return early and cheaply
         // if the batch that was missing last time is still missing.
-        if let Some((of, lacking)) = &epoch.lacking
-            && *of == view
-            && !certify.holds_batch_bits(lacking)
+        if epoch.lacking.as_ref().is_some_and(|(of, entry)| *of == view && !certify.confirms(entry))
         {
-            return;
+            return None;
         }
-        if stored::cut_vote(cx.reader, number, view, Phase::Prepare).is_some() {
-            return;
-        }
-        let lacking = proposal.value.bits.iter().find(|entry| !certify.holds_batch_bits(entry));
-        epoch.lacking = lacking.map(|entry| (view, entry.clone()));
-        let has_all_batches = epoch.lacking.is_none();
-        if !has_all_batches {
-            return;
+        let reports: Vec<&Report> = reports.iter().collect();
+        let mut listed = reports.iter().flat_map(|report| report.bits.iter());
+        if let Some(entry) = listed.find(|entry| !certify.confirms(entry)) {
+            epoch.lacking = Some((view, entry.clone()));
+            return None;
         }
         // Normally we accept credits only if we have a header of the sending shard that proves
-        // them. But a faulty shard could give each replica a different header. So if the proposal
-        // *vouches* for the credits, by proving that an honest replica has verified them, it is
-        // enough to have fetched them.
-        let stamp = Stamp::new(proposal.value.lamport, proposal.value.dense);
-        let has_credits = |point| match epoch.vouches(cx.id, proposal, point) {
+        // them. But a faulty shard could give each replica a different header, so it is enough to
+        // have fetched attested credits.
+        let stamp = Stamp::new(value.lamport, value.dense);
+        let has_credits = |point| match is_attested(cx.id, &reports, point) {
             true => links.has_fetched(point),
             false => {
                 links.holds(point)
                     && links.stamp(cx, point).is_none_or(|header| stamp.is_above(header))
             }
         };
-        // The credits must also not give this shard more money than the whole network has.
-        let has_all_credits = proposal.value.consumed.iter().all(has_credits);
-        if !has_all_credits || !links.keeps_within_supply(cx, epoch.header.supply, &proposal.value)
-        {
-            return;
+        let causes = epoch.causes(cx, Held { certify, order }, value);
+        let is_ready = value.consumed.iter().all(has_credits)
+            && links.keeps_within_supply(cx, epoch.header.supply, value)
+            && order.log.missing(value.log.end).is_none()
+            && epoch.log_of(&order.log, &reports).is_some()
+            && cx.clocks.check(cx.now, Limit::Value(causes), stamp).is_some();
+        if !is_ready {
+            return None;
         }
-        // This replica must have all log entries that the value names, even if the value is
-        // proposed again without reports. The entries are then durable too, because all entries in
-        // memory are stored before the vote is sent.
-        let has_whole_log = order.log.missing(proposal.value.log.end).is_none();
-        if !has_whole_log || !epoch.is_valid(cx, Held { certify, order }, proposal) {
-            return;
+        // The remaining checks are expensive, and waiting cannot change their result.
+        epoch.judged = Some(view);
+        let union = epoch.value_of(cx, certify, &order.log, &reports)?;
+        let is_above = stamp.is_above(causes.join(Stamp::new(union.lamport, union.dense)));
+        let (consumed, Stamp { lamport, dense }) = (value.consumed.clone(), stamp);
+        if !is_above || *value != (CutValue { consumed, lamport, dense, ..union }) {
+            return None;
         }
-        let value = proposal.value.digest();
-        // Check that the ledger can execute the value. If the error is two payments at one slot,
-        // `note_fork` stops the shard's cuts.
-        if let Err(error) = check(cx, certify, links, &proposal.value) {
+        if let Err(error) = check(cx, certify, links, value) {
             epoch.note_fork(cx, &error);
-            return;
+            return None;
         }
         // Store the quorum of votes that proves the value's log entries to be the only ones at
-        // their positions. We may have to propose this value again in a later view. A replica that
-        // holds different entries then accepts ours only with that proof.
-        if proposal.value.log.end != order.log.cut().end && !planted(Bug::PrepareWithoutProof) {
+        // their positions. A replica that holds different entries accepts ours only with that
+        // proof.
+        if value.log.end != order.log.cut().end && !planted(Bug::PrepareWithoutProof) {
             order.store_proof(cx);
         }
-        self.cast(cx, view, Phase::Prepare, value);
+        Some(value.digest())
     }
 
     /// Signs, stores and broadcasts a cut vote. A replica must never cast two votes for the same
     /// (epoch, view, phase).
     fn cast(&mut self, cx: &mut Cx<'_>, view: View, phase: Phase, value: Digest) {
         let (epoch, me) = (self.epoch.current(), cx.me().replica);
+        let keeper = &self.epoch.keeper;
+        invariant!(view == keeper.view(), "view {view} of epoch {epoch} is not the current one");
+        invariant!(
+            !keeper.has_cast(view, phase)
+                && stored::cut_vote(cx.reader, epoch, view, phase).is_none(),
+            "view {view} of epoch {epoch} gets a second vote to {phase:?}"
+        );
+        invariant!(
+            phase == Phase::Prepare || keeper.prepared().is_some_and(|quorum| quorum.view == view),
+            "no value is prepared in view {view} of epoch {epoch}"
+        );
         let mut vote = CutVote {
             committee: cx.id.committee.digest(),
             epoch,

@@ -115,11 +115,19 @@ impl EpochState {
         if Some(usual) == self.replaced() { next() } else { usual }
     }
 
-    /// Returns whether a report may be part of this epoch's cut. After an announcement, every
-    /// report must suspect the sequencer, so that no log entry beyond that cut can become final.
+    /// Returns whether a report may be part of this epoch's cut. It must list no more payments of a
+    /// gateway than a window holds. After an announcement, every report must suspect the sequencer,
+    /// so that no log entry beyond that cut can become final.
     pub(super) fn admits(&self, id: &Identity, report: &Report) -> bool {
         let fits_log = report.doubt || self.announced.is_none();
-        fits_log && (Some(report.replica) != self.left_out(id) || planted(Bug::JoinForgetfulReport))
+        let fits_window =
+            report.bits.chunk_by(|one, next| one.gateway == next.gateway).all(|batches| {
+                batches.iter().map(|entry| entry.bits.ones() as usize).sum::<usize>()
+                    <= id.gateway_payments_max()
+            });
+        fits_log
+            && fits_window
+            && (Some(report.replica) != self.left_out(id) || planted(Bug::JoinForgetfulReport))
     }
 
     /// Returns whether a message relies on a vote or a view change that the left-out seat has

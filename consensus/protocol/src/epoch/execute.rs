@@ -13,16 +13,16 @@
 //! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::{OPEN_HEADERS_MAX, OpenHeader};
-use crate::certify::{Certify, Place, Position, SlotState};
+use crate::certify::{Certify, Position, SlotState};
 use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
 use crate::index::{JoinedPayment, UnindexedCut};
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::{Arrivals, Column, Joined, Known};
-use crate::stored;
 use crate::table::PREFETCH_MAX;
-use smt_types::cut::Decision;
+use crate::{invariant, stored};
+use smt_types::cut::{Decision, Phase};
 use smt_types::hash::{self, Domain};
 use smt_types::message::Message;
 use smt_types::{CutValue, Digest, Epoch, Reconfiguration, SnapshotHeader};
@@ -36,7 +36,6 @@ pub(super) const PACE_US: u64 = 2_000;
 const PAUSE_US_PER_ACCOUNT: u64 = 4;
 
 /// The payments that a value names.
-#[derive(Default)]
 pub(super) struct Named<'a> {
     pub(super) payments: Vec<Known<'a>>,
     /// The position of each payment: an index into `batches`, and the payment's index in that
@@ -47,9 +46,8 @@ pub(super) struct Named<'a> {
 }
 
 impl<'a> Named<'a> {
-    /// Collects the payments that `value` names. Returns `None` if one of their batches is not in
-    /// memory.
-    pub(super) fn of(certify: &'a Certify, value: &CutValue) -> Option<Named<'a>> {
+    /// Collects the payments that `value` names, which this replica must have.
+    pub(super) fn of(certify: &'a Certify, value: &CutValue) -> Named<'a> {
         let count = value.bits.iter().map(|entry| entry.bits.ones() as usize).sum();
         let mut named = Named {
             payments: Vec::with_capacity(count),
@@ -58,14 +56,13 @@ impl<'a> Named<'a> {
         };
         let by_counts = planted(Bug::UnionByCounts).then(|| certify.bits_up_to_counts(&value.bits));
         for (entry, batch) in by_counts.as_deref().unwrap_or(&value.bits).iter().zip(0u16..) {
-            let state = certify.batches.get(&entry.header)?;
             named.batches.push(entry.header);
-            for index in entry.bits.iter() {
-                named.payments.push(state.known(index)?);
+            for (index, payment) in certify.payments_of(entry) {
+                named.payments.push(payment);
                 named.positions.push((batch, index));
             }
         }
-        Some(named)
+        named
     }
 
     /// Adds the payee and the position, which the index needs, to a payment that the ledger has
@@ -118,15 +115,6 @@ impl Parts {
     /// Records the decision of the cut in progress. The cut is executed as soon as this replica has
     /// everything that it names.
     pub(super) fn decide(&mut self, cx: &mut Cx<'_>, decision: Decision) {
-        for entry in decision.value.bits.iter() {
-            // Reload a batch that has been evicted from memory, if it is still in the store. It is
-            // loaded as a *guest*: only for this cut, and outside the window.
-            if !self.certify.batches.contains_key(&entry.header)
-                && let Some((batch, _)) = stored::batch(cx.reader, &entry.header)
-            {
-                self.certify.load_guest(cx, entry.header, batch);
-            }
-        }
         // Accept stamps up to the cut's from now on, even if our wall clock is behind.
         cx.clocks.see_decision(&decision);
         self.epoch.decision = Some(decision);
@@ -141,9 +129,7 @@ impl Parts {
         let Parts { certify, epoch, links, order, .. } = self;
         // Check the last batch first. Missing batches arrive in order and each arrival triggers
         // this check, so the last batch is the most likely to be missing.
-        let is_here = |value: &CutValue| {
-            value.bits.iter().rev().all(|e| certify.batches.contains_key(&e.header))
-        };
+        let is_here = |value: &CutValue| value.bits.iter().rev().all(|entry| certify.has(entry));
         // Do not start twice, or if rules are announced that this release does not support.
         let waiting = epoch
             .decision
@@ -155,10 +141,8 @@ impl Parts {
         let waiting =
             waiting.filter(|decision| order.cover(cx, &decision.value) && is_here(&decision.value));
         let Some(Decision { value, .. }) = waiting else { return };
-        let (Some(named), Some(credits)) = (Named::of(certify, value), links.credits_of(value))
-        else {
-            return;
-        };
+        let Some(credits) = links.credits_of(value) else { return };
+        let named = Named::of(certify, value);
         match cx.ledger.begin_cut(value, &named.payments, &credits, cx.id.params.cut_slice) {
             // `joined` has the cut's new payments, and `paid` the credits that our objects have
             // sent.
@@ -243,6 +227,12 @@ impl Parts {
             links: changes.digest(),
             ..epoch.header.clone()
         };
+        invariant!(
+            value.epoch == epoch.current() && value.epoch == cx.ledger.epoch(),
+            "header {} does not follow header {}",
+            value.epoch,
+            epoch.decided
+        );
         // Update the state of the payments. Accounts that have received money may now be able to
         // fund their own certified payments.
         let mut joined: Vec<(_, Position)> = Vec::with_capacity(unindexed.payments().len());
@@ -289,6 +279,7 @@ impl Parts {
             // once.
             cx.arm(1, Timer::Report);
         }
+        certify.clear_shelf(cx, value, epoch.claimed > epoch.decided);
         // Apply the payments that were queued above, and sign applied records for them.
         certify.settle(cx);
         // In a triad, voters send their applied records only to the gateway. If it has crashed, the
@@ -314,11 +305,8 @@ impl Parts {
     /// executed, because that cut still needs its batches.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>) {
         if self.epoch.executing.is_none() {
-            self.certify.forget(
-                cx,
-                self.epoch.decided,
-                self.epoch.decision.as_ref().map(|next| &next.value),
-            );
+            let prepare = self.epoch.keeper.newest_vote(cx.me().replica, Phase::Prepare);
+            self.certify.forget(cx, self.epoch.decided, prepare.is_some());
         }
     }
 }
@@ -332,16 +320,19 @@ impl Certify {
             for JoinedPayment { slot, id, payee, .. } in payments {
                 // The money may fund a payment of the payee that we have voted for and must retry.
                 self.locks.wake_if_sleeping(cx, *payee);
-                let entry = self.slots.entry(*slot).or_default();
-                entry.certified.get_or_insert(*id);
-                entry.credited = true;
-                // Usually this replica has applied the payment already, and nothing is left to do
-                // here.
-                if entry.applied != Some(*id) {
+                // The slot has no state if the payment was only on the shelf.
+                if let Some(entry) = self.slots.get_mut(slot) {
+                    entry.certified.get_or_insert(*id);
+                    entry.credited = true;
+                    // Usually this replica has applied the payment already, and nothing is left to
+                    // do.
+                    if entry.applied == Some(*id) {
+                        continue;
+                    }
                     self.mark_applied(slot, *id);
-                    self.remove_from_mempool(cx, slot, id);
-                    self.queue_for_apply(slot.payer);
                 }
+                self.remove_from_mempool(cx, slot, id);
+                self.queue_for_apply(slot.payer);
             }
         }
     }
@@ -359,11 +350,6 @@ impl Certify {
             if let Some(state) = self.batches.get_mut(&entry.header) {
                 state.decided.join(&entry.bits);
                 state.decided_at = value.epoch;
-                if state.place != Place::Window {
-                    // The batch was loaded only for this cut. We sign applied records for such a
-                    // batch only once its payments are in a cut, so queue it for signing now.
-                    self.dirty.insert(entry.header);
-                }
             }
             // The recount treats the payments in `decided` as certified.
             self.recount(cx, entry.header);

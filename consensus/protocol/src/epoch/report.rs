@@ -20,7 +20,7 @@ use crate::order::log::LogReport;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
-use crate::stored;
+use crate::{invariant, stored};
 use smt_types::batch::BatchPath;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::evidence::{Evidence, Omission};
@@ -89,8 +89,11 @@ impl Parts {
             certify.open_epoch = epoch.open_epoch(me);
             return;
         }
-        // List the payments that are applied here and are in no cut, as one bitmap per batch.
-        let bits = Bounded::new(certify.unjoined_bits())
+        // Later views repeat the first list, so that peers can finish fetching it (rule "one-list"
+        // in protocol.md).
+        let first = epoch.reports.get(&me);
+        let bits = first.map_or_else(|| certify.unjoined_bits(), |first| first.bits.to_vec());
+        let bits = Bounded::new(bits)
             .expect("only batches in the window are listed, and it is no larger than a report");
         // Once it has reported a suspicion, this replica signs nothing for the log until it has
         // executed the cut.
@@ -114,6 +117,7 @@ impl Parts {
             base: epoch.base,
             bits,
             contested: Bounded::default(),
+            runs: Bounded::default(),
             sources: Bounded::default(),
             lamport,
             dense,
@@ -129,11 +133,20 @@ impl Parts {
         // decides no contested slots, so list none while a seat is being replaced.
         let room = Report::bytes_max(committee.quorum()).saturating_sub(report.to_bytes().len());
         let slots = if epoch.replaced().is_some() { 0 } else { room / 2 / CONTESTED_BYTES };
-        report.contested = Bounded::truncated(certify.contested_slots(cx, slots));
+        if let Some(first) = first {
+            (report.contested, report.runs) = (first.contested.clone(), first.runs.clone());
+        } else {
+            report.contested = Bounded::truncated(certify.contested_slots(cx, epoch.base, slots));
+            report.runs = Bounded::truncated(certify.runs(cx.reader, &report.contested));
+        }
         // Raise the stamp to that of the other shards' headers that prove the listed credits.
         let headers = report.sources.iter().filter_map(|point| links.stamp(cx, point));
         Stamp { lamport: report.lamport, dense: report.dense } =
             headers.fold(Stamp::new(lamport, dense), Stamp::join);
+        invariant!(
+            report.is_well_formed() && epoch.admits(cx.id, &report),
+            "peers would refuse the report for epoch {number}"
+        );
         report.signature = cx.id.signer.sign(&report.digest());
         // Stop voting and applying at the listed contested slots until the cut is executed.
         certify.freeze(&report);
@@ -211,10 +224,13 @@ impl Parts {
         certify.check_omission(cx, &report);
         if !certify.contested.is_empty() {
             // Send the peer both payments of each contested slot that its report omits, because a
-            // cut voids a slot only if all its reports list it.
+            // cut voids a slot only if a quorum lists it.
             certify.send_unlisted(cx, &report);
         }
-        let newer = epoch.reports.get(&report.replica).is_none_or(|known| known.view < report.view);
+        let newer = epoch
+            .reports
+            .get(&report.replica)
+            .is_none_or(|known| known.view < report.view && known.has_list_of(&report));
         if newer {
             epoch.record_report(report);
             // If we are a proposer that waits for more reports, look at them again at once.

@@ -4,8 +4,8 @@
 //! The outcome follows from the reports that a cut merges. The first matching rule applies:
 //!
 //! 1. If a report contains a payment at the slot, the cut *keeps* that payment.
-//! 2. If all reports list the slot as contested, the cut *voids* it: the payer's seq moves on
-//!    without a payment.
+//! 2. If a quorum of reports lists the slot as contested, the cut *voids* it: the payer's seq moves
+//!    on without a payment. The seqs that a reporter has locked behind it are voided too.
 //! 3. Otherwise the slot waits for a later cut.
 //!
 //! A payment must not become final while a cut is voiding its slot. So a replica *freezes* the
@@ -17,75 +17,49 @@ use crate::certify::Certify;
 use crate::context::Cx;
 use crate::effect::{Event, Reject, Stage};
 use crate::planted::{Bug, planted};
-use crate::ports::Ledger;
 use crate::stored;
-use smt_types::report::{BatchBits, MAX_CONTESTED, Report};
-use smt_types::{Address, Bitmap, CutValue, Digest, PaymentId, Seq, Slot};
-use std::collections::BTreeMap;
+use crate::table::Table;
+use smt_types::report::{MAX_CONTESTED, Report};
+use smt_types::{CutValue, PaymentId, Seq, Slot};
+use std::collections::BTreeSet;
 
-/// The set of slots that the payments of a report or a cut occupy. All batches of those payments
-/// must be in memory.
-struct Taken<'a> {
-    certify: &'a Certify,
-    /// The payments, as a bitmap for each batch's digest.
-    bits: BTreeMap<&'a Digest, &'a Bitmap>,
-}
-
-impl<'a> Taken<'a> {
-    fn new(certify: &'a Certify, bits: &'a [BatchBits]) -> Taken<'a> {
-        Taken { certify, bits: bits.iter().map(|entry| (&entry.header, &entry.bits)).collect() }
-    }
-
-    /// Returns whether one of the payments is at `slot`.
-    fn has(&self, slot: &Slot) -> bool {
-        let named = |digest, index| self.bits.get(digest).is_some_and(|bits| bits.get(index));
-        let entry = self.certify.slots.get(slot);
-        // `positions` lists the payments known at the slot as (id, batch, index in the batch).
-        entry.is_some_and(|entry| {
-            entry.positions.iter().any(|(_, digest, index)| named(digest, *index))
-        })
-    }
-
-    /// Returns the next seq that `payer` will have once these payments are added to the newest cut.
-    fn next(&self, ledger: &dyn Ledger, payer: Address) -> Seq {
-        let mut seq = ledger.cut_seq(&payer);
-        while self.has(&Slot { payer, seq }) {
-            let Some(next) = seq.next() else { break };
-            seq = next;
-        }
-        seq
-    }
+/// Returns the slots that a cut of `reports` voids, in ascending order. `taken` has the slots of
+/// the cut's payments.
+pub(super) fn voids(cx: &Cx<'_>, reports: &[&Report], taken: &Table<Slot, PaymentId>) -> Vec<Slot> {
+    let quorum = if planted(Bug::VoidUnlisted) { 1 } else { cx.id.committee.quorum() };
+    let is_void = |slot: &Slot| {
+        let follows = |seq| taken.contains_key(&Slot { seq: Seq(seq), ..*slot });
+        reports.iter().filter(|report| report.lists(slot)).count() >= quorum
+            && cx.me().shard.contains(&slot.payer)
+            && !taken.contains_key(slot)
+            && (slot.seq == cx.ledger.cut_seq(&slot.payer)
+                || slot.seq.0.checked_sub(1).is_some_and(follows))
+    };
+    let listed: BTreeSet<Slot> =
+        reports.iter().flat_map(|report| report.contested.iter().copied()).collect();
+    let mut firsts: Vec<Slot> = listed.into_iter().filter(is_void).take(MAX_CONTESTED).collect();
+    firsts.dedup_by_key(|slot| slot.payer);
+    // The runs share the room evenly, whatever length a liar states.
+    let room = MAX_CONTESTED.checked_div(firsts.len()).unwrap_or(0);
+    let with_run = |slot: Slot| {
+        let run = reports.iter().map(|report| report.run_behind(&slot)).max().unwrap_or(0);
+        [slot].into_iter().chain(slot.following().take(run.into())).take(room)
+    };
+    firsts.into_iter().flat_map(with_run).collect()
 }
 
 impl Certify {
     /// Freezes the slots that our report lists as contested, except those for which it also
     /// contains a payment.
     pub(crate) fn freeze(&mut self, report: &Report) {
-        let taken = Taken::new(self, &report.bits);
-        let open = report.contested.iter().copied().filter(|slot| !taken.has(slot));
-        let open: Vec<Slot> = open.collect();
-        self.frozen.extend(open);
-    }
-
-    /// Returns the slots that a cut of `reports` voids, in ascending order. `bits` is the union of
-    /// those reports. A slot is voided if all reports list it as contested, and its seq is the
-    /// payer's next seq once the cut's payments are applied.
-    pub(super) fn voids(&self, cx: &Cx<'_>, reports: &[Report], bits: &[BatchBits]) -> Vec<Slot> {
-        let mut listed: Vec<Slot> =
-            reports.iter().flat_map(|report| report.contested.iter().copied()).collect();
-        listed.sort_unstable();
-        listed.dedup();
-        listed.retain(|slot| {
-            reports.iter().all(|report| report.lists(slot)) || planted(Bug::VoidUnlisted)
-        });
-        if !listed.is_empty() {
-            let taken = Taken::new(self, bits);
-            listed.retain(|slot| {
-                cx.me().shard.contains(&slot.payer) && slot.seq == taken.next(cx.ledger, slot.payer)
-            });
+        let mut open: BTreeSet<Slot> = report.contested.iter().copied().collect();
+        if open.is_empty() {
+            return;
         }
-        listed.truncate(MAX_CONTESTED);
-        listed
+        for (_, payment) in report.bits.iter().flat_map(|entry| self.payments_of(entry)) {
+            open.remove(&payment.slot);
+        }
+        self.frozen.append(&mut open);
     }
 
     /// Unfreezes all slots after the cut of `value` has been executed, and marks its void slots.
@@ -137,12 +111,16 @@ impl Certify {
         // A position is (payment id, batch, index), and a payment can be in several batches.
         let mut positions = entry.positions.clone();
         positions.dedup_by_key(|(id, _, _)| *id);
+        let mut gateways = BTreeSet::new();
         for (id, digest, index) in positions {
-            if let Some(state) = self.batches.get_mut(&digest) {
-                // This is the newest epoch whose cut has decided one of the batch's slots.
-                state.decided_at = state.decided_at.max(value.epoch);
+            let Some(state) = self.batches.get_mut(&digest) else { continue };
+            // This is the newest epoch whose cut has decided one of the batch's slots.
+            state.decided_at = state.decided_at.max(value.epoch);
+            // Nobody pays for a void payment, so store only one of each gateway.
+            if gateways.insert(state.batch.header.gateway) {
+                state.voided.set(index);
+                cx.effects.writes.extend(stored::put_void(&id, (digest, index), value.epoch));
             }
-            cx.effects.writes.extend(stored::put_void(&id, (digest, index), value.epoch));
             let payments = vec![(id, index)];
             cx.event(Event::Stages {
                 stage: Stage::Void,

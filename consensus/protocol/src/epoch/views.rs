@@ -19,8 +19,8 @@ use crate::effect::Ignored;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
-use crate::stored;
 use crate::timeouts::Wait;
+use crate::{invariant, stored};
 use smt_types::cut::ViewChange;
 use smt_types::message::{Message, NodeId};
 use smt_types::{Canonical as _, CutValue, Epoch, Signature, View};
@@ -166,6 +166,7 @@ impl Parts {
     /// knows.
     fn enter_view(&mut self, cx: &mut Cx<'_>, view: View) {
         let epoch = self.epoch.current();
+        invariant!(view > self.epoch.keeper.view(), "view {view} of epoch {epoch} is not new");
         let mut change = ViewChange {
             committee: cx.id.committee.digest(),
             epoch,

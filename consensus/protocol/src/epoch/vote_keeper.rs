@@ -113,12 +113,6 @@ impl VoteKeeper {
         view.0 <= self.view.0.saturating_add(VIEWS_AHEAD)
     }
 
-    /// Returns whether anybody has voted for a value.
-    #[must_use]
-    pub fn is_voted(&self, value: &Digest) -> bool {
-        self.votes.keys().any(|(_, _, voted)| voted == value)
-    }
-
     /// Returns whether this replica has voted in a phase of a view. It must never vote there twice.
     #[must_use]
     pub fn has_cast(&self, view: View, phase: Phase) -> bool {

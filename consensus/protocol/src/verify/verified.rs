@@ -2,7 +2,6 @@
 //! Only the gate can create `Verified` and `VerifiedMessage`, so these types prove that a value was
 //! checked. `Refused` is the reason why a check has failed.
 
-use smt_types::batch::Batch;
 use smt_types::evidence::Evidence;
 use smt_types::message::Message;
 use smt_types::{PaymentId, SignedPayment, Slot};
@@ -66,12 +65,9 @@ pub(crate) struct BatchPayments {
 
 impl BatchPayments {
     /// Computes the ids and slots of a batch's payments, without verifying their signatures.
-    pub(crate) fn of(batch: &Batch) -> BatchPayments {
-        let (ids, slots) = batch
-            .payments
-            .iter()
-            .map(|signed| (signed.payment.id(), signed.payment.slot()))
-            .unzip();
+    pub(crate) fn of(payments: &[SignedPayment]) -> BatchPayments {
+        let (ids, slots) =
+            payments.iter().map(|signed| (signed.payment.id(), signed.payment.slot())).unzip();
         BatchPayments { ids, slots, are_verified: false }
     }
 }

@@ -56,19 +56,30 @@ impl Watch {
         Ok(())
     }
 
-    /// A proposal leaves: each slot it voids is listed by all its reports, and applied in none.
+    /// A proposal leaves: each slot it voids is applied in none of its reports, and is either
+    /// listed by a quorum or lies in a stated run behind such a slot.
     pub(super) fn unlocks(&self, from: NodeId, proposal: &Proposal) -> Check {
         if proposal.reports.is_empty() {
             return Ok(());
         }
+        let quorum = self.shape.network.committees[0].quorum();
+        for run in proposal.value.voids.chunk_by(|one, next| one.payer == next.payer) {
+            let listing = proposal.reports.iter().filter(|report| report.lists(&run[0])).count();
+            let stated = proposal.reports.iter().map(|report| report.run_behind(&run[0])).max();
+            hold!(
+                NAME,
+                listing >= quorum,
+                "{from} voids {:?}, which {listing} reports list",
+                run[0]
+            );
+            hold!(
+                NAME,
+                stated >= Some(run.len() as u16 - 1),
+                "{from} voids {run:?}, with a run of {stated:?}"
+            );
+        }
         for slot in proposal.value.voids.iter() {
             for report in proposal.reports.iter() {
-                hold!(
-                    NAME,
-                    report.lists(slot),
-                    "{from} voids {slot:?}, against the report of {}",
-                    report.replica
-                );
                 let applied = self.applied_at(report, slot);
                 hold!(
                     NAME,

@@ -116,7 +116,7 @@ fn two_that_vote_twice_withhold_no_certificate() {
     lab.hand(8, 0, Message::Certificate(Box::new(certificate_of(&batch, 7..9, false))));
     lab.hand(2, 0, Message::Certificate(Box::new(certificate_of(&batch, 2..9, true))));
     assert_eq!(lab.balance(0, &payer.address), 395);
-    let stored = stored::certificates(&lab.places[0].store, &batch.header.digest());
+    let stored = stored::certificate(&lab.places[0].store, &batch.header.digest());
     assert!(stored.iter().any(|certificate| certificate.certified(1, 7).ones() == 1));
     lab.restart(0);
     assert_eq!(lab.balance(0, &payer.address), 395);
@@ -240,8 +240,7 @@ fn made_up_batches_delay_no_cut() {
     // The certificate comes to the proposer only if it asks, and not from the gateway.
     let asked = std::cell::Cell::new(false);
     lab.live(400_000, |mail| {
-        let answers =
-            mail.from != 2 && matches!(mail.message, Message::Batch(..) | Message::Certificate(_));
+        let answers = mail.from != 2 && matches!(mail.message, Message::Excerpt(..));
         asked.set(asked.get() || (mail.from == 1 && matches!(mail.message, Message::Ask(_))));
         mail.to != 1 || proposer_hears(&mail.message) || (answers && asked.get())
     });

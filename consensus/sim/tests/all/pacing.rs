@@ -130,8 +130,9 @@ fn a_replica_that_has_caught_up_has_room_to_vote() {
 fn a_follower_has_room_for_the_batches_that_come_with_each_cut() {
     let mut lab = shard(3);
     let (follower, _) = lab.newcomer(2);
-    let fits =
-        |mail: &Mail| mail.from != follower || !matches!(mail.message, Message::Ask(Ask::Batch(_)));
+    let fits = |mail: &Mail| {
+        mail.from != follower || !matches!(mail.message, Message::Ask(Ask::Excerpt(..)))
+    };
     keep_paying(&mut lab, 0..4_000, fits);
     lab.live(2_000_000, fits);
     assert_eq!(lab.stages(follower, Stage::Snapshotted).len(), 4_000);

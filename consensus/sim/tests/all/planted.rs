@@ -75,7 +75,7 @@ fn seeds(bug: Bug, end: u64) -> impl Iterator<Item = u64> {
         Bug::PrepareWithoutProof => 35,
         Bug::FirstQuorumDecides => 60,
         Bug::KeepLockedBatches => 66,
-        Bug::TakeEveryCertifiedBatch => 111,
+        Bug::OverfillWindow => 111,
         Bug::LongBackOff => 179,
         Bug::DropLocksWithBatches => 199,
         Bug::StormOfCuts => 1_309,
@@ -217,7 +217,7 @@ fn seeds_with_small_limits_catch_every_planted_bug_of_limits() {
         let invariant = match bug {
             Bug::KeepLockedBatches => "28 ",
             Bug::DropLocksWithBatches => "1 ",
-            Bug::TakeEveryCertifiedBatch => "29 ",
+            Bug::OverfillWindow => "29 ",
             Bug::ConsumeBeyondSupply => "30 ",
             _ => "2 ",
         };

@@ -2,10 +2,12 @@
 //! What is shorter as a planted bug is in `planted.rs`.
 
 mod clocks;
+mod cuts;
 mod distance;
 mod liars;
 mod locks;
 mod recovery;
+mod room;
 mod sources;
 
 use smt_consensus::{Event, Ledger as _, Stage, stored};

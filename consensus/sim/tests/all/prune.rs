@@ -206,14 +206,14 @@ fn what_was_deleted_is_not_taken_for_lost() {
         log_vote: None,
         entry: None,
     };
-    let certificate = stored::certificates(&old, &first).swap_remove(0);
+    let certificate = stored::certificate(&old, &first).unwrap();
     let repeated = [
         Message::Records(Box::new(records)),
         Message::Applied(Box::new(applied)),
         Message::Report(Box::new(report)),
         Message::CutVote(Box::new(cut_vote)),
         Message::Certificate(Box::new(certificate)),
-        Message::Batch(Box::new(batch), None),
+        Message::Batch(Box::new(batch.into_batch().unwrap()), None),
     ];
     for message in repeated {
         lab.hand(1, 0, message);
@@ -280,7 +280,7 @@ fn a_deleted_number_gets_no_second_vote() {
     lab.live(1_000_000, |_| true);
     let (a, b) = (lab.owner(0, 0), lab.owner(0, 1));
     let rival = forge::batch(&lab, 0, 0, vec![pay(&a, 2, b.address, 9)]);
-    for batch in [batch, rival] {
+    for batch in [batch.into_batch().unwrap(), rival] {
         let digest = batch.header.digest();
         lab.hand(0, 1, Message::Batch(Box::new(batch), None));
         assert!(!lab.mail.iter().any(|mail| matches!(mail.message, Message::Vote(..))));

@@ -39,7 +39,8 @@ fn goes_on_without(trial: &mut Trial, gone: usize, node: usize, changes: u64) {
 }
 
 // ---
-// approvals ----------------------------------------------------------------------------------------------------
+// approvals
+// ----------------------------------------------------------------------------------------------------
 
 #[test]
 fn a_key_that_has_served_never_returns() {
@@ -135,7 +136,7 @@ fn a_removed_replica_that_starts_before_the_closing_cut_counts_its_vote_once() {
     let (batch, _, _) = trial.lab.replica(2).joined(store, &payment.payment.id()).unwrap();
     let committee = &trial.lab.shape.network.committees[0];
     assert!(
-        stored::certificates(store, &batch).iter().all(|votes| votes.is_well_formed(committee, 1))
+        stored::certificate(store, &batch).iter().all(|votes| votes.is_well_formed(committee, 1))
     );
 }
 
@@ -161,7 +162,8 @@ fn a_replica_that_missed_the_closing_cut_catches_up_when_it_is_needed() {
 }
 
 // --- old
-// keys -----------------------------------------------------------------------------------------------------
+// keys
+// -----------------------------------------------------------------------------------------------------
 
 fn cut_vote(committee: Digest, value: &CutValue, phase: Phase, keys: u8) -> CutVote {
     let (epoch, value, replica) = (value.epoch, value.digest(), ReplicaIndex(keys));
@@ -459,7 +461,8 @@ fn seats_are_replaced_among_liars() {
 }
 
 // ---
-// rules --------------------------------------------------------------------------------------------------------
+// rules
+// --------------------------------------------------------------------------------------------------------
 
 #[test]
 fn unknown_rules_stop_a_replica_that_says_what_it_needs() {

@@ -87,8 +87,8 @@ pub struct PaymentRow {
     pub memo: HexBytes,
 }
 
-/// A seq that a cut has skipped without a payment, because its payer had signed two payments for
-/// it.
+/// A seq that a cut has skipped without a payment, because its payer had signed two payments for it
+/// or for an earlier one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct VoidRow {
     /// The epoch of the cut.

@@ -5,11 +5,11 @@
 //! quorum of applied records makes a payment final, and forms its receipt.
 
 use smt_consensus::{Reader, stored};
-use smt_types::batch::{Batch, BatchTree};
+use smt_types::batch::{BatchTree, Excerpt};
 use smt_types::crypto::Cache;
 use smt_types::receipt::{AppliedPart, Receipt};
 use smt_types::vote::Applied;
-use smt_types::{Bounded, Digest, Epoch, SignedPayment};
+use smt_types::{Bounded, Digest, Epoch};
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
@@ -18,7 +18,7 @@ const RECENT_BATCHES_MAX: usize = 16;
 
 /// A stored batch with its applied records.
 pub(crate) struct BatchRecord {
-    pub(crate) batch: Batch,
+    pub(crate) batch: Excerpt,
     applied: Vec<Applied>,
     /// The Merkle tree over the batch's payments, computed when the first receipt needs it.
     tree: OnceLock<Option<BatchTree>>,
@@ -58,10 +58,8 @@ impl BatchRecord {
     /// Builds the receipt of the payment at `index`. The caller still has to add the committee
     /// hand-overs.
     pub(crate) fn receipt(&self, index: u16, quorum: usize) -> Option<Receipt> {
-        let payment = self.batch.payments.get(usize::from(index))?.clone();
-        let tree = self.tree.get_or_init(|| {
-            BatchTree::of(self.batch.payments.iter().map(SignedPayment::leaf).collect())
-        });
+        let payment = self.batch.payment(index)?.clone();
+        let tree = self.tree.get_or_init(|| self.batch.tree());
         let path = tree.as_ref()?.path(index)?;
         let parts = self.select_quorum(index, quorum)?.into_iter().map(|applied| AppliedPart {
             replica: applied.replica,

@@ -262,8 +262,7 @@ impl Lookup {
             ));
         };
         let batch = tokio::task::block_in_place(|| stored::batch(&self.node.committed(), &batch));
-        let slot = batch
-            .and_then(|(batch, _)| Some(batch.payments.get(usize::from(index))?.payment.slot()));
+        let slot = batch.and_then(|(batch, _)| Some(batch.payment(index)?.payment.slot()));
         self.prove_slot(slot.ok_or_else(no_seq_proof)?, taken).await
     }
 
@@ -441,17 +440,13 @@ impl Lookup {
                 (signed.as_ref().clone(), None, end_stage(reject), None)
             }
             Known::Void((digest, index, epoch)) => {
-                let signed = batches
-                    .get(&self.node.committed(), digest)?
-                    .batch
-                    .payments
-                    .get(usize::from(*index))?
-                    .clone();
+                let signed =
+                    batches.get(&self.node.committed(), digest)?.batch.payment(*index)?.clone();
                 (signed, Some((*digest, *index)), Stage::Void, Some(*epoch))
             }
             Known::Joined((digest, index, epoch)) => {
                 let batch = &batches.get(&self.node.committed(), digest)?.batch;
-                let signed = batch.payments.get(usize::from(*index))?.clone();
+                let signed = batch.payment(*index)?.clone();
                 let here = self.node.id().shard;
                 // An epoch whose header has been pruned counts as certified, because later headers
                 // build on it. `thinned` is the first epoch whose header is still kept.

@@ -237,8 +237,8 @@ impl Gateway {
             let Reached { stage, epoch, .. } = reached?;
             if stage == Stage::Void {
                 let text = format!(
-                    "seq {} is void: two payments were signed with it, and neither will be \
-                     applied; sign the payment again with the next seq",
+                    "seq {} is void: two payments were signed with it or with an earlier seq; \
+                     sign the payment again with the next seq",
                     slot.seq
                 );
                 return Err(RpcError::new(ErrorKind::SlotVoid, text));

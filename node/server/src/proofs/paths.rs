@@ -10,9 +10,8 @@
 //! the *proven cut*.
 
 use super::store::ProofStore;
-use crate::convert;
-use crate::lock;
 use crate::node::{self, Node};
+use crate::{convert, lock};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::wire::{AddressText, Decimal, HexBytes};
@@ -178,7 +177,7 @@ impl Paths {
         let path = || {
             let reader = self.node.committed();
             let (batch, _) = stored::batch(&reader, &batch)?;
-            let payment = batch.payments.get(usize::from(index))?;
+            let payment = batch.payment(index)?;
             let (_, transactions) = &*self.transactions_of(epoch)?;
             let proof = transactions
                 .prove(&payment.payment.slot(), &StoredHistory::new(&reader, proven))

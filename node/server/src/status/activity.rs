@@ -228,7 +228,7 @@ impl Monitor {
         let (mut batches, hrp) = (Batches::default(), self.node.view.hrp());
         let payments = newest.into_iter().filter_map(|timed| {
             let batch = &batches.get(&self.node.committed(), &timed.batch)?.batch;
-            let payment = &batch.payments.get(usize::from(timed.index))?.payment;
+            let payment = &batch.payment(timed.index)?.payment;
             Some(RecentPayment {
                 id: payment.id().into(),
                 payer: address_text(&payment.payer.address(), hrp),

@@ -241,6 +241,7 @@ fn evidence_tables_are_the_encoding() {
             bits: vote.bits.clone(),
         }]),
         contested: Bounded::truncated(vec![payment.payment.slot()]),
+        runs: Bounded::truncated(vec![(payment.payment.slot(), 1)]),
         sources: Bounded::truncated(vec![SourceCount {
             source: header.shard,
             count: 11,
@@ -271,6 +272,10 @@ fn evidence_tables_are_the_encoding() {
         &one,
         &payment.payment.payer.address().0,
         &payment.payment.seq.0.to_le_bytes(),
+        &one,
+        &payment.payment.payer.address().0,
+        &payment.payment.seq.0.to_le_bytes(),
+        &1u16.to_le_bytes(),
         &one,
         &header.shard.to_bytes(),
         &11u64.to_le_bytes(),

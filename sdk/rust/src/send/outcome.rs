@@ -368,7 +368,9 @@ pub enum Waits {
 fn describe_fate(fate: &Fate) -> String {
     match fate {
         Fate::Payment(other) => format!("its seq went to payment {other}"),
-        Fate::Void => "two payments were signed at its seq, so neither was applied".to_owned(),
+        Fate::Void => {
+            "two payments were signed at its seq or an earlier one, so it is void".to_owned()
+        }
     }
 }
 

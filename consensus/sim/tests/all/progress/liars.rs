@@ -48,6 +48,7 @@ pub(crate) fn report_after(Proposal { value, reports, .. }: &Proposal, liar: usi
         base: value.digest(),
         bits: Bounded::default(),
         contested: Bounded::default(),
+        runs: Bounded::default(),
         log: value.log.end,
         doubt: false,
         approvals: Bounded::default(),

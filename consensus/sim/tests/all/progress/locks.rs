@@ -89,9 +89,11 @@ fn a_cut_brings_a_batch_that_found_no_place() {
     lab.live(SECOND / 2, |_| true);
     assert_eq!([0, 2].map(|node| lab.balance(node, &payer.address)), [395, 400]);
     lab.live(2 * SECOND, |_| true);
-    assert!(
-        (0..LIAR).all(|node| lab.stages(node, Stage::Final) == [batch.payments[0].payment.id()])
-    );
+    for node in 0..LIAR {
+        assert_eq!(lab.stages(node, Stage::Snapshotted), [batch.payments[0].payment.id()]);
+        let receipt = stored::applied(&lab.places[node].store, &batch.header.digest());
+        assert_eq!(receipt.len(), 3, "replica {node} has a quorum of applied records");
+    }
     lab.live(12 * SECOND, |_| true);
     assert_eq!(lab.replica(2).live(), (0, 0));
 }

@@ -1,0 +1,187 @@
+//! Completes the receipts of batches outside the window. A *receipt* consists of applied records
+//! signed by a quorum, and every payment in a cut needs one. There are two kinds of such batches:
+//!
+//! - A cut has taken payments that this replica had only on its shelf. It signs them as applied
+//!   after the cut.
+//! - The batch's committee has *closed*, that is, handed the shard over to its successor
+//!   (protocol.md 10.2). Its votes, locks and certificates no longer count, so the payments that
+//!   are in no cut are batched again.
+
+use super::Certify;
+use super::forget::KEEP_FOR_RECEIPTS;
+use super::settle::keep_applied;
+use crate::clocks::{Limit, Stamp};
+use crate::context::{Cx, Timer};
+use crate::effect::Event;
+use crate::fetch::Missing;
+use crate::ports::Column;
+use crate::stored;
+use crate::timeouts::Wait;
+use smt_types::message::{Ask, Message};
+use smt_types::vote::Applied;
+use smt_types::{BatchHeader, Bitmap, Digest, Epoch, Excerpt};
+
+/// A batch outside the window whose receipts may be incomplete.
+#[derive(Clone, Debug)]
+pub(crate) struct PendingReceipts {
+    header: BatchHeader,
+    /// The payments that cuts have taken. In a closed committee's batch, these are all whose slots
+    /// cuts have passed.
+    passed: Bitmap,
+    /// The cut after which this replica stops waiting.
+    until: Epoch,
+    /// Whether this replica requests the peers' applied records, because a receipt is incomplete.
+    lacks_receipts: bool,
+}
+
+/// Returns whether a payment of a batch has an incomplete receipt: at least one of the applied
+/// `records` names it, but fewer than a quorum do. Only the payments in `passed`, whose slots a cut
+/// has decided, are considered.
+fn lacks_receipts(cx: &Cx<'_>, passed: &Bitmap, records: &[Applied]) -> bool {
+    let signed_by =
+        |least| Bitmap::at_least(passed.count(), least, records.iter().map(|record| &record.bits));
+    !signed_by(1).both(passed).is_subset(&signed_by(cx.id.committee.quorum()))
+}
+
+impl Certify {
+    /// Resets the state for the next committee, whose first epoch is `open_epoch`. The mempool, its
+    /// timer and the index of past payments are kept. Everything else is rebuilt from the store.
+    pub(crate) fn begin_committee(&mut self, cx: &mut Cx<'_>, open_epoch: Epoch) {
+        let Certify { mempool, index, flush_at, .. } = std::mem::take(self);
+        *self = Certify { mempool, index, flush_at, open_epoch, ..Certify::default() };
+        self.restore(cx);
+    }
+
+    /// Returns the payments of a closed committee's batch to the mempool, except those whose slots
+    /// a cut has already decided. The batch's gateway retries them at once. Other replicas retry
+    /// them after a delay, in case the gateway is gone. The batch is also recorded in
+    /// `pending_receipts`, so that its receipts can still be completed.
+    ///
+    /// A replica adds the payments to its mempool only if it `has_voted` on the batch. If it has
+    /// not voted, it may never have verified the payers' signatures.
+    pub(super) fn restore_closed(
+        &mut self,
+        cx: &mut Cx<'_>,
+        digest: Digest,
+        batch: Excerpt,
+        has_voted: bool,
+    ) {
+        let Excerpt { header, selected, bits, .. } = batch;
+        if header.gateway == cx.me().replica {
+            // Advance our clocks past the stamp of our own batch, because a replica must never
+            // issue a stamp twice. The clocks are already past the newest cut's stamp, but the
+            // batch's stamp can be higher.
+            cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(header.lamport, header.dense));
+        }
+        let wait = if header.gateway == cx.me().replica {
+            0
+        } else {
+            // Wait about as long as a voter waits for a certificate. The jitter differs by replica,
+            // so that they do not all retry at once.
+            cx.id.jitter(&digest, cx.wait_us(Wait::Lock))
+        };
+        // `cut_seq` is a payer's next seq as of the newest cut, and `admit` runs the mempool's
+        // usual checks. `Timer::Pending` makes this replica retry a payment once the wait is over.
+        let mut passed = Bitmap::zeros(header.count);
+        for (index, payment) in bits.iter().zip(selected.into_inner()) {
+            let (slot, id) = (payment.payment.slot(), payment.payment.id());
+            if slot.seq < cx.ledger.cut_seq(&slot.payer) {
+                passed.set(index);
+            } else if let Some(pending) = self.mempool.get_mut(&slot) {
+                pending.in_batch = false;
+                pending.not_before = pending.not_before.min(cx.now.saturating_add(wait));
+                cx.arm(wait, Timer::Pending(slot));
+            } else if has_voted && self.admit(cx, &payment, &id, slot).is_ok() {
+                self.enqueue(cx, payment, id, slot, cx.now.saturating_add(wait));
+                cx.arm(wait, Timer::Pending(slot));
+            }
+        }
+        let lacks_receipts = lacks_receipts(cx, &passed, &stored::applied(cx.reader, &digest));
+        let until = Epoch(cx.id.committee.since().0.saturating_add(KEEP_FOR_RECEIPTS));
+        self.pending_receipts
+            .insert(digest, PendingReceipts { header, passed, until, lacks_receipts });
+    }
+
+    /// Records that cuts have taken the payments `passed` of a batch outside the window, so that
+    /// they need our applied record. If `completes` is set, a member also fetches its peers'
+    /// records.
+    pub(super) fn await_receipts(
+        &mut self,
+        cx: &mut Cx<'_>,
+        header: BatchHeader,
+        mut passed: Bitmap,
+        completes: bool,
+    ) {
+        let digest = header.digest();
+        if let Some(earlier) = self.pending_receipts.get(&digest) {
+            passed.join(&earlier.passed);
+        }
+        cx.write(stored::put(Column::Live, digest.0.to_vec(), &Some(&passed)));
+        let lacks_receipts = completes && !cx.me().is_follower();
+        let epochs = if lacks_receipts || cx.right.is_closing { KEEP_FOR_RECEIPTS } else { 0 };
+        let until = Epoch(cx.ledger.epoch().0.saturating_add(epochs));
+        self.pending_receipts
+            .insert(digest, PendingReceipts { header, passed, until, lacks_receipts });
+        self.unsigned.insert(digest);
+    }
+
+    /// Signs and broadcasts the applied records that we owe for batches outside the window.
+    pub(crate) fn sign_pending_receipts(&mut self, cx: &mut Cx<'_>) {
+        if !cx.is_voting() {
+            return;
+        }
+        for digest in &std::mem::take(&mut self.unsigned) {
+            let Some(PendingReceipts { passed, .. }) = self.pending_receipts.get(digest) else {
+                continue;
+            };
+            let before = stored::applied_by(cx.reader, digest, cx.me().replica);
+            if before.as_ref().is_none_or(|before| !passed.is_subset(&before.bits)) {
+                let applied = self.applied_record(cx, digest, passed.clone(), before.as_ref());
+                cx.broadcast(Message::Applied(Box::new(applied)));
+                cx.event(Event::LateRecord);
+            }
+        }
+    }
+
+    /// Stores an applied record of a batch outside the window, for receipts.
+    pub(crate) fn on_late_applied(&mut self, cx: &mut Cx<'_>, applied: Applied) {
+        let fits = |(batch, _): stored::StoredBatch| {
+            (batch.header.committee, batch.header.count)
+                == (applied.committee, applied.bits.count())
+        };
+        if !stored::batch(cx.reader, &applied.header).is_some_and(fits) {
+            return;
+        }
+        let is_new = keep_applied(cx, &applied);
+        if let Some(pending) = self.pending_receipts.get_mut(&applied.header) {
+            let mut records = stored::applied(cx.reader, &applied.header);
+            // The write of a new record is not committed yet, so add the record to those read.
+            if is_new {
+                records.retain(|record| record.replica != applied.replica);
+                records.push(applied);
+            }
+            pending.lacks_receipts = lacks_receipts(cx, &pending.passed, &records);
+        }
+    }
+
+    /// Returns requests for the batches that still lack applied records. These
+    /// records have to be fetched, because peers no longer retransmit them.
+    pub(crate) fn missing_receipts(&self) -> impl Iterator<Item = Missing> {
+        // `None` means that no particular replica is known to have the records.
+        self.pending_receipts
+            .iter()
+            .filter(|(_, closed)| closed.lacks_receipts)
+            .map(|(digest, _)| (Ask::Applied(*digest), None))
+    }
+
+    /// Forgets the batches whose receipts have had their time. `decided` is the epoch of the newest
+    /// cut.
+    pub(super) fn expire_pending_receipts(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
+        for (digest, batch) in
+            self.pending_receipts.extract_if(.., |_, batch| batch.until <= decided)
+        {
+            self.unsigned.remove(&digest);
+            cx.effects.writes.extend(stored::forget(Column::Forgotten, &batch.header, decided));
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! A liar of four can fill only its own share of memory, and keeps only the disk space that it pays
+//! for.
+
+use super::cuts::{LIAR, certify, needs_rule, payment, votes_on, with_liar};
+use super::*;
+use smt_consensus::Column;
+use smt_consensus::planted::Bug;
+use smt_consensus::prune::{Horizon, Pruner};
+use smt_consensus::replica::Voting;
+use smt_sim::keys::sign_payment;
+use smt_sim::random::Random;
+use smt_types::batch::BatchPath;
+use smt_types::message::NodeId;
+use smt_types::report::MAX_CONTESTED;
+use smt_types::{Batch, Bitmap, Excerpt, Payment, SignedPayment};
+
+/// The liar's batch of one real payment, and 200 kB of payments that cannot be applied.
+fn padded(lab: &Lab, number: u64, real: SignedPayment) -> Batch {
+    let long = |seq| {
+        let memo = Bounded::truncated(vec![7; 1_000]);
+        sign_payment(Payment { memo, ..payment(lab, 8, seq, 1).payment })
+    };
+    forge::batch(lab, LIAR, number, [real].into_iter().chain((1..200).map(long)).collect())
+}
+
+fn stored_bytes(lab: &Lab, node: usize) -> usize {
+    let batches = lab.places[node].store.rows().filter(|(column, ..)| *column == Column::Batch);
+    batches.map(|(.., row)| row.len()).sum()
+}
+
+#[test]
+fn a_real_payment_keeps_no_junk_on_disk() {
+    needs_rule(Bug::KeepJunk, || {
+        let mut lab = with_liar();
+        let batches = Vec::from_iter((0..4).map(|n| padded(&lab, n, payment(&lab, 0, n, 1))));
+        for batch in &batches {
+            let votes = votes_on(&mut lab, batch, &[0, 1, 2]);
+            certify(&mut lab, batch, &votes, 0);
+        }
+        lab.live(2 * SECOND, |_| true);
+        lab.restart(0);
+        lab.live(13 * SECOND, |_| true);
+
+        // What is left suffices for receipts, and for a node that replays the cuts.
+        for Batch { header, payments, .. } in &batches {
+            let store = &lab.places[0].store;
+            let (excerpt, vote) = stored::batch(store, &header.digest()).unwrap();
+            let path = excerpt.tree().unwrap().path(0).unwrap();
+            assert_eq!(path.root(payments[0].leaf(), header.count), Some(header.root));
+            assert!(vote.is_some() && stored::applied(store, &header.digest()).len() == 3);
+        }
+        let follower = lab.add(NodeId::follower(lab.places[0].id.shard));
+        lab.live(3 * SECOND, |_| true);
+        assert_eq!(lab.balance(follower, &lab.owner(0, 0).address), 396);
+        [0, 1, follower].iter().all(|node| stored_bytes(&lab, *node) < 5_000)
+    });
+}
+
+#[test]
+fn copies_of_a_payment_are_pruned_without_costing_a_vote() {
+    let mut lab = with_liar();
+    let copies =
+        Vec::from_iter((0..8).map(|n| forge::batch(&lab, LIAR, n, vec![payment(&lab, 0, 0, 1)])));
+    let votes = Vec::from_iter(copies.iter().map(|batch| votes_on(&mut lab, batch, &[0, 1])));
+    copies.iter().zip(&votes).for_each(|(batch, votes)| certify(&mut lab, batch, votes, 0));
+    let applied = Vec::from_iter(lab.mail.iter().filter(|mail| mail.from == 0).cloned());
+    lab.live(25 * SECOND, |_| true);
+    assert_eq!(stored::decision(&lab.places[0].store, Epoch(1)).unwrap().value.bits.len(), 1);
+
+    // All payments are retained, so only the paid batch and the gateway's newest one stay.
+    let horizon = Horizon { whole: lab.replica(0).decided(), ..Horizon::default() };
+    let (mut pruner, store) = (Pruner::new(lab.shape.shards[0]), &mut lab.places[0].store);
+    for _ in 0..100 {
+        let writes = pruner.next(store, &horizon);
+        store.write(&writes);
+    }
+    assert_eq!(store.len(Column::Batch), 2);
+
+    applied.into_iter().for_each(|mail| lab.hand(LIAR, 0, mail.message));
+    copies.iter().zip(&votes).for_each(|(batch, votes)| certify(&mut lab, batch, votes, 0));
+    let twin = forge::batch(&lab, LIAR, 3, vec![payment(&lab, 1, 0, 1)]);
+    assert!(votes_on(&mut lab, &twin, &[0]).is_empty());
+    assert_eq!(*lab.replica(0).voting(), Voting::Yes);
+}
+
+#[test]
+fn a_flood_of_requests_uses_up_only_its_sender_s_answers() {
+    let mut lab = with_liar();
+    let batch = padded(&lab, 0, payment(&lab, 0, 0, 1));
+    votes_on(&mut lab, &batch, &[0]);
+    let ask = Ask::Excerpt(batch.header.digest(), Bitmap::from_fn(200, |index| index == 0));
+    let mut is_answered = |from| {
+        lab.mail.clear();
+        lab.hand(from, 0, Message::Ask(ask.clone()));
+        !lab.mail.is_empty()
+    };
+    assert!((100..200).contains(&(0..400).filter(|_| is_answered(LIAR)).count()));
+    assert!(is_answered(1));
+}
+
+#[test]
+fn a_flood_of_rivals_displaces_only_its_sender_s_own() {
+    let mut lab = with_liar();
+    for (from, seq) in (1..1_000).map(|seq| (LIAR, seq)).chain([(1, 1_000)]) {
+        lab.hand(from, 0, Message::Contested(Box::new([1, 2].map(|n| payment(&lab, 0, seq, n)))));
+    }
+    assert_eq!(lab.replica(0).contested(), MAX_CONTESTED / 4 + 1);
+    assert!(lab.mail.is_empty(), "nothing is passed on in our name");
+}
+
+#[test]
+fn excerpts_of_any_payments_verify_and_join() {
+    let (lab, mut random) = (with_liar(), Random::new(1));
+    for count in (1..40).chain([1_023, 1_024]) {
+        let batch = forge::batch(
+            &lab,
+            LIAR,
+            0,
+            (0..count).map(|seq| payment(&lab, 0, seq.into(), 1)).collect(),
+        );
+        let leaves = Vec::from_iter(batch.payments.iter().map(SignedPayment::leaf));
+        let whole = Excerpt::from(batch.clone());
+        let [mut bits, more] =
+            [50, 400].map(|share| Bitmap::from_fn(count, |_| random.chance(share)));
+        let mut part = whole.clone().only(&bits).unwrap();
+        assert_eq!(part.is_consistent(), !bits.is_empty());
+        for index in bits.iter() {
+            assert_eq!(part.payment(index), batch.payments.get(usize::from(index)));
+            assert_eq!(part.tree().unwrap().path(index), BatchPath::of(&leaves, index));
+        }
+        let shifted = Bitmap::from_fn(count, |index| bits.get((index + 1) % count));
+        assert!(shifted == bits || !Excerpt { bits: shifted, ..part.clone() }.is_consistent());
+        let siblings = Bounded::truncated([&part.siblings[..], &[Digest::ZERO]].concat());
+        assert!(!Excerpt { siblings, ..part.clone() }.is_consistent());
+
+        part.join(&whole.clone().only(&more).unwrap());
+        bits.join(&more);
+        assert_eq!(Some(part), whole.only(&bits), "{count} payments");
+    }
+}
