@@ -122,7 +122,8 @@ pub use description::{
     Description, Event, Field, FieldKind, INIT, Index, Method, MethodKind, UPGRADE,
 };
 pub use dry_run::dry_run;
-pub use engine::{call_once, describe};
+pub use engine::call_once;
+pub use engine::describe;
 pub use entry::{Replay, Touched};
 pub use failure::{invalid_arguments, refuse, unknown_method};
 pub use gas::Gas;

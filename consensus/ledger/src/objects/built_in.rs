@@ -37,7 +37,7 @@ pub(super) fn answer<T: Serialize + ?Sized>(value: &T) -> Outcome {
     Ok(bytes)
 }
 
-/// Converts an error of the CBOR encoder into a failure of the call.
-pub(super) fn unwritten(error: ciborium::ser::Error<std::io::Error>) -> Failure {
-    refuse("unwritten", error.to_string())
+/// Converts an error of the CBOR encoder into a failure with our own text (see `defect.rs`).
+pub(super) fn unwritten(_: ciborium::ser::Error<std::io::Error>) -> Failure {
+    refuse("unwritten", "the value cannot be encoded")
 }

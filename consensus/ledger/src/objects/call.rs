@@ -538,7 +538,8 @@ impl Call {
     }
 
     /// Appends a human-readable line to the call's debug log, which is truncated at its size limit.
-    /// This function charges no fuel, so its caller must.
+    /// This function charges no fuel, so its caller must. The log's bytes cost gas, so the line
+    /// must be the same on all replicas.
     pub(super) fn note(&mut self, line: &str) {
         self.notes.log.push_str(line);
         self.notes.log.push('\n');

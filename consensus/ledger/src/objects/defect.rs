@@ -1,17 +1,20 @@
 //! The error for a WebAssembly module that fails validation, and so cannot be published as a
 //! program. The registry reports it to the publisher, and developer tools report it before
 //! publishing.
+//!
+//! No text of a library may reach a call, not even its debug log, whose length is charged. Such a
+//! text can differ between replicas: one of the engine's has a counter of the process. So a
+//! library's error is kept only inside a [`Defect`], and only the checks for developer tools read
+//! it.
 
-use super::call::Call;
 use super::failure::refuse;
 use smt_types::operation::Failure;
-use std::fmt::{self, Display};
+use std::fmt::Display;
 
 /// The reason why a module is refused.
 ///
-/// `text` is our own wording, and `detail` is a library's error message. They are kept apart
-/// because all replicas must agree on the text of a call's outcome, so only `text` may go into it.
-#[derive(Debug)]
+/// `text` is our own wording, and `detail` is a library's error message. The type has neither
+/// `Display` nor `Debug`, so that `detail` cannot be printed by accident.
 pub(super) struct Defect {
     text: String,
     detail: Option<String>,
@@ -27,25 +30,18 @@ impl Defect {
         Defect { text: text.into(), detail: Some(error.to_string()) }
     }
 
-    /// Returns the failure for a call that tries to publish the module. The library's message goes
-    /// only into the call's debug log, on which replicas need not agree.
-    pub(super) fn refusal(self, call: &mut Call) -> Failure {
-        self.detail.iter().for_each(|detail| call.note(detail));
-        refuse("bad_module", self.text)
+    /// Returns the text with the library's explanation, which must never reach a call.
+    pub(super) fn for_developer_tools(self) -> String {
+        match self.detail {
+            Some(detail) => format!("{}: {detail}", self.text),
+            None => self.text,
+        }
     }
 }
 
-impl Display for Defect {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text)?;
-        self.detail.iter().try_for_each(|detail| write!(f, ": {detail}"))
-    }
-}
-
-/// This conversion is for developer tools, and includes the library's message. Never use it for an
-/// outcome that replicas must agree on.
+/// The failure has only our own text.
 impl From<Defect> for Failure {
     fn from(defect: Defect) -> Failure {
-        refuse("bad_module", defect.to_string())
+        refuse("bad_module", defect.text)
     }
 }

@@ -183,9 +183,9 @@ impl Description {
     /// Parses and validates the description that a module carries.
     ///
     /// # Errors
-    /// Returns a text that explains what is wrong with the description.
+    /// Returns a text for developers, which includes the JSON parser's explanation.
     pub fn read(text: &str) -> Result<Description, String> {
-        Description::parse(text).map_err(|defect| defect.to_string())
+        Description::parse(text).map_err(Defect::for_developer_tools)
     }
 
     /// Parses a description, and checks its interface version, its size limits, its methods' ids

@@ -226,8 +226,16 @@ fn panic_if_out_of_memory(is_exhausted: bool) {
     assert!(!is_exhausted, "this machine has no memory left for a program");
 }
 
+/// Validates a module as a network would, and returns its description. This is for developer tools.
+///
+/// # Errors
+/// The refusal that a network would give, followed by the engine's explanation if there is one.
+pub fn describe(bytes: &[u8]) -> Result<Description, Failure> {
+    Ok(checked(bytes).map_err(|defect| Defect::new(defect.for_developer_tools()))?.description)
+}
+
 /// Compiles a module and checks that it can be instantiated, as the registry does on publication.
-fn checked(bytes: &[u8]) -> Result<Module, Defect> {
+pub(super) fn checked(bytes: &[u8]) -> Result<Module, Defect> {
     let module = Module::new(bytes)?;
     module.try_start().map(|()| module)
 }
@@ -240,14 +248,6 @@ pub fn call_once(module: &[u8], method: u32, arguments: &[u8]) -> Outcome {
     Call::new(Context::default(), &States::new(), MAX_FUEL)
         .run(&checked(module)?, method, arguments)
         .outcome
-}
-
-/// Validates a module as a network would, and returns its description.
-///
-/// # Errors
-/// The refusal that a network would give, followed by the engine's explanation if there is one.
-pub fn describe(bytes: &[u8]) -> Result<Description, Failure> {
-    Ok(checked(bytes)?.description)
 }
 
 impl Program for Module {

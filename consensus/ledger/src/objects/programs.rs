@@ -40,8 +40,7 @@ impl Programs {
     /// compiled module is discarded, because the call can still fail.
     ///
     /// # Errors
-    /// Fails if the fuel runs out, or with `bad_module`. The WebAssembly engine's error message
-    /// goes only into the call's debug log, on which replicas need not agree.
+    /// Fails if the fuel runs out, or with `bad_module`.
     pub(super) fn check(&self, call: &mut Call, bytes: &[u8]) -> Result<(), Failure> {
         let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
         call.spend(
@@ -49,9 +48,9 @@ impl Programs {
             PUBLISH_BYTE_FUEL.saturating_mul(length).saturating_add(PUBLISH_FUEL),
             0,
         )?;
-        let module = Module::new(bytes).map_err(|defect| defect.refusal(call))?;
+        let module = Module::new(bytes)?;
         call.pay(module.start_fuel, 0)?;
-        module.try_start().map_err(|defect| defect.refusal(call))
+        Ok(module.try_start()?)
     }
 
     /// Compiles a module whose hash is `program`, and keeps it.

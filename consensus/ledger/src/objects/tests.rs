@@ -15,6 +15,7 @@ mod memory;
 mod messages;
 mod outbound;
 mod quotas;
+mod replay;
 mod sdk;
 mod tables;
 mod zk;
@@ -88,19 +89,22 @@ impl World {
 
     /// An entry with these operations, and the next steps of the upgrades that are going on.
     fn run(&mut self, operations: Vec<SignedOperation>) -> Vec<Outcome> {
+        self.items(self.with_upgrades(operations)).into_iter().map(|ran| ran.outcome).collect()
+    }
+
+    fn with_upgrades(&self, operations: Vec<SignedOperation>) -> Vec<Item> {
         let step = |object| {
             vec![Item::Due { object, call: smt_types::log::UPGRADE_STEP }; upgrade::ENTRY_STEPS]
         };
-        let items = operations
+        operations
             .into_iter()
             .map(Item::Operation)
             .chain(self.live.upgrading().flat_map(step))
-            .collect();
-        self.items(items).into_iter().map(|ran| ran.outcome).collect()
+            .collect()
     }
 
     /// An entry with these items, a second after the last.
-    fn items(&mut self, items: Vec<Item>) -> Vec<Ran> {
+    fn entry(&self, items: Vec<Item>) -> Entry {
         let position = self.live.ran + 1;
         let header = EntryHeader {
             salt: smt_types::Digest::ZERO,
@@ -117,10 +121,12 @@ impl World {
             dense: DenseTime { time_us: position * 1_000_000, ..DenseTime::default() },
         };
         let signature = SecretKey::from_seed([0; 32]).sign(&[]);
-        let entry = Entry {
-            signed: SignedEntryHeader { header, signature },
-            items: Bounded::truncated(items),
-        };
+        Entry { signed: SignedEntryHeader { header, signature }, items: Bounded::truncated(items) }
+    }
+
+    /// Runs an entry with these items.
+    fn items(&mut self, items: Vec<Item>) -> Vec<Ran> {
+        let entry = self.entry(items);
         self.entries.push(entry.clone());
         // A replica that has just started compiles its programs from the state.
         let mut other = LiveObjects::new(
