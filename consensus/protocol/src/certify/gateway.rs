@@ -9,9 +9,8 @@
 //! 3. `on_vote` counts the votes and distributes the certificate.
 //! 4. `Certify::settle` in `settle.rs` applies the payment, which then leaves the mempool.
 //!
-//! A payment is *held* while it cannot be batched, because an earlier payment of its payer or its
-//! funds are missing. If a payment waits too long, the gateway *gives it up*: it drops the payment
-//! and notifies the client.
+//! A payment is *held* while it is outside its payer's funded run (`mempool.rs`). If a payment
+//! waits too long, the gateway *gives it up*: it drops the payment and notifies the client.
 //!
 //! The mempool admits only about as many payments as it can process in a quarter of a second. A
 //! longer queue would delay every payment, and under sustained overload just as many would be
@@ -21,7 +20,7 @@
 //! certified payment of each slot that occurs in a batch in memory. `cx.arm` starts a timer, whose
 //! handler is named after it: `Timer::Batch` runs `on_batch_timer`, and so on.
 
-use super::mempool::Pending;
+use super::mempool::{Funds, Pending};
 use super::thrifty::Spared;
 use super::{BatchState, Certify, RETRY_DOUBLINGS};
 use crate::clocks::Stamp;
@@ -35,7 +34,7 @@ use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::message::{Message, VoteRefusal};
 use smt_types::vote::{Vote, VotePart};
 use smt_types::{
-    Address, BatchNumber, Bounded, Digest, PaymentId, ReplicaIndex, Seq, SignedPayment, Slot,
+    Address, BatchNumber, Bounded, Digest, PaymentId, ReplicaIndex, SignedPayment, Slot,
 };
 
 /// The maximum number of times that a batch or its certificate is retransmitted to replicas that
@@ -140,7 +139,7 @@ impl Certify {
         // others. A payment qualifies if it can be batched at once and its payer has not paid since
         // the newest cut.
         let max = cx.id.params.hold_max;
-        let is_held = || self.is_held(cx, payment, &slot);
+        let is_held = || self.mempool.would_hold(&slot.payer, payment, self.funds(cx, slot.payer));
         let qualifies_for_reserve = || slot.seq == cx.ledger.cut_seq(&slot.payer) && !is_held();
         let is_full = self.mempool.room(max) == 0
             && !(qualifies_for_reserve() && self.mempool.has_reserve_for(&slot.payer, max));
@@ -160,24 +159,7 @@ impl Certify {
         slot: Slot,
         not_before: u64,
     ) {
-        let held = self.is_held(cx, &payment, &slot);
-        let pending = Pending {
-            payment,
-            id,
-            since: cx.now,
-            not_before,
-            tries: 0,
-            in_batch: false,
-            held,
-            is_stuck: false,
-        };
-        // `fresh` counts the payments that have arrived since the last flush and are not held.
-        self.mempool.fresh = self.mempool.fresh.saturating_add(usize::from(!held));
-        if self.mempool.fresh == usize::from(cx.id.params.batch_max) {
-            // Enough payments for a full batch have arrived, and a full batch does not wait for
-            // votes.
-            self.flush_if_delayed(cx);
-        }
+        let pending = Pending { payment, id, since: cx.now, not_before, tries: 0, in_batch: false };
         let wait = cx.id.params.hold_us;
         // One timer serves the first checks of all payments. It is armed already if any payment
         // awaits that check.
@@ -186,33 +168,37 @@ impl Certify {
         }
         self.mempool.insert(slot, pending, cx.now.saturating_add(wait));
         self.line_up(cx, slot.payer);
-    }
-
-    /// Returns whether a payment has to wait, because an earlier seq or its funds are missing.
-    fn is_held(&self, cx: &Cx<'_>, payment: &SignedPayment, slot: &Slot) -> bool {
-        let live = cx.ledger.account(&slot.payer).unwrap_or_default();
-        if slot.seq <= live.next_seq {
-            return live
-                .balance
-                .after_paying(payment.payment.amount, cx.id.network.limits.fee())
-                .is_none();
+        let is_funded = self.mempool.is_funded(&slot);
+        self.mempool.fresh = self.mempool.fresh.saturating_add(usize::from(is_funded));
+        if self.mempool.fresh == usize::from(cx.id.params.batch_max) {
+            // Enough payments for a full batch have arrived, and a full batch does not wait for
+            // votes.
+            self.flush_if_delayed(cx);
         }
-        let Some(before) =
-            slot.seq.0.checked_sub(1).map(|seq| Slot { payer: slot.payer, seq: Seq(seq) })
-        else {
-            return false;
-        };
-        // The preceding payment is making progress if it is in a batch, or is in the mempool and
-        // not held itself.
-        let batched = self.slots.get(&before).is_some_and(|entry| !entry.positions.is_empty());
-        !batched && self.mempool.get(&before).is_none_or(|pending| pending.held)
     }
 
-    /// Queues a payer for the next flush, because its payments in the mempool may have become
-    /// ready. Also schedules a retry of the payer's locked payments that have moved to the store
-    /// (`locks.rs`).
+    fn funds(&self, cx: &Cx<'_>, payer: Address) -> Funds {
+        let live = cx.ledger.account(&payer).unwrap_or_default();
+        let (next, fee) = (Slot { payer, seq: live.next_seq }, cx.id.network.limits.fee());
+        let is_disputed = self.contested.contains(&next)
+            || self.is_frozen(&next)
+            || self.slots.get(&next).is_some_and(|entry| entry.forked);
+        Funds { next_seq: live.next_seq, balance: live.balance, fee, is_disputed }
+    }
+
+    /// Updates a payer's funded run and queues the payer for the next flush, because its account or
+    /// its payments have changed. Also schedules a retry of the payer's locked payments that have
+    /// moved to the store (`locks.rs`).
     pub(crate) fn line_up(&mut self, cx: &mut Cx<'_>, payer: Address) {
         self.locks.wake_if_sleeping(cx, payer);
+        if !self.mempool.has(&payer) {
+            return;
+        }
+        for surplus in self.mempool.update_run(payer, self.funds(cx, payer), cx.id.params.hold_max)
+        {
+            let waiting_for = "funds, or an earlier payment of the same payer";
+            self.give_up(cx, &surplus, Reject::Expired { waiting_for });
+        }
         if self.mempool.line_up(payer) && self.flush_at.is_none() {
             self.flush_in(cx, 0);
         }
@@ -310,15 +296,10 @@ impl Certify {
         let full = batch.len().saturating_add(room);
         loop {
             let slot = Slot { payer, seq: next };
-            let (is_certified, is_forked) =
-                self.slots.get(&slot).map_or((false, false), |e| (e.certified.is_some(), e.forked));
-            if is_certified {
-                break;
-            }
             // A slot is forked if two payments are certified there, and frozen while a cut is
             // deciding between two payments.
-            if is_forked || self.is_frozen(&slot) {
-                self.hold_from(cx, &slot);
+            let is_taken = self.slots.get(&slot).is_some_and(|e| e.certified.is_some() || e.forked);
+            if is_taken || self.is_frozen(&slot) {
                 break;
             }
             let Some(pending) = self.mempool.get_mut(&slot) else { break };
@@ -327,10 +308,7 @@ impl Certify {
             }
             let rest =
                 left.after_paying(pending.payment.payment.amount, cx.id.network.limits.fee());
-            let (Some(rest), Some(after)) = (rest, next.next()) else {
-                self.hold_from(cx, &slot);
-                break;
-            };
+            let (Some(rest), Some(after)) = (rest, next.next()) else { break };
             if batch.len() >= full {
                 return true;
             }
@@ -344,19 +322,6 @@ impl Certify {
             }
         }
         false
-    }
-
-    /// Marks the payer's payments from `slot` on as held, because they cannot be batched. If that
-    /// exceeds the limit on held payments, the excess payments are given up. A payer can stall its
-    /// own payments at no cost, so stalled payments must not take room away from other payers.
-    fn hold_from(&mut self, cx: &mut Cx<'_>, slot: &Slot) {
-        for surplus in self.mempool.hold_from(slot, cx.id.params.hold_max) {
-            self.give_up(
-                cx,
-                &surplus,
-                Reject::Expired { waiting_for: "funds, or an earlier payment of the same payer" },
-            );
-        }
     }
 
     /// Signs a batch of the `chosen` payments, votes on it, and sends it to the voters. The header,
@@ -585,25 +550,29 @@ impl Certify {
 
     /// Checks a payment that has waited in the mempool, and either retries it or gives it up.
     ///
-    /// A held payment that was never batched is given up after `hold_us`, and any other payment
-    /// after `expire_us`. Time spent queued behind earlier payments of the same payer does not
-    /// count, so a payment that blocks later payments is given up before them.
+    /// A held payment is given up after `hold_us`, unless it or its payer's next payment has been
+    /// batched. Any other payment is given up after `expire_us`. Time spent behind earlier payments
+    /// of a funded run does not count, so a payment that blocks later ones is given up before them.
     pub(crate) fn on_pending_timer(&mut self, cx: &mut Cx<'_>, slot: Slot) {
-        let Some(pending) = self.mempool.get(&slot) else { return };
+        if self.mempool.get(&slot).is_none() {
+            return;
+        }
+        self.line_up(cx, slot.payer);
+        let held = !self.mempool.is_funded(&slot);
+        let Some(pending) = self.mempool.get_mut(&slot) else { return };
         let live = cx.ledger.account(&slot.payer).unwrap_or_default();
-        let (amount, tried) =
-            (pending.payment.payment.amount, pending.tries > 0 || pending.in_batch);
-        let (is_next, held) =
-            (slot.seq == live.next_seq, self.is_held(cx, &pending.payment, &slot));
-        let is_behind = !is_next && !held && !tried;
-        // This returns when the payment's waiting time began, and restarts it if `is_behind`.
-        let since = self.mempool.update_held(&slot, held, is_behind, cx.now);
+        let (is_next, tried) = (slot.seq == live.next_seq, pending.tries > 0 || pending.in_batch);
+        if !is_next && !held && !tried {
+            pending.since = cx.now;
+        }
+        let (amount, since) = (pending.payment.payment.amount, pending.since);
+        let next = self.slots.get(&Slot { seq: live.next_seq, ..slot }).filter(|_| !is_next);
+        let awaits_votes = tried || !held || next.is_some_and(|next| !next.positions.is_empty());
         let waits = |limit: u64| cx.now.saturating_sub(since) < limit;
         let params = &cx.id.params;
         let reject = if slot.seq < live.next_seq {
             Some(Reject::SeqTooLow { got: slot.seq, next: live.next_seq })
-        } else if is_behind || waits(if tried || !held { params.expire_us } else { params.hold_us })
-        {
+        } else if waits(if awaits_votes { params.expire_us } else { params.hold_us }) {
             None
         } else if tried || !held {
             Some(Reject::Expired { waiting_for: "a quorum of votes" })
@@ -617,11 +586,11 @@ impl Certify {
             Some(Reject::Expired { waiting_for: "an earlier payment of the same payer" })
         };
         match reject {
-            Some(reject) => self.give_up(cx, &slot, reject),
-            None => {
-                cx.arm(params.hold_us.max(1), Timer::Pending(slot));
+            Some(reject) => {
+                self.give_up(cx, &slot, reject);
                 self.line_up(cx, slot.payer);
             }
+            None => cx.arm(params.hold_us.max(1), Timer::Pending(slot)),
         }
     }
 

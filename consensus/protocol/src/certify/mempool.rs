@@ -4,9 +4,9 @@
 //! The *line* is a FIFO queue of the payers that may have payments ready for a batch. The gateway
 //! serves the payers in that order.
 //!
-//! A payment is *held* while it cannot be batched, because an earlier payment of its payer or its
-//! funds are missing. Held payments have a limit of their own, so that they cannot crowd out the
-//! others.
+//! A payer's *funded run* is its payments here from its next seq on, as far as they have no gap and
+//! its balance covers them all. Every other payment is *held*. Held payments may never pay a fee,
+//! so they have a limit of their own and cannot crowd out the funded runs.
 //!
 //! The mempool's capacity adapts to how fast it drains. In all methods, `max` is the configured
 //! upper limit of that capacity.
@@ -14,7 +14,7 @@
 use crate::table::Table;
 use crate::timeouts::{RoundTrip, Wait};
 use smallvec::SmallVec;
-use smt_types::{Address, PaymentId, Seq, SignedPayment, Slot};
+use smt_types::{Address, Amount, PaymentId, Seq, SignedPayment, Slot};
 use std::collections::VecDeque;
 
 /// A payment in the mempool.
@@ -30,17 +30,43 @@ pub(crate) struct Pending {
     pub(crate) tries: u32,
     /// Whether the payment is in one of our batches that is still collecting votes.
     pub(crate) in_batch: bool,
-    /// Whether an earlier seq or the funds are missing. A held payment does not delay other payers.
-    pub(crate) held: bool,
-    /// Whether the payment was not held when it was admitted, but an earlier payment of its payer
-    /// has stalled since. The payment then counts as held.
-    pub(crate) is_stuck: bool,
 }
 
-impl Pending {
-    /// Returns 1 if the payment counts as held, and otherwise 0.
-    fn as_held(&self) -> usize {
-        usize::from(self.held || self.is_stuck)
+/// The state of a payer that determines its funded run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Funds {
+    pub(crate) next_seq: Seq,
+    pub(crate) balance: Amount,
+    pub(crate) fee: Amount,
+    /// Whether two payments compete for the next seq. The run then ends there, because a payer can
+    /// stall its later payments in this way at no cost.
+    pub(crate) is_disputed: bool,
+}
+
+/// The number of payments in a funded run, and the sum of their amounts.
+#[derive(Clone, Copy, Debug, Default)]
+struct Run {
+    count: usize,
+    sum: u64,
+}
+
+impl Run {
+    fn is_funded(self, funds: Funds) -> bool {
+        let fees = funds.fee.0.checked_mul(self.count as u64).map(Amount);
+        fees.and_then(|fees| funds.balance.after_paying(Amount(self.sum), fees)).is_some()
+            && (self.count <= 1 || !funds.is_disputed)
+    }
+
+    /// Returns the run with one more payment, unless that leaves a gap or is not funded.
+    fn with(self, SignedPayment { payment, .. }: &SignedPayment, funds: Funds) -> Option<Run> {
+        let follows = payment.seq.0.checked_sub(funds.next_seq.0)? == self.count as u64;
+        let (count, sum) = (self.count.checked_add(1)?, self.sum.checked_add(payment.amount.0)?);
+        Some(Run { count, sum }).filter(|run| follows && run.is_funded(funds))
+    }
+
+    fn without(self, pending: &Pending) -> Run {
+        let sum = self.sum.saturating_sub(pending.payment.payment.amount.0);
+        Run { count: self.count.saturating_sub(1), sum }
     }
 }
 
@@ -49,6 +75,8 @@ impl Pending {
 #[derive(Clone, Debug, Default)]
 struct Queue {
     waiting: SmallVec<[(Seq, Pending); 1]>,
+    /// The funded run, which is a prefix of `waiting`.
+    run: Run,
     /// Whether the payer is in the line.
     in_line: bool,
 }
@@ -58,6 +86,21 @@ impl Queue {
     /// at.
     fn position(&self, seq: Seq) -> Result<usize, usize> {
         self.waiting.binary_search_by_key(&seq, |(seq, _)| *seq)
+    }
+
+    /// Replaces the run, and updates `funded`, the number of payments in all payers' runs.
+    fn set_run(&mut self, run: Run, funded: &mut usize) {
+        *funded = funded.saturating_sub(self.run.count).saturating_add(run.count);
+        self.run = run;
+    }
+
+    /// Returns the longest prefix of the run that `fits`.
+    fn shortened(&self, fits: impl Fn(Run) -> bool) -> Run {
+        let (mut run, mut last) = (self.run, self.waiting.iter().take(self.run.count).rev());
+        while let Some((_, pending)) = last.next().filter(|_| !fits(run)) {
+            run = run.without(pending);
+        }
+        run
     }
 }
 
@@ -122,8 +165,8 @@ pub(crate) struct Mempool {
     payers: Table<Address, Queue>,
     /// The total number of payments, including held payments.
     payments: usize,
-    /// The number of payments that count as held.
-    held: usize,
+    /// The number of payments in funded runs.
+    funded: usize,
     /// The start and the end of the current busy period. It starts when a payment arrives and the
     /// mempool has only held payments or none. It ends with the newest arrival.
     busy: (u64, u64),
@@ -146,33 +189,49 @@ impl Mempool {
     /// Returns whether the payer may use the reserve: it has no payment in the mempool, and the
     /// reserve is not full.
     pub(crate) fn has_reserve_for(&self, payer: &Address, max: usize) -> bool {
-        self.payers.get(payer).is_none_or(|queue| queue.waiting.is_empty())
-            && self.room_beyond(max, RESERVE) > 0
+        !self.has(payer) && self.room_beyond(max, RESERVE) > 0
     }
 
     /// Returns whether there is room for another held payment. Held payments may never pay a fee,
     /// so they get only half of `max`.
     pub(crate) fn may_hold(&self, max: usize) -> bool {
-        self.held < max / 2
+        self.payments.saturating_sub(self.funded) < max / 2
     }
 
-    /// Marks a payer's payments from `slot` on as held, because the payment at `slot` cannot be
-    /// batched. Once the limit on held payments is reached, payments that were never batched are
-    /// not marked. Their slots are returned, and the caller must drop those payments.
-    pub(crate) fn hold_from(&mut self, slot: &Slot, max: usize) -> Vec<Slot> {
-        let Some(queue) = self.payers.get_mut(&slot.payer) else { return Vec::new() };
-        let first = queue.position(slot.seq).unwrap_or_else(|behind| behind);
-        let mut surplus = Vec::new();
-        for (seq, pending) in
-            queue.waiting.iter_mut().skip(first).filter(|(_, pending)| pending.as_held() == 0)
+    /// Returns whether the payer has any payment here.
+    pub(crate) fn has(&self, payer: &Address) -> bool {
+        self.payers.get(payer).is_some_and(|queue| !queue.waiting.is_empty())
+    }
+
+    /// Returns whether the payment at `slot` is in its payer's funded run.
+    pub(crate) fn is_funded(&self, slot: &Slot) -> bool {
+        let is_in_run =
+            |queue: &Queue| queue.position(slot.seq).is_ok_and(|at| at < queue.run.count);
+        self.payers.get(&slot.payer).is_some_and(is_in_run)
+    }
+
+    /// Returns whether a new payment would be held.
+    pub(crate) fn would_hold(&self, payer: &Address, new: &SignedPayment, funds: Funds) -> bool {
+        let run = self.payers.get(payer).map(|queue| queue.run).unwrap_or_default();
+        run.with(new, funds).is_none()
+    }
+
+    /// Fits a payer's run to its `funds`, with one step for each payment that enters or leaves the
+    /// run. If too many payments are held then, returns the slots of this payer's last held ones,
+    /// which the caller must drop.
+    pub(crate) fn update_run(&mut self, payer: Address, funds: Funds, max: usize) -> Vec<Slot> {
+        let Some(queue) = self.payers.get_mut(&payer) else { return Vec::new() };
+        let has_next = queue.waiting.first().is_some_and(|(seq, _)| *seq == funds.next_seq);
+        let mut run = queue.shortened(|run| has_next && run.is_funded(funds));
+        while let Some((_, next)) = queue.waiting.get(run.count)
+            && let Some(longer) = run.with(&next.payment, funds)
         {
-            if self.held >= max / 2 && !pending.in_batch && pending.tries == 0 {
-                surplus.push(Slot { payer: slot.payer, seq: *seq });
-            } else {
-                (pending.is_stuck, self.held) = (true, self.held.saturating_add(1));
-            }
+            run = longer;
         }
-        surplus
+        queue.set_run(run, &mut self.funded);
+        let surplus = self.payments.saturating_sub(self.funded).saturating_sub(max / 2);
+        let held = queue.waiting.iter().skip(run.count);
+        held.rev().take(surplus).map(|(seq, _)| Slot { payer, seq: *seq }).collect()
     }
 
     /// Returns how many more payments fit if the capacity is raised by `more`, which is either 0 or
@@ -183,9 +242,8 @@ impl Mempool {
         // There are two limits. The first depends on how fast the mempool drains, and ignores held
         // payments because they delay nobody. The second is `max`, which counts all payments. Held
         // payments may use only part of `max`, so they cannot shut out payments that are ready.
-        let not_held = self.payments.saturating_sub(self.held);
         let (since, newest) = self.busy;
-        let min_capacity = if not_held == 0 || newest.saturating_sub(since) < wait_us {
+        let min_capacity = if self.funded == 0 || newest.saturating_sub(since) < wait_us {
             BURST_MAX
         } else {
             ROOM_MIN
@@ -193,7 +251,7 @@ impl Mempool {
         let limit = usize::try_from(drainable).unwrap_or(max).max(min_capacity).min(max);
         limit
             .saturating_add(more)
-            .saturating_sub(not_held)
+            .saturating_sub(self.funded)
             .min(max.saturating_add(more).saturating_sub(self.payments))
     }
 
@@ -217,48 +275,19 @@ impl Mempool {
         queue.waiting.get_mut(at).map(|(_, pending)| pending)
     }
 
-    /// Adds a payment at a free slot. Its initial wait ends at `wait_until`, which must not be
-    /// earlier than that of any previous call.
+    /// Adds a payment at a free slot. It is held until the next `update_run`. Its initial wait ends
+    /// at `wait_until`, which must not be earlier than that of any previous call.
     pub(crate) fn insert(&mut self, slot: Slot, pending: Pending, wait_until: u64) {
-        if self.payments == self.held {
+        if self.funded == 0 {
             self.busy.0 = pending.since;
         }
         self.busy.1 = pending.since;
         let queue = self.payers.entry(slot.payer).or_default();
-        self.held = self.held.saturating_add(pending.as_held());
-        match queue.position(slot.seq) {
-            Ok(at) => {
-                if let Some((_, known)) = queue.waiting.get_mut(at) {
-                    self.held = self.held.saturating_sub(known.as_held());
-                    *known = pending;
-                }
-            }
-            Err(at) => {
-                queue.waiting.insert(at, (slot.seq, pending));
-                self.payments = self.payments.saturating_add(1);
-            }
-        }
+        let Err(at) = queue.position(slot.seq) else { return };
+        queue.set_run(queue.shortened(|run| run.count <= at), &mut self.funded);
+        queue.waiting.insert(at, (slot.seq, pending));
+        self.payments = self.payments.saturating_add(1);
         self.waits.push_back((wait_until, slot));
-    }
-
-    /// Updates whether a payment is held, and restarts its waiting time if it `is_behind` other
-    /// payments of its payer. Returns when its waiting time began.
-    pub(crate) fn update_held(
-        &mut self,
-        slot: &Slot,
-        held: bool,
-        is_behind: bool,
-        now: u64,
-    ) -> u64 {
-        let Some(pending) = self.get_mut(slot) else { return now };
-        let before = pending.as_held();
-        pending.held = held;
-        if is_behind {
-            pending.since = now;
-        }
-        let (since, after) = (pending.since, pending.as_held());
-        self.held = self.held.saturating_sub(before).saturating_add(after);
-        since
     }
 
     /// Removes and returns the payment at `slot`. If the payer is in the line, its empty queue
@@ -266,9 +295,14 @@ impl Mempool {
     pub(crate) fn remove(&mut self, slot: &Slot) -> Option<Pending> {
         let queue = self.payers.get_mut(&slot.payer)?;
         let at = queue.position(slot.seq).ok()?;
+        // The first payment usually leaves because it is applied, so the rest of the run stays.
+        let run = match queue.waiting.first().filter(|_| at == 0 && queue.run.count > 0) {
+            Some((_, first)) => queue.run.without(first),
+            None => queue.shortened(|run| run.count <= at),
+        };
+        queue.set_run(run, &mut self.funded);
         let (_, pending) = queue.waiting.remove(at);
         self.payments = self.payments.saturating_sub(1);
-        self.held = self.held.saturating_sub(pending.as_held());
         if queue.waiting.is_empty() && !queue.in_line {
             self.payers.remove(&slot.payer);
         }
@@ -324,7 +358,7 @@ impl Mempool {
 mod tests {
     use super::*;
     use smt_types::crypto::SecretKey;
-    use smt_types::{Amount, NetworkId, Payment};
+    use smt_types::{NetworkId, Payment};
 
     const MAX: usize = 10_000;
     const WAIT_US: u64 = 250_000;
@@ -338,12 +372,39 @@ mod tests {
             let (slot, id) = (body.slot(), body.id());
             let payment = SignedPayment { payment: body, signature: smt_types::Signature([0; 64]) };
             let (since, not_before, tries, in_batch) = (now, 0, 0, false);
-            mempool.insert(
-                slot,
-                Pending { payment, id, since, not_before, tries, in_batch, held, is_stuck: false },
-                0,
-            );
+            mempool.insert(slot, Pending { payment, id, since, not_before, tries, in_batch }, 0);
         }
+        mempool.update_run(key.public().address(), funds(0, if held { 0 } else { 1 << 20 }), MAX);
+    }
+
+    fn funds(next_seq: u64, balance: u64) -> Funds {
+        let (next_seq, balance) = (Seq(next_seq), Amount(balance));
+        Funds { next_seq, balance, fee: Amount(2), is_disputed: false }
+    }
+
+    #[test]
+    fn a_run_ends_at_a_gap_a_dispute_or_the_end_of_the_money() {
+        let (mut mempool, payer) =
+            (Mempool::default(), SecretKey::from_seed([1; 32]).public().address());
+        let slot = |seq| Slot { payer, seq: Seq(seq) };
+        fill(&mut mempool, 10, false, 0);
+        // Each payment costs 3 with its fee.
+        for (removed, funds, funded) in [
+            (None, funds(0, 29), 9),
+            (None, Funds { is_disputed: true, ..funds(0, 30) }, 1),
+            (None, funds(0, 30), 10),
+            (Some(0), funds(1, 27), 9),
+            (Some(1), funds(2, 0), 0),
+            (None, funds(2, 99), 8),
+            (Some(6), funds(2, 99), 4),
+            (Some(2), funds(2, 99), 0),
+            (None, funds(3, 9), 3),
+        ] {
+            removed.and_then(|seq| mempool.remove(&slot(seq)));
+            assert_eq!(mempool.update_run(payer, funds, MAX), []);
+            assert_eq!(mempool.funded, funded, "{removed:?} {funds:?}");
+        }
+        assert_eq!(mempool.update_run(payer, funds(3, 9), 2), [9, 8].map(slot));
     }
 
     #[test]
@@ -362,7 +423,7 @@ mod tests {
         assert_eq!(mempool.room(MAX), ROOM_MIN - 24);
         assert_eq!(mempool.room(1_050), 2, "held or not, there are no more than so many");
         let first = SecretKey::from_seed([2; 32]).public().address();
-        assert!(mempool.remove(&Slot { payer: first, seq: Seq(0) }).unwrap().held);
+        assert!(mempool.remove(&Slot { payer: first, seq: Seq(0) }).is_some());
         assert_eq!((mempool.room(MAX), mempool.room(1_050)), (ROOM_MIN - 24, 3));
     }
 

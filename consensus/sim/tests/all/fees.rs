@@ -2,7 +2,7 @@
 
 use smt_consensus::Stage;
 use smt_sim::lab::{Lab, pay};
-use smt_sim::shape::{PRICED, PRICED_START, shape_with};
+use smt_sim::shape::{PATRON_START, PRICED, PRICED_START, shape_with};
 
 #[test]
 fn a_payment_waits_until_amount_and_fee_are_covered_and_fees_are_spent_after_their_cut() {
@@ -52,5 +52,33 @@ fn payments_that_never_pay_a_fee_leave_the_room_of_a_gateway_to_others() {
         lab.live(50_000, |_| true);
         let finals = lab.stages(0, Stage::Final);
         assert!(payments.iter().all(|payment| finals.contains(&payment.payment.id())), "{amount}");
+    }
+}
+
+#[test]
+fn payments_of_an_account_that_is_emptied_elsewhere_leave_the_room_to_others() {
+    // Gateway 0 has batched the run that loses the race. Gateway 2 has only seen that batch.
+    for (gateway, batched) in [(0, 40), (2, 3)] {
+        let mut lab = Lab::of(&shape_with(0, 4, PRICED));
+        lab.hold_max = 40;
+        lab.restart(gateway);
+        lab.live(1_500_000, |_| true);
+        let (stranger, honest) = (lab.shape.patrons[0], lab.owner(0, 1));
+        let payee = lab.owner(0, 2).address;
+        lab.submit(1, &pay(&stranger, 0, payee, PATRON_START - PRICED.fee().0));
+        lab.pass(5_000);
+        // Seq 0 comes late, so that one batch takes several payments.
+        [1, 2, 0]
+            .into_iter()
+            .chain(3..batched)
+            .for_each(|seq| lab.submit(0, &pay(&stranger, seq, payee, 1)));
+        lab.live(20_000, |_| true);
+        assert_eq!(lab.balance(gateway, &stranger.address), 0);
+        (batched..50).for_each(|seq| lab.submit(gateway, &pay(&stranger, seq, payee, 1)));
+        assert_eq!(lab.replica(gateway).queued(), 20, "held payments get half of the room");
+
+        (0..20).for_each(|seq| lab.submit(gateway, &pay(&honest, seq, stranger.address, 1)));
+        lab.live(50_000, |_| true);
+        assert_eq!(lab.balance(gateway, &honest.address), PRICED_START - 20 * (1 + PRICED.fee().0));
     }
 }
