@@ -123,15 +123,9 @@ impl<'a> Sources<'a> {
         let is_forked =
             signed.iter().any(|(epoch, digest)| own.get(epoch).is_some_and(|own| own != digest));
 
-        // Compute how many seats' stores are needed to be sure that nothing final is lost. Any set
-        // of `needed` seats shares an honest member with every quorum. So each final payment and
-        // operation is in at least one of their stores.
-        let committee = self.succession.newest();
-        let needed = committee
-            .size()
-            .saturating_sub(committee.quorum())
-            .saturating_add(committee.liars())
-            .saturating_add(1);
+        // Two quorums share an honest member for as long as the shard is safe. So each final
+        // payment and operation is in at least one of a quorum's stores.
+        let needed = self.succession.newest().quorum();
         let seats: BTreeSet<u8> =
             self.exports.iter().filter_map(|(_, export)| self.seat_of(export)).collect();
         let newest = signed.last().map_or(epoch, |(newest, _)| epoch.max(*newest));
@@ -245,9 +239,8 @@ impl<'a> Sources<'a> {
         if is_decided { Ok(()) } else { Err("no quorum has decided its cut".to_owned()) }
     }
 
-    /// Returns whether an honest replica must have signed a header. This requires at least two
-    /// signers, and more signers than the number of Byzantine replicas that the committee
-    /// tolerates.
+    /// Returns whether an honest replica must have signed a header. This requires as many signers
+    /// as it takes to fork the shard, and at least two.
     ///
     /// A replica that stopped right after a cut has stored only its own signature, so the
     /// signatures in all exports are counted together.
@@ -267,7 +260,7 @@ impl<'a> Sources<'a> {
             .filter(|signature| signature.is_valid(committee, &digest, &message, self.checker));
         let signers: BTreeSet<_> = valid.map(|signature| signature.replica).collect();
         header == self.genesis_header
-            || (header.is_of(committee) && signers.len() > committee.liars().max(1))
+            || (header.is_of(committee) && signers.len() >= committee.witnesses())
     }
 
     /// Returns the epochs and digests of all headers that the shard is known to have signed.

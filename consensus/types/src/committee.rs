@@ -234,6 +234,14 @@ impl Committee {
         self.quorum().saturating_mul(2).saturating_sub(self.size()).max(2)
     }
 
+    /// Returns the most Byzantine replicas with which the committee stays safe, although more than
+    /// [`liars`](Self::liars) can stall it. For a committee of three it is 0, so that one survivor
+    /// is believed.
+    #[must_use]
+    pub fn liars_max(&self) -> usize {
+        if self.liars() == 0 { 0 } else { self.witnesses().saturating_sub(1) }
+    }
+
     /// Returns all replica indices.
     pub fn indices(&self) -> impl Iterator<Item = ReplicaIndex> + use<> {
         (0..u8::try_from(self.size()).unwrap_or(u8::MAX)).map(ReplicaIndex)

@@ -35,7 +35,7 @@ pub(crate) use quorum_read::Enough;
 use crate::context::{self, after};
 use crate::lock;
 use crate::node::Node;
-use failures::{Failures, count_agreeing};
+use failures::{Failures, is_confirmed};
 use futures::future::{BoxFuture, join_all};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
@@ -267,7 +267,8 @@ impl Forwarder {
         request: &Request,
         is_refusal: impl Fn(&RpcError) -> bool,
     ) -> Result<R, RpcError> {
-        let (mut refusals_needed, refused) = (self.committee(shard)?.1, Notify::new());
+        let mut refusals_needed = self.committee(shard)?.1.max(self.liars(shard).saturating_add(1));
+        let refused = Notify::new();
         let mut failures = Failures::new(self.liars(shard));
         let accept = |answer: &Answer| {
             let outcome: Result<R, RpcError> = serde_json::from_slice(&answer.outcome).ok()?;
@@ -324,7 +325,7 @@ impl Forwarder {
 
     /// Sends a query to all replicas of `shard` at once. Returns the first 2f + 1 replies, where f
     /// replicas may be Byzantine, so most of them are honest. A triad is asked as usual, because
-    /// its f is 0. An error counts once f + 1 replicas have returned its kind.
+    /// its f is 0. An error counts once it [`is_confirmed`].
     pub(crate) async fn ask_honest_majority<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
@@ -352,11 +353,12 @@ impl Forwarder {
             match outcome {
                 Ok(reply) => replies.push(reply),
                 Err(error) => {
-                    let same = count_agreeing(&errors, &error);
-                    if same.saturating_add(1) >= one_honest && !DECLINED.contains(&error.kind) {
+                    errors.push(error.clone());
+                    if is_confirmed(&errors, &error, one_honest, self.liars(shard))
+                        && !DECLINED.contains(&error.kind)
+                    {
                         return Err(error);
                     }
-                    errors.push(error);
                 }
             }
             if replies.len() >= one_honest.saturating_mul(2).saturating_sub(1) {
@@ -562,9 +564,10 @@ impl Forwarder {
         self.liars(shard) > 0
     }
 
-    /// Returns how many replicas of `shard` may be Byzantine.
+    /// Returns how many replicas of `shard` may be Byzantine while it stays safe. A final error has
+    /// no proof, so more than these must report it.
     fn liars(&self, shard: ShardAddress) -> usize {
-        self.node.view.network.committee(shard).map_or(0, |committee| committee.liars())
+        self.node.view.network.committee(shard).map_or(0, |committee| committee.liars_max())
     }
 
     /// Returns how long to wait for an answer before also asking the next replica or shard.

@@ -4,6 +4,7 @@
 use smt_restart::{Choices, Export, Inputs, LastCut, RECENT_CREDIT_BYTES, RestartError};
 use smt_sim::Options;
 use smt_sim::keys::StandInChecker;
+use smt_sim::lab::Lab;
 use smt_sim::random::Random;
 use smt_sim::shape::Shape;
 use smt_sim::world::World;
@@ -138,6 +139,31 @@ fn a_store_counts_for_its_seat_only_if_it_has_voted_with_the_present_key() {
         (1, true),
         "another key has signed"
     );
+}
+
+#[test]
+fn four_liars_of_nine_can_neither_prove_a_state_nor_hide_a_payment() {
+    let mut lab = Lab::with(0, 9);
+    lab.live(2_500_000, |_| true);
+    let doubt = |stores: usize, signers: usize| {
+        let export = |place: &smt_sim::lab::Node| {
+            let mut export = Export::read(&place.store, &lab.shape.network, place.id, 0).unwrap();
+            let header = export.header().clone();
+            let sign = |by: &smt_sim::lab::Node| {
+                let own = smt_consensus::stored::own_header(&by.store, header.epoch);
+                own.unwrap().signed.unwrap().signature
+            };
+            export.opening.certified.signatures =
+                Bounded::truncated(lab.places[..signers].iter().map(sign).collect());
+            (place.id.to_string(), export)
+        };
+        let exports: Exports = lab.places[..stores].iter().map(export).collect();
+        let mut cut = execute(&lab.shape, &exports, &newest(&lab.shape, &exports)).unwrap();
+        cut.report.shards.remove(0).doubt
+    };
+    assert_eq!(doubt(7, 5), None);
+    assert!(doubt(7, 4).unwrap().contains("too few seats have signed"));
+    assert!(doubt(6, 5).unwrap().contains("the stores of 7 seats"));
 }
 
 #[test]

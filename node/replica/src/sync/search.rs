@@ -22,7 +22,7 @@ use smt_gossip::SwarmHandle;
 use smt_ledger::snapshot::{Backlog, Coverage, Head, Outbox, SnapshotError, Tree};
 use smt_types::credit::Stretch;
 use smt_types::message::NodeId;
-use smt_types::{CachedChecker, Epoch, ShardAddress, Succession};
+use smt_types::{CachedChecker, Committee, Epoch, ShardAddress, Succession};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -253,7 +253,7 @@ impl Search {
         report: &(dyn Fn(Step) + Sync),
     ) -> Result<(), SearchError> {
         let (mut spent, mut reported) = (BTreeMap::new(), Instant::now());
-        let liars = succession.newest().liars();
+        let liars = liars_assumed(succession.newest(), self.is_for_seat);
         for outbox in self.outboxes(head, succession, checker).await? {
             let mut backlog = block_in_place(|| outbox.verify(head, succession, checker))?;
             block_in_place(|| writer.append(&Part::Outbox(Box::new(outbox))))?;
@@ -302,8 +302,8 @@ impl Search {
             return Ok(Vec::new());
         }
         let peers = self.peers();
-        let needed =
-            confirmations_needed(succession.newest().liars(), peers.len(), self.is_for_seat);
+        let liars = liars_assumed(succession.newest(), self.is_for_seat);
+        let needed = confirmations_needed(liars, peers.len(), self.is_for_seat);
         let answers = join_all(peers.into_iter().map(|peer| self.ask(peer, Ask::Outboxes))).await;
         let list = |(_, _, answer)| {
             if let Ok(Answer::Outboxes(list)) = answer { Some(list) } else { None }
@@ -396,6 +396,13 @@ impl Search {
     }
 }
 
+/// Returns how many replicas may lie about credits. A seat that leaves credits out can never
+/// deliver them, so it allows for as many liars as the shard is safe with. Other nodes deliver no
+/// credits, and may know too few replicas for that.
+fn liars_assumed(committee: &Committee, is_for_seat: bool) -> usize {
+    if is_for_seat { committee.liars_max() } else { committee.liars() }
+}
+
 /// Returns how many replicas must agree before the search leaves credits out. That is one more than
 /// the `liars` that can be Byzantine. But a follower or an export may know only a single replica,
 /// so all `connected` replicas are enough unless the state is for a seat.
@@ -472,6 +479,16 @@ mod tests {
             (vec![], 2, 2, None),
         ] {
             assert_eq!(believed_consumed(claims.clone(), answers, needed), believed, "{claims:?}");
+        }
+    }
+
+    #[test]
+    fn a_seat_leaves_credits_out_only_on_the_word_of_enough_replicas_to_fork() {
+        for (size, needed) in [(3, 1), (4, 2), (9, 5)] {
+            let genesis = smt_genesis::Shape::new(0, size, 1, 500).genesis();
+            let (network, _) = smt_genesis::network_of(&genesis).unwrap();
+            let liars = liars_assumed(&network.committees[0], true);
+            assert_eq!(confirmations_needed(liars, 1, true), needed);
         }
     }
 }

@@ -16,6 +16,18 @@ pub(super) fn count_agreeing(errors: &[RpcError], error: &RpcError) -> usize {
     errors.iter().filter(|other| agreed_part(other) == agreed_part(error)).count()
 }
 
+/// Returns whether so many of `errors` agree with `error` that no further replica need be asked. It
+/// takes `one_honest` to delay a client, and also more than `liars` to make it give up.
+pub(super) fn is_confirmed(
+    errors: &[RpcError],
+    error: &RpcError,
+    one_honest: usize,
+    liars: usize,
+) -> bool {
+    let count = count_agreeing(errors, error);
+    count >= one_honest && (count > liars || !is_final(error))
+}
+
 /// Returns the part of an error on which replicas must agree. Honest messages can differ.
 fn agreed_part(error: &RpcError) -> (ErrorKind, bool) {
     (error.kind, error.retryable)
@@ -26,7 +38,7 @@ type Kinds = Vec<(usize, (ErrorKind, bool))>;
 
 /// The answers to one forwarded call that report final errors.
 pub(super) struct Failures<R> {
-    /// How many replicas of the committee may be Byzantine.
+    /// How many replicas of the committee may be Byzantine while it stays safe.
     liars: usize,
     /// Each answer that was held back, with its final errors.
     held: Vec<(Kinds, Result<R, RpcError>)>,

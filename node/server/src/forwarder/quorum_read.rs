@@ -1,7 +1,7 @@
 //! Combines the answers of several replicas of a shard to one forwarded call, so that a single
 //! faulty replica cannot decide the result by returning an error or outdated data.
 
-use super::failures::{count_agreeing, is_final};
+use super::failures::{count_agreeing, is_confirmed, is_final};
 use smt_api::error::{ErrorKind, RpcError};
 
 /// The errors that mean "try again later": the replica may still produce a valid answer.
@@ -23,7 +23,7 @@ pub(crate) struct QuorumRead<T> {
     /// The smallest number of replicas that is certain to include an honest one. It is one more
     /// than the number of faults that the shard tolerates.
     one_honest: usize,
-    /// How many replicas may be Byzantine. In a triad, replicas may only crash.
+    /// How many replicas may be Byzantine while the shard stays safe. In a triad, none may.
     liars: usize,
     valid: Vec<T>,
     errors: Vec<RpcError>,
@@ -48,7 +48,7 @@ impl<T> QuorumRead<T> {
             || self
                 .errors
                 .last()
-                .is_some_and(|last| count_agreeing(&self.errors, last) >= self.one_honest)
+                .is_some_and(|last| is_confirmed(&self.errors, last, self.one_honest, self.liars))
     }
 
     /// Returns whether the required number of valid answers has arrived.
@@ -130,7 +130,20 @@ mod tests {
 
     #[test]
     fn two_liars_of_nine_are_not_enough() {
-        let mut read = QuorumRead::new(Enough::OneHonest, 3, 2);
+        let mut read = QuorumRead::new(Enough::OneHonest, 3, 4);
         assert_eq!([1, 1, 7].map(|epoch| read.add(Ok(Some(epoch)))), [false, false, true]);
+    }
+
+    #[test]
+    fn four_liars_of_nine_can_delay_a_client_but_not_make_it_give_up() {
+        for (kind, count, expected) in [
+            (InvalidParams, 4, (false, ShardUnavailable)),
+            (InvalidParams, 5, (true, InvalidParams)),
+            (NotYet, 3, (true, NotYet)),
+        ] {
+            let mut read = QuorumRead::<u8>::new(Enough::Any, 3, 4);
+            let is_complete = (0..count).any(|_| read.add(Err(RpcError::new(kind, ""))));
+            assert_eq!((is_complete, read.best(|_| 0).unwrap_err().kind), expected);
+        }
     }
 }
