@@ -32,7 +32,7 @@ use crate::handshake::closing::PromptClose;
 use crate::handshake::members_only::MembersOnly;
 use crate::handshake::pending::LimitedHandshakes;
 use crate::handshake::upgrade::{Handshake, Hello};
-use crate::inbox::Delivery;
+use crate::inbox::Inbox;
 use crate::messages::{self, Parts, ReadingBudget};
 use crate::traffic::Counted;
 
@@ -89,12 +89,12 @@ impl Executor for PanicReportingExecutor {
 }
 
 /// Builds a swarm that does not listen yet. `panicked` is notified when a connection task panics.
-/// Outgoing messages are taken from `shared`, and incoming ones are passed to `delivery`.
+/// Outgoing messages are taken from `shared`, and incoming ones are passed to `inbox`.
 pub(crate) fn build(
     config: &SwarmConfig,
     panicked: Arc<Notify>,
     shared: &Arc<Shared>,
-    delivery: &Delivery,
+    inbox: &Inbox,
 ) -> Result<Swarm<Behaviour>, SpawnError> {
     let streams = streams_max(config);
     let settings = swarm::Config::with_executor(PanicReportingExecutor(panicked))
@@ -109,7 +109,7 @@ pub(crate) fn build(
         .with_substream_upgrade_protocol_override(Version::V1Lazy);
     let peer = config.keypair.public().to_peer_id();
     let transport = transport(config, streams, shared)?;
-    Ok(Swarm::new(transport, behaviour(config, streams, shared, delivery)?, peer, settings))
+    Ok(Swarm::new(transport, behaviour(config, streams, shared, inbox)?, peer, settings))
 }
 
 /// Builds the transport stack: TCP, Noise for encryption, our handshake, and Yamux for
@@ -165,7 +165,7 @@ fn behaviour(
     config: &SwarmConfig,
     streams: usize,
     shared: &Arc<Shared>,
-    delivery: &Delivery,
+    inbox: &Inbox,
 ) -> Result<Behaviour, SpawnError> {
     let name = |suffix: &str| {
         StreamProtocol::try_from_owned(format!("{}/{suffix}", config.network.prefix()))
@@ -201,7 +201,7 @@ fn behaviour(
     let messages = messages::Behaviour::new(Parts {
         protocol: name("messages")?,
         shared: Arc::clone(shared),
-        delivery: delivery.clone(),
+        inbox: inbox.clone(),
         reading: ReadingBudget::new(config.limits.reading_bytes_max),
         admission: Arc::clone(&config.admission),
         partner_budgets: Arc::default(),

@@ -114,10 +114,13 @@ pub struct Limits {
     pub stream_timeout: Duration,
     /// The maximum number of requests that we may have in flight to one peer.
     pub requests_per_peer_max: usize,
-    /// The maximum number of events queued for the application.
+    /// The maximum number of events in one portion of the application's queue. Each
+    /// [partner](Admission::partner_number) has one portion for its messages, and one for its
+    /// requests and gossip. All other members count as one partner, and non-members share a
+    /// portion.
     pub inbox_count_max: usize,
-    /// The maximum number of body bytes queued for the application. A single body is always
-    /// allowed, however large.
+    /// The maximum number of body bytes in one portion. A single body is always allowed, however
+    /// large.
     pub inbox_bytes_max: usize,
     /// The maximum number of bytes of messages (above 132 KiB) being read at once, across all
     /// peers. Beyond that, each [partner](Admission::partner_number) has room for one message.
@@ -155,7 +158,7 @@ impl Default for Limits {
             stream_timeout: Duration::from_secs(20),
             requests_per_peer_max: 8,
             inbox_count_max: 1_024,
-            inbox_bytes_max: 32 << 20,
+            inbox_bytes_max: MESSAGE_BYTES_MAX,
             reading_bytes_max: 64 << 20,
             other_peers_max: 64,
             other_requests_max: 8,

@@ -86,7 +86,7 @@ struct Driver {
     /// application responds. It is a weak sender, so that the driver does not keep its own queue
     /// open.
     reply_to: mpsc::WeakUnboundedSender<Answer>,
-    /// The events that wait for room in the application's queue.
+    /// The application's queue of events.
     inbox: Inbox,
     links: HashMap<PeerId, Link>,
     pending: HashMap<PendingId, PendingRequest>,
@@ -102,13 +102,10 @@ struct Driver {
 }
 
 impl Driver {
-    /// Runs the event loop until the swarm is stopped or a connection's task panics. Each iteration
-    /// first passes waiting events to the application, and then handles one input.
+    /// Runs the event loop until the swarm is stopped or a connection's task panics.
     async fn run(&mut self, swarm: &mut Swarm<Behaviour>) -> Exit {
-        let delivery = self.inbox.delivery().clone();
+        let inbox = self.inbox.clone();
         loop {
-            // Move as many events into the application's queue as fit without waiting.
-            self.inbox.pump();
             let due = self.timers.first().map(|&(at, _)| at);
             tokio::select! {
                 // libp2p reports a connection change, a request, a response, gossip or a ping.
@@ -119,13 +116,11 @@ impl Driver {
                     None => return Exit::Stopped,
                 },
                 Some(answer) = self.answers.recv() => Self::on_answer(swarm, answer),
-                // The queue was full, so deliver the oldest waiting event once there is room.
-                () = self.inbox.deliver_next(), if self.inbox.has_held_events() => {}
                 () = sleep_until(due), if due.is_some() => self.dial_due_peers(swarm),
                 () = self.panicked.notified() => return Exit::Panicked,
                 () = self.shared.stop.notified() => return Exit::Stopped,
                 // The application has dropped its event receiver.
-                () = delivery.closed() => return Exit::Stopped,
+                () = inbox.closed() => return Exit::Stopped,
             }
         }
     }

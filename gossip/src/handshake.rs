@@ -160,7 +160,8 @@ pub trait Admission: fmt::Debug + Send + Sync {
 
     /// Returns a number that identifies `peer` if it is a *partner*: one of the few members whose
     /// messages must arrive whatever the others do. Each number gets its own memory for one message
-    /// of the largest size, so a partner must keep its number when it changes its peer id.
+    /// of the largest size and its own portions of the application's queue, so a partner must keep
+    /// its number when it changes its peer id.
     fn partner_number(&self, peer: PeerId) -> Option<usize> {
         let _ = peer;
         None

@@ -192,10 +192,11 @@ async fn reader_that_stands_still_costs_bounded_memory_and_the_oldest_messages()
     }
     until("the inbox is full", || b.handle.stats().messages_received >= 15).await;
     assert!(a.handle.stats().messages_overflowed > 40_000);
-    // A large question finds no room either, and the asker is told at once.
-    let asked = a.handle.request(b.id(), Bytes::from(vec![0; 64 << 10]), LIMIT).await;
+    // Questions have a portion of their own. Once it is full, the asker is told at once.
+    let ask = || Box::pin(a.handle.request(b.id(), Bytes::from(vec![0; 64 << 10]), LIMIT));
+    let (asked, _) = futures::future::select(ask(), ask()).await.factor_first();
     assert_eq!(asked, Err(RequestError::NoAnswer));
-    assert!(b.handle.stats().inbound_refused > 0);
+    assert_eq!(b.handle.stats().inbound_refused, 1);
     let mut last = None;
     while last != Some(49_999) {
         let (_, body) = b.message().await;

@@ -4,7 +4,7 @@
 //! A *member* is a peer that has proven in the handshake that it belongs to a committee.
 //! Non-members, or *other peers*, may only send requests. The *address book* lists the peers that
 //! the driver dials and stays connected to. A *link* is the driver's state for one peer, and the
-//! *inbox* holds events until the application's queue has room for them.
+//! *inbox* is the application's queue of events.
 
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
@@ -98,7 +98,7 @@ impl Driver {
             }
             // `spawn` has already reported the first address, which is `config.listen`.
             Libp2pEvent::NewListenAddr { address, .. } if address != self.config.listen => {
-                self.inbox.push(SwarmEvent::Listening(address));
+                self.notify(SwarmEvent::Listening(address));
             }
             Libp2pEvent::ListenerClosed { reason, .. } => {
                 // A listener closes only after a system error. Open connections are unaffected.
@@ -168,13 +168,10 @@ impl Driver {
         self.notify(SwarmEvent::Refused { peer, refusal });
     }
 
-    /// Reports a connection event to the application. The event is dropped only if the application
-    /// is thousands of events behind.
+    /// Passes an event to the application, or drops it if its sender's portion of the inbox is
+    /// full.
     fn notify(&mut self, event: SwarmEvent) {
-        // The argument is the size of the event's body, and connection events have none.
-        if self.inbox.has_room(0) {
-            self.inbox.push(event);
-        } else {
+        if !self.inbox.offer(event) {
             count(&self.shared.counters.inbound_refused, 1);
         }
     }
@@ -221,27 +218,22 @@ impl Driver {
         }
     }
 
-    /// Passes a member's request to the application, or refuses it if the inbox is full. Returning
-    /// early drops `channel`, which tells the peer that the request was refused.
+    /// Passes a member's request to the application, if the inbox has room for it. Dropping
+    /// `channel` tells the peer that the request was refused.
     fn on_request(&mut self, from: PeerId, body: Bytes, channel: ResponseChannel<Bytes>) {
         // If the application has dropped all its handles to the swarm, nobody is left to reply.
         let Some(answers) = self.reply_to.upgrade() else {
             return;
         };
-        if !self.inbox.has_room(body.len()) {
-            count(&self.shared.counters.inbound_refused, 1);
-            return;
-        }
         // The application responds through `reply`. Only non-members' requests need a `permit`.
         let reply = ReplySlot { channel, answers, permit: None };
-        self.inbox.push(SwarmEvent::Request { from, body, reply });
+        self.notify(SwarmEvent::Request { from, body, reply });
     }
 
     /// Passes a non-member's request to the application. `origin` is the sender's IP address.
     ///
-    /// Members have priority, so the request is refused if any event is already waiting for room in
-    /// the application's queue. It is also refused without a `permit`, which means that its sender
-    /// has too many requests in progress.
+    /// The request is refused if the non-members' portion of the inbox is full. It is also refused
+    /// without a `permit`, which means that its sender has too many requests in progress.
     fn on_other_request(
         &mut self,
         from: PeerId,
@@ -254,13 +246,13 @@ impl Driver {
         let Some(answers) = self.reply_to.upgrade() else {
             return;
         };
-        if permit.is_none() || !self.inbox.is_clear() {
+        if permit.is_none() {
             count(&self.shared.counters.inbound_refused, 1);
             return;
         }
         // The permit counts the request as in progress until `reply` is used or dropped.
         let reply = ReplySlot { channel, answers, permit };
-        self.inbox.push(SwarmEvent::OtherRequest { from, origin, body, reply });
+        self.notify(SwarmEvent::OtherRequest { from, origin, body, reply });
     }
 
     /// Completes our request `id` by passing `response` to the caller that waits for it.
@@ -302,9 +294,13 @@ impl Driver {
         match event {
             gossipsub::Event::Message { propagation_source: from, message_id, message } => {
                 let body = Bytes::from(message.data);
-                // Drop gossip while the application is behind. That is harmless, because gossip
-                // arrives over several paths and again in the next epoch.
-                if !self.inbox.is_clear() {
+                let topic = message.topic.into_string();
+                let id = GossipId { message: message_id.clone(), source: from };
+                if self.inbox.offer(SwarmEvent::Gossip { from, topic, id, body }) {
+                    count(&self.shared.counters.gossip_received, 1);
+                } else {
+                    // The loss is harmless, because gossip arrives over several paths and again in
+                    // the next epoch.
                     count(&self.shared.counters.gossip_ignored, 1);
                     let ignore = gossipsub::MessageAcceptance::Ignore;
                     swarm
@@ -313,13 +309,7 @@ impl Driver {
                         .inner
                         .gossip
                         .report_message_validation_result(&message_id, &from, ignore);
-                    return;
                 }
-                let topic = message.topic.into_string();
-                let id = GossipId { message: message_id, source: from };
-                let event = SwarmEvent::Gossip { from, topic, id, body };
-                count(&self.shared.counters.gossip_received, 1);
-                self.inbox.push(event);
             }
             gossipsub::Event::Subscribed { peer_id, topic } => {
                 self.with_peer(peer_id, |entry| {

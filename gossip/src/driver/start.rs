@@ -21,7 +21,7 @@ use crate::behaviour::{self, Behaviour};
 use crate::config::{SpawnError, SwarmConfig};
 use crate::event::SwarmEvent;
 use crate::handle::{Shared, SwarmHandle, count};
-use crate::inbox::{Delivery, EventReceiver, Inbox};
+use crate::inbox::{EventReceiver, Inbox};
 
 /// The maximum number of commands queued for the swarm's task.
 const COMMANDS_MAX: usize = 1_024;
@@ -42,8 +42,8 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
     let shared =
         Arc::new(Shared::new(local, config.topics.clone(), config.ask_only, config.limits.clone()));
     // These are the sending and the receiving end of the caller's queue of events.
-    let (delivery, events) = Delivery::new(&config.limits);
-    let (swarm, listen) = build_and_listen(&config, &panicked, &shared, &delivery).await?;
+    let (inbox, events) = Inbox::new(&config.limits, Arc::clone(&config.admission));
+    let (swarm, listen) = build_and_listen(&config, &panicked, &shared, &inbox).await?;
     // A swarm that is built again must use the same port.
     config.listen = listen.clone();
     shared.listen.get_or_init(|| listen.clone());
@@ -52,9 +52,7 @@ pub async fn spawn(mut config: SwarmConfig) -> Result<(SwarmHandle, EventReceive
     let (answers, answer_queue) = mpsc::unbounded_channel();
     // Nothing is sent on this channel. Dropping `alive` tells the handles that the task has exited.
     let (alive, done) = watch::channel(());
-    // The inbox holds the driver's events until the caller's queue has room.
-    let mut inbox = Inbox::new(delivery);
-    inbox.push(SwarmEvent::Listening(listen));
+    inbox.offer(SwarmEvent::Listening(listen));
     let driver = Driver {
         config,
         shared: Arc::clone(&shared),
@@ -96,18 +94,13 @@ async fn supervise(mut driver: Driver, mut swarm: Swarm<Behaviour>) {
                 () = tokio::time::sleep(RESTART_DELAY) => {}
                 () = driver.shared.stop.notified() => return,
                 // The caller has dropped its event receiver.
-                () = driver.inbox.delivery().closed() => return,
+                () = driver.inbox.closed() => return,
             }
             // Tasks of the old swarm may still panic. They must not stop the new swarm, so it gets
             // a fresh panic signal.
             driver.panicked = Arc::new(Notify::new());
-            match build_and_listen(
-                &driver.config,
-                &driver.panicked,
-                &driver.shared,
-                driver.inbox.delivery(),
-            )
-            .await
+            match build_and_listen(&driver.config, &driver.panicked, &driver.shared, &driver.inbox)
+                .await
             {
                 Ok((swarm, _)) => break swarm,
                 Err(error) => {
@@ -124,12 +117,12 @@ async fn build_and_listen(
     config: &SwarmConfig,
     panicked: &Arc<Notify>,
     shared: &Arc<Shared>,
-    delivery: &Delivery,
+    inbox: &Inbox,
 ) -> Result<(Swarm<Behaviour>, Multiaddr), SpawnError> {
     // libp2p would silently share a port that another node uses, so check for that first.
     behaviour::check_port_free(&config.listen)?;
     let failed = |source| behaviour::listen_error(&config.listen, source);
-    let mut swarm = behaviour::build(config, Arc::clone(panicked), shared, delivery)?;
+    let mut swarm = behaviour::build(config, Arc::clone(panicked), shared, inbox)?;
     swarm.listen_on(config.listen.clone()).map_err(|error| match error {
         TransportError::Other(source) => failed(source),
         TransportError::MultiaddrNotSupported(addr) => SpawnError::Config {

@@ -195,7 +195,7 @@ async fn nothing_that_other_peers_send_reaches_the_application() {
     // Members are heard as ever.
     a.handle.send(b.id(), Bytes::from_static(b"heard")).unwrap();
     assert_eq!(b.message().await.1, "heard");
-    // Gossip is dropped while an event before it is still on its way to the application.
+    // Gossip is dropped while its sender's portion of the inbox is full.
     for turn in 0u8.. {
         a.handle.publish("t", Bytes::from(vec![turn])).unwrap();
         let heard =

@@ -62,8 +62,7 @@ impl Arrival {
     }
 }
 
-/// Reads one message and queues it for the application, waiting for room if necessary. While it
-/// waits, the message is counted as held, which signals that the application is behind.
+/// Reads one message and queues it for the application, waiting for room if necessary.
 ///
 /// Returns the message's arrival, which is `previous` in the next call. Fails if the stream breaks,
 /// or if the message is too large or was stalled for longer than `backlog_age_max`.
@@ -93,11 +92,7 @@ async fn receive_one(
         return Ok(arrival);
     }
     count(&counters.messages_received, 1);
-    // `offer` hands the event back if the application's queue is full.
-    if let Some(event) = parts.delivery.offer(SwarmEvent::Message { from, body }) {
-        let _holding = parts.delivery.hold(1, header.length);
-        parts.delivery.reserve(&event).await.fill(event);
-    }
+    parts.inbox.send(SwarmEvent::Message { from, body }).await;
     Ok(arrival)
 }
 

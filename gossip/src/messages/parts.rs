@@ -10,7 +10,7 @@ use crate::codec::invalid;
 use crate::config::MESSAGE_BYTES_MAX;
 use crate::handle::Shared;
 use crate::handshake::Admission;
-use crate::inbox::Delivery;
+use crate::inbox::Inbox;
 
 /// Bodies up to this size need no budget.
 const FREE_BYTES: usize = 132 << 10;
@@ -54,7 +54,7 @@ pub(crate) struct Parts {
     /// The peers' send queues, the limits and the counters.
     pub(crate) shared: Arc<Shared>,
     /// The queue into which received messages are put.
-    pub(crate) delivery: Delivery,
+    pub(crate) inbox: Inbox,
     /// The memory limit for large message bodies that are being read. All peers share it.
     pub(crate) reading: ReadingBudget,
     /// The hooks that tell which peers are *partners*, whose messages must always have room.

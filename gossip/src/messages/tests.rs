@@ -15,7 +15,7 @@ use super::{Parts, header::Header, inbound};
 use crate::config::{Limits, MESSAGE_BYTES_MAX};
 use crate::handle::Shared;
 use crate::handshake::{Admission, Challenge, PeerRole};
-use crate::inbox::Delivery;
+use crate::inbox::Inbox;
 use crate::messages::ReadingBudget;
 use crate::tests::{Claim, Node, config, pair, start, until};
 
@@ -48,12 +48,12 @@ pub(crate) fn encoded(written_ms: u64, body: &[u8]) -> Vec<u8> {
 async fn received(pieces: Vec<(u64, Vec<u8>)>) -> (Vec<usize>, io::ErrorKind) {
     let second = Duration::from_secs(1);
     let limits = Limits { backlog_age_max: second, stream_timeout: second, ..Limits::default() };
-    let (delivery, mut events) = Delivery::new(&limits);
+    let (inbox, mut events) = Inbox::new(&limits, Arc::new(Claim("member")));
     let shared = Arc::new(Shared::new(PeerId::random(), Vec::new(), false, limits));
     let parts = Parts {
         protocol: StreamProtocol::new("/test"),
         shared,
-        delivery,
+        inbox,
         reading: ReadingBudget::new(1 << 20),
         admission: Arc::new(Claim("member")),
         partner_budgets: Arc::default(),
@@ -138,19 +138,47 @@ impl Admission for Partners {
     }
 }
 
-#[tokio::test]
-async fn a_partners_large_messages_arrive_while_another_holds_all_the_memory_it_can() {
-    let (honest, faulty) = (PeerId::random(), PeerId::random());
-    let limits = config(1, &[]).limits;
-    let (delivery, mut events) = Delivery::new(&limits);
+fn with_partners(partners: [PeerId; 2]) -> (Parts, crate::EventReceiver) {
+    let admission = Arc::new(Partners(partners));
+    let limits = Limits { inbox_bytes_max: 2 * MESSAGE_BYTES_MAX, ..config(1, &[]).limits };
+    let (inbox, events) = Inbox::new(&limits, admission.clone());
     let parts = Parts {
         protocol: StreamProtocol::new("/test"),
         shared: Arc::new(Shared::new(PeerId::random(), Vec::new(), false, limits)),
-        delivery,
+        inbox,
         reading: ReadingBudget::new(2 * MESSAGE_BYTES_MAX),
-        admission: Arc::new(Partners([honest, faulty])),
+        admission,
         partner_budgets: Arc::default(),
     };
+    (parts, events)
+}
+
+#[tokio::test]
+async fn a_partners_largest_message_passes_the_floods_of_others() {
+    let (honest, faulty) = (PeerId::random(), PeerId::random());
+    let (parts, mut events) = with_partners([honest, faulty]);
+    let flood = encoded(0, &[]).repeat(2_000);
+    let largest = encoded(0, &vec![7; MESSAGE_BYTES_MAX]);
+    for (from, bytes) in [(faulty, &flood), (PeerId::random(), &flood), (honest, &largest)] {
+        let idle = async {
+            for _ in 0..100 {
+                tokio::task::yield_now().await;
+            }
+        };
+        let is_read = tokio::select! {
+            _ = inbound::receive(bytes.as_slice(), from, &parts) => true,
+            () = idle => false,
+        };
+        assert_eq!(is_read, from == honest, "only a flood has to wait for room");
+    }
+    let ahead = std::iter::from_fn(|| events.try_recv()).position(|event| event.body_bytes() > 0);
+    assert_eq!(ahead, Some(2 * 128), "it waits for one round of each flood");
+}
+
+#[tokio::test]
+async fn a_partners_large_messages_arrive_while_another_holds_all_the_memory_it_can() {
+    let (honest, faulty) = (PeerId::random(), PeerId::random());
+    let (parts, mut events) = with_partners([honest, faulty]);
     let held: Vec<_> =
         (0..9).filter_map(|_| parts.budget(faulty, MESSAGE_BYTES_MAX).ok()).collect();
     assert_eq!(held.len(), 3, "it gets only the shared budget and its own");

@@ -9,7 +9,7 @@
 //! relay valid messages that its peers need.
 
 use crate::handle::ReplicaHandle;
-use crate::hierarchy::{BYTES_MAX, topic};
+use crate::hierarchy::{BYTES_MAX, enqueue, topic};
 use crate::job::{Job, Taken};
 use smt_base::clock::Clock;
 use smt_gossip::Verdict;
@@ -139,8 +139,7 @@ impl Gossip {
             }
             _ => {}
         }
-        // If the inbox is full, drop the snapshot. The hierarchy requests what it lacks.
-        drop(handle.hierarchy_inbox.try_send((sender, checked)));
+        enqueue(handle, (sender, checked));
         Verdict::Accept
     }
 }

@@ -16,20 +16,15 @@ use crate::job::Taken;
 use crate::peers::{Contact, PeerBook};
 use crate::sync::{Answer, Ask};
 use smt_consensus::topology::distance;
-use smt_gossip::{PeerId, SwarmHandle};
+use smt_gossip::{PeerId, SwarmHandle, fair};
 use smt_types::HandOver;
 use smt_types::message::{self, Message, NodeId};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::broadcast::{self, error::RecvError};
-use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tracing::debug;
-
-/// Maximum number of replicas in the queue of those to ask for hand-overs. Dropping a replica from
-/// the queue is harmless, because its next message about the unknown committee queues it again.
-pub(super) const WAITING_MAX: usize = 64;
 
 /// Time limit for an answer.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
@@ -47,7 +42,7 @@ pub(super) struct HandOvers {
     /// Receives connection events. `Contact::Met` means that a peer has connected.
     pub(super) contacts: broadcast::Receiver<Contact>,
     /// Receives the replicas that have referred to a committee that this node does not know.
-    pub(super) ahead: mpsc::Receiver<NodeId>,
+    pub(super) ahead: fair::Receiver<NodeId, NodeId>,
 }
 
 impl HandOvers {

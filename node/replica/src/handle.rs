@@ -20,7 +20,7 @@ use smt_consensus::Replica;
 use smt_consensus::replica::ClockStatus;
 use smt_consensus::timeouts::{RoundTrip, Wait};
 use smt_consensus::verify::{Gate, Refused, Submission};
-use smt_gossip::SwarmHandle;
+use smt_gossip::{SwarmHandle, fair};
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
 use smt_store::Store;
@@ -32,7 +32,7 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{SyncSender, TrySendError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use tokio::sync::{Semaphore, broadcast, mpsc, oneshot, watch};
+use tokio::sync::{Semaphore, broadcast, oneshot, watch};
 use tokio::time::Instant;
 
 /// A replica's status, which the core thread and the background tasks keep up to date.
@@ -85,7 +85,7 @@ pub struct ReplicaHandle {
     pub(crate) node: NodeId,
     /// The core thread's input queue.
     pub(crate) jobs: SyncSender<Job>,
-    /// Limits the peers' messages in the job queue, with one permit per message.
+    /// Limits the peers' messages in the job queue, by their number and their bytes.
     pub(crate) messages: Arc<Semaphore>,
     pub(crate) swarm: SwarmHandle,
     pub(crate) store: Arc<Store>,
@@ -104,9 +104,9 @@ pub struct ReplicaHandle {
     /// Broadcasts connection events, such as that a peer has connected.
     pub(crate) contacts: broadcast::Sender<Contact>,
     /// The hierarchy task's queue of verified messages.
-    pub(crate) hierarchy_inbox: mpsc::Sender<Received>,
+    pub(crate) hierarchy_inbox: fair::Sender<NodeId, Received>,
     /// Reports replicas that refer to an unknown committee to the task that requests hand-overs.
-    pub(crate) ahead: mpsc::Sender<NodeId>,
+    pub(crate) ahead: fair::Sender<NodeId, NodeId>,
     /// A channel that closes when the core thread exits.
     pub ended: watch::Receiver<()>,
     /// The recent summaries of triangles, including the global cuts.
@@ -266,8 +266,7 @@ impl ReplicaHandle {
     pub fn refused(&self, from: NodeId, refused: &Refused) -> Taken {
         match refused {
             Refused::Unknown(_) => {
-                // If the queue is full, the sender's next message triggers the request instead.
-                self.ahead.try_send(from).ok();
+                self.ahead.offer(from, 0, from);
                 Taken::Dropped
             }
             Refused::Closed(_) => Taken::Dropped,

@@ -10,7 +10,7 @@ use crate::job::Taken;
 use crate::peers::PeerBook;
 use smt_base::clock::Clock;
 use smt_consensus::stored;
-use smt_gossip::Bytes;
+use smt_gossip::{Bytes, fair};
 use smt_hierarchy::{Effect, Hierarchy, Input, Message};
 use smt_store::disk::Committed;
 use smt_types::header::CertifiedHeader;
@@ -19,7 +19,6 @@ use smt_types::{Canonical, Epoch, ShardAddress};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
-use tokio::sync::mpsc;
 use tracing::{debug, error};
 
 /// The first byte of a direct message for the hierarchy task. A message for the core thread begins
@@ -30,8 +29,9 @@ const MARK: u8 = 0xff;
 /// exceeds this size and is not gossiped, so the other shards of its triangle have to request it.
 pub(super) const BYTES_MAX: usize = 63 << 10;
 
-/// Maximum number of waiting messages. Lost ones are requested again.
+/// Maximum number of waiting messages of one sender, and of their bytes.
 pub(super) const WAITING_MAX: usize = 1024;
+pub(super) const WAITING_BYTES_MAX: usize = 1 << 20;
 
 /// Returns the gossip topic on which a triangle's three parts publish their headers or summaries.
 #[must_use]
@@ -44,6 +44,13 @@ pub(super) fn unmarked(body: &[u8]) -> Option<&[u8]> {
     body.strip_prefix(&[MARK])
 }
 
+/// Queues a message for the hierarchy task, or drops it if its sender has too many waiting. The
+/// hierarchy requests what it lacks.
+pub(super) fn enqueue(handle: &ReplicaHandle, (from, message): Received) {
+    let bytes = borsh::object_length(&*message).unwrap_or(usize::MAX);
+    handle.hierarchy_inbox.offer(from, bytes, (from, message));
+}
+
 /// Decodes and verifies a direct message from the replica `from`, and queues it for the hierarchy
 /// task. Returns `Handed` for a valid message, even if the queue is full and the message is lost,
 /// and `Refused` if the sender is at fault. Returns `Dropped` if the message names a replaced or
@@ -52,7 +59,7 @@ pub(super) fn deliver(handle: &ReplicaHandle, from: NodeId, bytes: &[u8]) -> Tak
     let message = Message::from_bytes(bytes, MAX_MESSAGE_BYTES).ok();
     match message.map(|message| smt_hierarchy::verify(&handle.gate, message)) {
         Some(Ok(message)) => {
-            drop(handle.hierarchy_inbox.try_send((from, message)));
+            enqueue(handle, (from, message));
             Taken::Handed
         }
         refused => {
@@ -80,7 +87,7 @@ pub(super) fn deliver_sibling_header(
         && let Ok(message) =
             smt_hierarchy::verify(&handle.gate, Message::Header(Box::new(certified.clone())))
     {
-        drop(handle.hierarchy_inbox.try_send((from, message)));
+        enqueue(handle, (from, message));
     }
 }
 
@@ -91,7 +98,7 @@ pub(super) struct HierarchyTask {
     pub(super) hierarchy: Hierarchy,
     pub(super) clock: Clock,
     /// Receives verified messages, each with its sender.
-    pub(super) inbox: mpsc::Receiver<Received>,
+    pub(super) inbox: fair::Receiver<NodeId, Received>,
 }
 
 /// Returns the newest stored header of each shard in this replica's triangle. The hierarchy is

@@ -35,6 +35,14 @@ pub(crate) const GROUP_MAX: usize = 32;
 /// 1,500 payments.
 const GROUP_BYTES: usize = 256 << 10;
 
+/// The number of permits for peers' messages in the core's queue. A message takes one for each
+/// `PERMIT_BYTES`, or part of them.
+///
+/// Senders take turns in the swarm's queue, and the core's queue keeps that order. So these limits
+/// bound how much of a flood can be ahead of a message that has had its turn.
+pub(crate) const PERMITS: usize = 1024;
+const PERMIT_BYTES: usize = 8 << 10;
+
 /// A request from another node.
 pub struct Forwarded {
     /// The sender.
@@ -205,14 +213,13 @@ pub(crate) async fn deliver_all(
 ) -> Option<Vec<Taken>> {
     let (taken, valid) = check_all(handle, messages).await?;
     if !valid.is_empty() {
-        // Take one permit per message, which bounds the messages in the core's queue. While this
-        // waits, the swarm is not read, which slows down the senders.
-        let permits = handle
-            .messages
-            .clone()
-            .acquire_many_owned(u32::try_from(valid.len()).ok()?)
-            .await
-            .ok()?;
+        let cost = |(_, message): &(NodeId, VerifiedMessage)| {
+            borsh::object_length(&**message).map_or(PERMITS, |bytes| bytes.div_ceil(PERMIT_BYTES))
+        };
+        let count = valid.iter().map(cost).sum::<usize>().min(PERMITS);
+        // While this waits, the swarm is not read, which slows down the senders.
+        let permits =
+            handle.messages.clone().acquire_many_owned(u32::try_from(count).ok()?).await.ok()?;
         handle.push_waiting(Job::Messages(valid, Some(permits))).await.ok()?;
     }
     Some(taken)

@@ -16,7 +16,7 @@ use crate::fetch::Fetch;
 use crate::folded::Folded;
 use crate::follower::{self, Follower};
 use crate::gauges::Gauges;
-use crate::hand_overs::{self, HandOvers};
+use crate::hand_overs::HandOvers;
 use crate::handle::{ReplicaHandle, Status};
 use crate::hierarchy::{self, HierarchyTask};
 use crate::indexer::Indexer;
@@ -38,7 +38,7 @@ use smt_consensus::verify::Gate;
 use smt_consensus::{Config, Network, Params, Replica, Roster, stored};
 use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::restart;
-use smt_gossip::{Multiaddr, NetworkTag, PeerId, SpawnError, SwarmConfig, keypair_from_seed};
+use smt_gossip::{Multiaddr, NetworkTag, PeerId, SpawnError, SwarmConfig, fair, keypair_from_seed};
 use smt_hierarchy::{self as folding, Hierarchy};
 use smt_ledger::{CutAccounts, ShardLedger};
 use smt_store::disk::Disk;
@@ -522,14 +522,16 @@ pub async fn start(
     let verify = move |calls| operations::check(&checking, calls).map(Job::Operate);
     let operations = Batcher::start(format!("objects {node}"), jobs.clone(), verify)
         .map_err(|source| StartError::Thread { node, source })?;
-    let (hierarchy_inbox, to_fold) = mpsc::channel(hierarchy::WAITING_MAX);
+    let (hierarchy_inbox, to_fold) =
+        fair::channel(hierarchy::WAITING_MAX, hierarchy::WAITING_BYTES_MAX);
     // This channel names the replicas to ask for hand-overs. The next closes when the core exits.
-    let (ahead, to_ask) = mpsc::channel(hand_overs::WAITING_MAX);
+    // Each replica waits in this queue at most once.
+    let (ahead, to_ask) = fair::channel(1, 1);
     let (alive, ended) = tokio::sync::watch::channel(());
     let handle = Arc::new(ReplicaHandle {
         node,
         jobs,
-        messages: Arc::new(tokio::sync::Semaphore::new(JOBS_MAX)),
+        messages: Arc::new(tokio::sync::Semaphore::new(ingress::PERMITS)),
         swarm: swarm.clone(),
         store: store.clone(),
         gate,
