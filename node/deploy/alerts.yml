@@ -44,6 +44,13 @@ groups:
         annotations:
           summary: "A seat in the shard of {{ $labels.instance }} has signed conflicting records"
           runbook: operate/runbooks.html#a-fork
+      - alert: SmtHeadersMissing
+        expr: smt_epochs_uncertified > 5
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The shard of {{ $labels.instance }} makes cuts, but certifies no headers"
+          runbook: operate/runbooks.html#no-certified-headers
       - alert: SmtClockWrong
         expr: abs(smt_clock_ahead_seconds) > 0.5
         for: 2m

@@ -113,6 +113,13 @@ impl<L: Ledger> Replica<L> {
         self.parts.epoch.newest_certified.0.saturating_sub(self.parts.epoch.decided.0)
     }
 
+    /// Returns how many cuts this replica has decided since the newest certified header that it has
+    /// seen. The number keeps growing if no quorum computes the same state.
+    #[must_use]
+    pub fn uncertified(&self) -> u64 {
+        self.parts.epoch.decided.0.saturating_sub(self.parts.epoch.newest_certified.0)
+    }
+
     /// Returns the time of the newest decided cut, or of the genesis header before the first cut,
     /// in microseconds since 1970.
     #[must_use]

@@ -21,6 +21,8 @@ pub struct Gauges {
     /// How far this replica is behind: the number of epochs that its shard has certified, but whose
     /// cuts this replica has not decided yet.
     behind: AtomicU64,
+    /// The number of cuts that this replica has decided since the newest certified header.
+    uncertified: AtomicU64,
     /// The timestamp of the newest cut, or 0 before the first cut.
     cut_us: AtomicU64,
     /// The total time that the programs thread has worked since the start.
@@ -53,6 +55,8 @@ pub struct Pulse {
     pub beat_us: u64,
     /// The number of epochs that the shard has certified, but that this replica has not decided.
     pub behind: u64,
+    /// The number of cuts that this replica has decided since the newest certified header.
+    pub uncertified: u64,
     /// The timestamp of the newest cut, or 0 before the first.
     pub cut_us: u64,
     /// The total time that the programs thread has worked since the start.
@@ -88,6 +92,7 @@ impl Gauges {
             executed_us: AtomicU64::new(u64::MAX),
             beat_us: AtomicU64::default(),
             behind: AtomicU64::default(),
+            uncertified: AtomicU64::default(),
             cut_us: AtomicU64::default(),
             programs_us: AtomicU64::default(),
             gas: AtomicU64::default(),
@@ -108,9 +113,10 @@ impl Gauges {
     }
 
     /// Records the core thread's heartbeat and progress after a group of inputs.
-    pub(crate) fn beat(&self, now_us: u64, behind: u64, cut_us: u64) {
+    pub(crate) fn beat(&self, now_us: u64, behind: u64, uncertified: u64, cut_us: u64) {
         self.beat_us.store(now_us, Ordering::Relaxed);
         self.behind.store(behind, Ordering::Relaxed);
+        self.uncertified.store(uncertified, Ordering::Relaxed);
         self.cut_us.store(cut_us, Ordering::Relaxed);
     }
 
@@ -158,6 +164,7 @@ impl Gauges {
             since_cut_us: uptime_us.checked_sub(executed_us),
             beat_us: read(&self.beat_us),
             behind: read(&self.behind),
+            uncertified: read(&self.uncertified),
             cut_us: read(&self.cut_us),
             programs_us: read(&self.programs_us),
             gas: read(&self.gas),

@@ -510,7 +510,7 @@ pub async fn start(
     let status = Arc::new(Mutex::new(status));
     let gauges = Arc::new(Gauges::start());
     // Record a first heartbeat on behalf of the core thread.
-    gauges.beat(from.clock.now(), replica.behind(), replica.cut_time_us());
+    gauges.beat(from.clock.now(), replica.behind(), replica.uncertified(), replica.cut_time_us());
     let (objects, live_objects) =
         tokio::sync::watch::channel(replica.ledger().live_objects().clone());
     // Start the queues that verify clients' payments and operations. `hold_max` is the capacity of

@@ -329,6 +329,9 @@ metrics! {
     Gauge "smt_epochs_behind":
         "Epochs that the shard has decided, but not this replica",
         |s| count(s.pulse.behind);
+    Gauge "smt_epochs_uncertified":
+        "Epochs that this replica has decided since the newest certified header that it knows",
+        |s| count(s.pulse.uncertified);
     Gauge "smt_held_cut_bytes":
         "Memory of old trie versions for a cut that other nodes fetch; at most 512 MiB and 384 \
          bytes per account and row",

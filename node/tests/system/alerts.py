@@ -201,7 +201,9 @@ def cause_faults(net):
 
     cause_fork(net)
     net.expect("a store that was restored from a backup", SmtFork="2-2")
-    check(net.fired == set(re.findall(r"alert: (\w+)", RULES)), "every alert has fired")
+    # Only a bug makes replicas compute different states, so alerts.test.yml covers that alert.
+    unfired = set(re.findall(r"alert: (\w+)", RULES)) - net.fired
+    check(unfired == {"SmtHeadersMissing"}, "every alert that a fault can cause has fired")
 
 
 def main():

@@ -26,3 +26,17 @@ tests:
             exp_annotations:
               summary: Too few seats sign in the shard of a, so it has stopped
               runbook: operate/runbooks.html#no-quorum
+  - name: cuts without certified headers raise an alert, but a late header does not
+    interval: 15s
+    input_series:
+      - {series: 'smt_epochs_uncertified{instance="a"}', values: "1x3 15+15x40"}
+      - {series: 'smt_epochs_uncertified{instance="b"}', values: "1x10 9 20 1x30"}
+    alert_rule_test:
+      - {alertname: SmtHeadersMissing, eval_time: 90s}
+      - alertname: SmtHeadersMissing
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {instance: a, severity: critical}
+            exp_annotations:
+              summary: The shard of a makes cuts, but certifies no headers
+              runbook: operate/runbooks.html#no-certified-headers

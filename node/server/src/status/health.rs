@@ -18,6 +18,10 @@ use smt_types::clock::MAX_DRIFT_US;
 /// or two epochs behind is normal.
 const BEHIND_MAX: u64 = 3;
 
+/// Headers count as missing if more than this many cuts in a row have no certified one. A header is
+/// normally certified before the next cut. The alert `SmtHeadersMissing` has the same limit.
+const UNCERTIFIED_MAX: u64 = 5;
+
 /// The time without an update of its gauges, in microseconds, after which the core thread counts as
 /// hung. It normally updates them twice per second, but committing a large cut to a slow disk may
 /// take seconds.
@@ -132,6 +136,15 @@ impl HealthInputs {
         // take this shard's nodes out of service. The first problem, `broken`, is a fork of another
         // shard.
         note(Readiness::Ready, status.broken.clone());
+        let cuts = Some(self.pulse.uncertified).filter(|cuts| *cuts > UNCERTIFIED_MAX);
+        let why = |cuts: u64| {
+            format!(
+                "no certified header is known for the last {cuts} cuts, so the replicas may have \
+                 different states; payments become final, but proofs and credits to other shards \
+                 wait"
+            )
+        };
+        note(Readiness::Ready, cuts.map(why));
         // The money in the global cut does not add up to the genesis supply.
         note(Readiness::Ready, status.false_sum.clone());
         // This node has keys that are waiting for a seat, or have lost it.
@@ -211,7 +224,7 @@ mod tests {
             Health { readiness: Readiness::Ready, reasons: Vec::new(), live: true }
         );
         type Change = fn(&mut HealthInputs);
-        let cases: [(Change, Readiness, &str); 18] = [
+        let cases: [(Change, Readiness, &str); 20] = [
             (
                 |s| s.status.stopped = Some("store x: write failed".into()),
                 Readiness::Stopped,
@@ -260,6 +273,8 @@ mod tests {
             ),
             (|s| s.behind = Some(Behind::Starting), Readiness::CatchingUp, "since its start"),
             (|s| s.time_ahead_us = 3_600_000_000, Readiness::Ready, "time is 3600 s ahead"),
+            (|s| s.pulse.uncertified = 5, Readiness::Ready, ""),
+            (|s| s.pulse.uncertified = 6, Readiness::Ready, "header is known for the last 6 cuts"),
             (|s| s.pulse.behind = 3, Readiness::Ready, ""),
         ];
         for (change, state, reason) in cases {

@@ -117,3 +117,16 @@ fn no_proposer_waits_for_a_replica_that_is_far_behind() {
         assert!(is_answered(&lab, 1), "after {seconds} s");
     }
 }
+
+#[test]
+fn cuts_without_a_certified_header_are_counted_across_a_restart() {
+    let mut lab = Lab::with(0, 4);
+    lab.live(5 * SECOND / 2, |_| true);
+    let certified = epoch(&lab, 0);
+    assert_eq!(lab.replica(0).uncertified(), 0);
+    lab.live(8 * SECOND, |mail| !matches!(mail.message, Message::HeaderSignature(_)));
+    lab.restart(0);
+    assert_eq!((epoch(&lab, 0) - certified, lab.replica(0).uncertified()), (8, 8));
+    lab.live(3 * SECOND, |_| true);
+    assert_eq!(lab.replica(0).uncertified(), 0);
+}
