@@ -26,7 +26,7 @@ use smt_api::schema::{Empty, OperationsQuery, ReadMode, ReadObject};
 use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_base::clock::Clock;
 use smt_genesis::{Shape, load_account};
-use smt_harness::{eventually, probe};
+use smt_harness::probe;
 use smt_ledger::objects::{KeyValue, MAX_FUEL};
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
@@ -349,14 +349,10 @@ impl Bench {
         metric(*self.endpoints().get(replica).context("no such replica")?, name)
     }
 
-    /// Waits until all replicas vote, and wait no longer than usual for the sequencer.
+    /// Waits until all replicas vote.
     fn wait_ready(&self) -> Result<()> {
-        for (index, rpc) in self.endpoints().into_iter().enumerate() {
+        for rpc in self.endpoints() {
             probe::wait_ready(&format!("http://{rpc}"), LONG)?;
-            eventually("the usual patience", LONG, || {
-                ensure!(self.metric(index, "smt_log_patience")? == 0.0, "more at {rpc}");
-                Ok(())
-            })?;
         }
         Ok(())
     }
@@ -537,6 +533,8 @@ impl Bench {
     /// that was sent after that.
     fn kill(&mut self, rate: u32) -> Result<f64> {
         self.wait_ready()?;
+        // Let the sequencer's tenure pass, which a restarted replica counts from catching up.
+        std::thread::sleep(Duration::from_secs(5));
         let sequencer = self.metric(0, "smt_log_sequencer")?;
         let index =
             (0..3).find(|index| f64::from(*index) == sequencer).context("no such sequencer")?;

@@ -763,7 +763,7 @@ def seat_records(home, signed):
         + log
         + u64(1)
         + u8(1)
-        + u8(0)
+        + bytes([255] + 26 * [0])
     )
     value += u8(1) + change
     name = digest("Report", report)

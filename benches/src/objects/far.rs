@@ -52,16 +52,15 @@ pub struct Options {
     pub json: Option<PathBuf>,
 }
 
-/// What one replica's metrics have shown of the sequencer. A network starts with sequencer 0.
+/// What one replica's metrics have shown of the sequencer. A network starts with term 0.
 #[derive(Debug, Default)]
 struct Sequencers {
     current: f64,
     changes: u32,
-    patience_max: f64,
 }
 
 impl Sequencers {
-    /// Looks twice a second, which is far less than the whole committee needs to take turns.
+    /// Looks twice a second, which is far less than a sequencer's tenure.
     fn watch(&mut self, rpc: SocketAddr, seconds: f64) -> Result<()> {
         let start = Instant::now();
         while start.elapsed().as_secs_f64() < seconds {
@@ -74,12 +73,8 @@ impl Sequencers {
     fn look(&mut self, rpc: SocketAddr) -> Result<()> {
         // A core that is busy for a second leaves its values out.
         for (name, value) in probe::metrics(&format!("http://{rpc}"), "smt_log_")? {
-            match name.as_str() {
-                "smt_log_sequencer" if value != self.current => {
-                    (self.current, self.changes) = (value, self.changes.saturating_add(1));
-                }
-                "smt_log_patience" => self.patience_max = self.patience_max.max(value),
-                _ => {}
+            if name == "smt_log_term" && value != self.current {
+                (self.current, self.changes) = (value, self.changes.saturating_add(1));
             }
         }
         Ok(())
@@ -152,8 +147,8 @@ pub fn run(options: &Options) -> Result<()> {
             is_quick &= ratio <= RATIO_MAX;
         }
     }
-    let Sequencers { changes, patience_max, .. } = sequencers;
-    println!("changes of the sequencer: {changes} (bound 0), highest patience {patience_max}");
+    let changes = sequencers.changes;
+    println!("changes of the sequencer: {changes} (bound 0)");
     if let Some(path) = &options.json {
         figures.insert("sequencer_changes".into(), changes.into());
         crate::report::json::save(path, &serde_json::to_string_pretty(&figures)?)?;

@@ -9,14 +9,15 @@
 //! | file | contains |
 //! | --- | --- |
 //! | [`log`] | entries and votes: what this replica may sign, and what is final |
-//! | [`failover`] | when to suspect the sequencer, and what a cut decides about the log |
+//! | [`complaints`] | when to complain about the sequencer, and when to suspect it |
+//! | [`failover`] | what a cut decides about the log |
 //! | [`shares`] | each payer's share of the budget |
-//! | [`delays`] | which delays count against the sequencer |
 //! | [`mempool`] | the operations that wait to be run |
 //! | [`load`] | what entries have used, and which operations and tasks are waiting |
 //! | [`selection`] | choosing the items of the next entry |
 //! | [`backlog`] | final entries that wait for the programs thread |
 //! | [`gateway`] | admitting and retransmitting clients' operations |
+//! | [`invariants`] | the assertions before an entry or a vote is signed |
 //! | [`member`] | making entries, voting, and answering clients |
 //!
 //! The sequencer syncs an entry to disk before it sends it. So an operation waits for two syncs in
@@ -28,9 +29,10 @@
 //!   same.
 
 pub mod backlog;
-mod delays;
+mod complaints;
 pub mod failover;
 pub(crate) mod gateway;
+mod invariants;
 mod load;
 pub mod log;
 pub(crate) mod member;
@@ -41,20 +43,16 @@ mod shares;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::Token;
-use crate::epoch::EpochState;
 use crate::fetch::Missing;
 use crate::ports::Column;
 use crate::stored;
 use crate::timeouts::Wait;
 use backlog::Backlog;
-use delays::Delays;
-use failover::{Progress, suspects_from};
-use load::entry_time;
+use complaints::Term;
 use log::{Link, Log, LogReport};
 use mempool::Mempool;
-use shares::Shares;
-use smt_types::evidence::TWO_ENTRIES;
-use smt_types::log::{Entry, LogCertificate, LogVote};
+use shares::{Line, Shares};
+use smt_types::log::{Entry, Item, LogCertificate, LogVote};
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::{Epoch, LogHead, ReplicaIndex, SignedOperation};
 use std::collections::BTreeMap;
@@ -92,7 +90,10 @@ pub(crate) struct Order {
     backlog: Backlog,
     mempool: Mempool,
     shares: Shares,
-    delays: Delays,
+    term: Term,
+    /// The first task of each line that has tasks due, with the time since which the line has
+    /// waited for one of them to run.
+    tasks: BTreeMap<Line, (u64, Item)>,
     /// The epoch of the newest cut, and whether this replica was voting, at the last check for due
     /// tasks. The check is repeated when either changes.
     tasks_checked_for: Option<(Epoch, bool)>,
@@ -109,8 +110,6 @@ pub(crate) struct Order {
     newest: Option<LogCertificate>,
     /// The newest vote of each other member.
     seen: BTreeMap<ReplicaIndex, LogVote>,
-    /// When this replica executed the cut that appointed the sequencer.
-    appointed_at: u64,
     /// When an entry last became final or ran here.
     final_at: u64,
     /// Whether [`Timer::Order`] is armed because new operations have arrived.
@@ -131,7 +130,8 @@ impl Order {
             backlog: Backlog::default(),
             mempool: Mempool::default(),
             shares: Shares::default(),
-            delays: Delays::default(),
+            term: Term::default(),
+            tasks: BTreeMap::new(),
             tasks_checked_for: None,
             objects_checked_for: None,
             pace: Pace::default(),
@@ -139,7 +139,6 @@ impl Order {
             confirming: Vec::new(),
             newest: None,
             seen: BTreeMap::new(),
-            appointed_at: now,
             final_at: now,
             is_flushing: false,
             is_waiting_check_armed: false,
@@ -187,45 +186,16 @@ impl Order {
     }
 
     /// Resets the log for the committee that has just taken over. The old committee's last cut has
-    /// ended the term, and the new sequencer's timeout starts now.
+    /// ended the term, and the new sequencer's tenure starts now.
     pub(crate) fn begin_committee(&mut self, cx: &Cx<'_>) {
         self.log = Log::new(&cx.id.committee, cx.me().replica, *self.log.cut());
         self.seen.clear();
-        self.appointed_at = cx.now;
+        self.term = Term::begin(cx);
     }
 
     /// Returns the number of operations in the mempool.
     pub(crate) fn mempool_len(&self) -> usize {
         self.mempool.len()
-    }
-
-    /// Returns when the longest wait began among the operations and tasks that the sequencer could
-    /// have put into an entry. Returns `None` if no such work is waiting.
-    fn waiting_since(&self, cx: &Cx<'_>) -> Option<u64> {
-        self.delays.waiting_since(self.mempool.waiting_since(entry_time(cx)))
-    }
-
-    /// Returns whether this replica suspects the sequencer, because the sequencer is late or has
-    /// equivocated.
-    ///
-    /// Every replica also suspects the sequencer after a cut has announced new keys, rules or
-    /// budgets, because such a change takes effect at the end of a term.
-    pub(crate) fn suspects(&self, cx: &Cx<'_>, epoch: &EpochState) -> bool {
-        let suspecting = epoch.reports.values().filter(|report| report.doubt).count();
-        let Order { appointed_at, final_at, .. } = *self;
-        let progress =
-            Progress { appointed_at, final_at, waiting_since: self.waiting_since(cx), suspecting };
-        // `suspects_from` is the sequencer's deadline. Compare it with the time up to which we have
-        // run all final entries, so that our own slowness is not blamed on the sequencer.
-        let is_late = || {
-            suspects_from(&self.log, &progress, cx.round_trip())
-                .is_some_and(|from| from <= self.caught_up_at(cx))
-        };
-        // Evidence that the sequencer has signed two different entries at one position is reason
-        // enough to suspect it. Such a sequencer can keep one replica busy replacing entries, while
-        // the other replicas notice no delay.
-        let has_equivocated = cx.misbehaviour.contains(&(self.log.cut().sequencer, TWO_ENTRIES));
-        epoch.announced.is_some() || has_equivocated || is_late()
     }
 
     /// Appends a request for log entries and votes to `missing` in any of these cases:
@@ -291,12 +261,12 @@ impl Order {
         (self.seen.get(&asker).copied(), own.cloned())
     }
 
-    /// Arms the timer that checks on waiting operations, tasks and entries, if there are any and it
-    /// is not armed yet.
+    /// Arms the timer that checks on waiting operations, tasks, entries and complaints, if there
+    /// are any and it is not armed yet.
     fn arm_waiting_check_timer(&mut self, cx: &mut Cx<'_>) {
         let is_open = self.log.end().position > self.log.last_final().position;
-        let is_waiting = self.mempool.len() > 0 || is_open || self.delays.has_tasks();
-        if is_waiting && !self.is_waiting_check_armed {
+        let is_waiting = self.mempool.len() > 0 || is_open || !self.tasks.is_empty();
+        if (is_waiting || self.is_disputed(cx)) && !self.is_waiting_check_armed {
             self.is_waiting_check_armed = true;
             cx.arm(WAITING_CHECK_US, Timer::WaitingCheck);
         }

@@ -69,8 +69,8 @@ pub enum Bug {
     SkipLogSync,
     /// Log, n ≥ 4: a commit vote is stored without the prepare quorum that justifies it.
     ForgetPrepareVotes,
-    /// Log: a replica waits the full time even though others suspect the sequencer already.
-    FollowSlowly,
+    /// Log: a replica does not join its peers' complaints about the sequencer.
+    NeverEcho,
     /// The object trie takes values of the live state that the cut does not cover yet.
     LiveObjectState,
     /// Operations run whatever their seq is.
@@ -174,7 +174,7 @@ impl Bug {
         Bug::IgnoreFreeze,
         Bug::AskOneOnly,
         Bug::SkipLogSync,
-        Bug::FollowSlowly,
+        Bug::NeverEcho,
         Bug::LiveObjectState,
         Bug::IgnoreOperationSeq,
         Bug::ForgetLaneEarly,

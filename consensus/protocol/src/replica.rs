@@ -22,6 +22,7 @@
 //! | a client's operation on an object | `Order::on_operate` | `order/gateway.rs` |
 //! | `Operations` | `Order::on_operations` | `order/gateway.rs` |
 //! | `Entry`, `LogVote`, `LogCertificate` | `Order::on_entry`, `on_vote`, `on_certificate` | `order/member.rs` |
+//! | `Standing` | `Order::on_standing` | `order/complaints.rs` |
 //! | results of running log entries | `Order::on_results` | `order/member.rs` |
 //! | `Ask`, `Evidence` | `Parts::on_ask`, `on_evidence` | `parts.rs` |
 //! | `Records` | `Parts::on_records` | `right_to_vote.rs` |
@@ -469,6 +470,11 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
             let wanted = parts.epoch.wanted_entries(cx);
             order.on_entry(cx, from, *entry, vote.map(|vote| *vote), wanted);
             parts.epoch.waits_for_log()
+        }
+        // A complaint may complete the quorum that makes us suspect the sequencer.
+        Message::Standing(standing) => {
+            order.on_standing(cx, from, standing);
+            return parts.report_early(cx);
         }
         Message::LogVote(vote) => return order.on_vote(cx, *vote),
         Message::LogCertificate(certificate) => {

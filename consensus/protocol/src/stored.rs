@@ -239,7 +239,7 @@ pub fn shelved(reader: &dyn Reader) -> impl Iterator<Item = (Excerpt, Certificat
 }
 
 /// Reads and decodes the value at `key`. Returns `None` if it is missing or cannot be decoded.
-fn get<T: Canonical>(reader: &dyn Reader, column: Column, key: &[u8]) -> Option<T> {
+pub(crate) fn get<T: Canonical>(reader: &dyn Reader, column: Column, key: &[u8]) -> Option<T> {
     T::from_bytes(&reader.get(column, key)?, MAX_MESSAGE_BYTES).ok()
 }
 

@@ -25,7 +25,7 @@ pub const SAMPLES: usize = 4;
 const SILENT_US: u64 = 25_000_000;
 
 /// The maximum number of times that exponential backoff doubles a timeout.
-pub(crate) const DOUBLINGS_MAX: u8 = 4;
+const DOUBLINGS_MAX: u8 = 4;
 
 /// The kinds of timeouts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,7 +39,7 @@ pub enum Wait {
     Records,
     /// The wait for an operation or a log entry to become final, before it is retransmitted.
     Resend,
-    /// The wait for the sequencer to make progress, before it is suspected.
+    /// The wait for a sign of life from the sequencer, before a member complains.
     Sequencer,
     /// The wait for the votes and applied records of a batch, before it is retransmitted.
     Batch,
@@ -69,7 +69,7 @@ impl Wait {
             Wait::Records => (200_000, 2),
             // An operation takes two round trips, and a lost packet one more.
             Wait::Resend => (125_000, 3),
-            // This is twice `Resend`, so that a retransmission can still succeed.
+            // This leaves time for several pings, in case some are lost.
             Wait::Sequencer => (250_000, 6),
             // A payment takes two round trips, and a lost packet one more.
             Wait::Batch => (200_000, 3),

@@ -312,6 +312,7 @@ impl CommitteeGate<'_> {
             | Message::HandOver(_)
             | Message::Ask(_)
             | Message::Time(_)
+            | Message::Standing(_)
             | Message::Chain(_) => {}
             Message::Batch(batch, vote) => return self.batch(batch, vote.as_deref()),
             Message::Excerpt(excerpt, votes) => return self.excerpt(excerpt, votes.as_deref()),

@@ -108,6 +108,7 @@ pub fn brief(message: &Message) -> String {
                 vote.phase, vote.point.position, vote.point.entry, vote.replica
             )
         }
+        Message::Standing(standing) => format!("{standing:?}"),
         Message::LogCertificate(c) => {
             format!("quorum of {:?} for entry {}", c.phase, c.point.position)
         }

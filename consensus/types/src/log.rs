@@ -70,9 +70,9 @@ pub struct LogHead {
     pub term: Epoch,
     /// The replica that puts operations in order.
     pub sequencer: ReplicaIndex,
-    /// The exponent of the sequencer's timeout: replicas wait 250 ms · 2^patience before they
-    /// suspect it.
-    pub patience: u8,
+    /// How recently each seat has been the sequencer. It is set to 255 when the seat's term ends,
+    /// and falls by one with each later term, down to 0. The lowest is next in line.
+    pub recency: [u8; MAX_REPLICAS],
 }
 
 /// Returns the *ordinal* of an item, which identifies it in the whole log: its entry's position ·

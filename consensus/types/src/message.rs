@@ -210,6 +210,18 @@ impl Records {
     }
 }
 
+/// A member's opinion of the sequencer. It serves as a complaint, a ping, or the answer to a ping.
+/// It needs no signature, because it is never passed on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Standing {
+    /// The term of the sequencer.
+    pub term: Epoch,
+    /// Whether the sender wants the sequencer replaced.
+    pub complains: bool,
+    /// Whether the sender requests an answer, as a sign of life.
+    pub asks: bool,
+}
+
 /// A message from one replica to another.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Message {
@@ -266,6 +278,8 @@ pub enum Message {
     /// Answer to [`Ask::Excerpt`], with the votes that certify the payments. The payments of a
     /// decided cut need none.
     Excerpt(Box<crate::Excerpt>, Option<Box<Certificate>>),
+    /// A complaint about the sequencer, a ping, or its answer.
+    Standing(Standing),
 }
 
 impl Message {
@@ -293,6 +307,7 @@ impl Message {
             Message::Entry(..) => "entry",
             Message::LogVote(_) => "log_vote",
             Message::LogCertificate(_) => "log_certificate",
+            Message::Standing(_) => "standing",
             Message::HandOver(_) => "hand_over",
             Message::Time(_) => "time",
             Message::Chain(_) => "chain",
@@ -328,6 +343,7 @@ impl Message {
             | Message::Contested(_)
             | Message::Ask(_)
             | Message::Time(_)
+            | Message::Standing(_)
             | Message::Operations(_) => None,
         };
         named.is_none_or(|named| named == committee.digest())

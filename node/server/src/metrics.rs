@@ -49,8 +49,8 @@ pub struct CoreSample {
     /// For how many earlier epochs the accounts are in memory, and the same for objects.
     pub past_epochs: [u64; 2],
     /// The state of the log of operations: the number of entries that have run, the sequencer's
-    /// index, and how often the timeout for the sequencer has been doubled.
-    pub log: (u64, u8, u8),
+    /// index, and its term.
+    pub log: (u64, u8, u64),
     /// Final entries that have not run yet.
     pub backlog: u64,
     /// Payments and messages that wait to be delivered to objects.
@@ -449,9 +449,9 @@ metrics! {
         "Index of the replica that puts operations in order; it changes when that replica has \
          failed",
         |s| of_core(s, |core| float(core.log.1));
-    Gauge "smt_log_patience":
-        "How often the timeout for the sequencer (250 ms, or six round trips) has been doubled. \
-         Above 0, the sequencer was suspected recently",
+    Gauge "smt_log_term":
+        "Epoch whose cut appointed the sequencer. If it changes often, calls wait too long or \
+         replicas keep failing",
         |s| of_core(s, |core| float(core.log.2));
     Counter "smt_budget_used_total" by "of":
         "What the shard's objects have used since genesis, of `fuel` and of `bytes`",

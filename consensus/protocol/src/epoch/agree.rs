@@ -17,7 +17,7 @@ use super::vote_keeper::{Counted, Opening};
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
-use crate::order::failover::PATIENCE_MAX;
+use crate::order::Order;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
@@ -27,7 +27,7 @@ use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
 use smt_types::report::Report;
-use smt_types::{Bounded, CutValue, Digest, Epoch, LogHead, ReplicaIndex, Signature, View};
+use smt_types::{Bounded, CutValue, Digest, Epoch, ReplicaIndex, Signature, View};
 
 /// How long a proposer waits for further reports beyond the first q, in microseconds.
 const REPORT_GRACE_US: u64 = 10_000;
@@ -63,7 +63,7 @@ impl EpochState {
     /// void slot. The proposer waits if its own report calls for such an outcome, and the missing
     /// reports could complete that quorum. Without this wait, Byzantine replicas could block the
     /// outcome by always being among the first q to report.
-    fn awaits_quorum(&self, cx: &Cx<'_>, backed: &[&Report], log: &LogHead) -> bool {
+    fn awaits_quorum(&self, cx: &Cx<'_>, backed: &[&Report], order: &Order) -> bool {
         let Some(own) = self.reports.get(&cx.me().replica) else { return false };
         let committee = &cx.id.committee;
         // Whether we can expect a report from a peer. A seat is *left out* if it is being replaced
@@ -85,13 +85,10 @@ impl EpochState {
             backed.iter().filter(|report| agrees(report)).count() < committee.quorum()
                 && committee.indices().filter(may_agree).count() >= committee.quorum()
         };
-        // Normally, do not wait for the sequencer to suspect itself. It may just have crashed, and
-        // its own timeout is the longest. Do wait if a reconfiguration is announced, because all
-        // reports then suspect it, or if repeated suspicions have raised the backoff (`patience`)
-        // to its maximum.
-        let sequencer =
-            Some(log.sequencer).filter(|_| self.announced.is_none() && log.patience < PATIENCE_MAX);
-
+        // The sequencer may just have crashed, so wait for it only if it has joined the complaints,
+        // or if a reconfiguration is announced, because all reports then suspect it.
+        let sequencer = Some(order.log.cut().sequencer)
+            .filter(|sequencer| self.announced.is_none() && !order.complains(*sequencer));
         // `doubt` means that a report suspects the sequencer.
         (own.doubt && awaits(&|report| report.doubt, sequencer))
             || own.contested.iter().any(|slot| awaits(&|report| report.lists(slot), None))
@@ -193,8 +190,7 @@ impl Parts {
         let has_all_reports =
             backed.len().saturating_add(usize::from(epoch.left_out(cx.id).is_some()))
                 >= cx.id.committee.size();
-        let awaits =
-            epoch.awaits_quorum(cx, &backed, order.log.cut()) && !planted(Bug::FirstQuorumDecides);
+        let awaits = epoch.awaits_quorum(cx, &backed, order) && !planted(Bug::FirstQuorumDecides);
         // Wait for reported credits that this replica lacks. Fetching them takes one round trip,
         // whereas leaving them out would delay them until the next cut.
         let lacks_credits = links.lacks_reported(cx, &backed);

@@ -68,7 +68,7 @@ impl Order {
     ///
     /// The sequencer is judged as of that time rather than now. An operation that seems to be
     /// waiting may be in a final entry that we have not run yet, and our own slow executor must not
-    /// make us suspect the sequencer.
+    /// make us complain.
     pub(super) fn caught_up_at(&self, cx: &Cx<'_>) -> u64 {
         self.backlog.ready.front().map_or(cx.now, |(_, at)| *at)
     }

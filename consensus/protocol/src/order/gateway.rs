@@ -12,7 +12,7 @@
 
 use super::Order;
 use super::load::{agreed_us, entry_time, is_paid};
-use super::mempool::{Claim, Waiting};
+use super::mempool::{Claim, Owner};
 use crate::context::{Cx, Timer};
 use crate::effect::{Done, Effect, Ignored, Token, Unordered};
 use crate::ports::LaneState;
@@ -21,7 +21,7 @@ use crate::timeouts::Wait;
 use crate::verify::Verified;
 use smt_types::message::{MAX_OPERATIONS, Message, NodeId};
 use smt_types::operation::{LIFETIME_US, Operation};
-use smt_types::{Bounded, OperationId, PublicKey, ReplicaIndex, Seq, Signature, SignedOperation};
+use smt_types::{Address, Bounded, OperationId, ReplicaIndex, Seq, Signature, SignedOperation};
 
 /// How far ahead of its lane's next seq an operation may be.
 const AHEAD_MAX: u64 = 1_024;
@@ -45,17 +45,17 @@ impl Order {
             Err(refused) => return cx.out(Effect::Done(token, Err(refused))),
         };
         let (key, seq) = (signed.operation.lane_id(), signed.operation.seq);
-        if self.mempool.get_mut(&key, seq).is_none() {
-            // An operation that a committee member has signed may enter the log regardless of its
-            // seq, and peers expect it to. So keep it without the lane's state, which would make it
-            // wait for earlier seqs.
-            let state = (!is_member(cx, &signed.operation.caller)).then_some(state);
-            self.keep(cx, me, signed.clone(), state);
-            // The next flush sends the operations in `fresh` to the peers.
-            self.fresh.push(signed);
+        let is_new = self.mempool.get_mut(&key, seq).is_none();
+        if is_new {
+            self.keep(cx, me, signed.clone(), Some(state));
         }
         if let Some(waiting) = self.mempool.get_mut(&key, seq) {
             waiting.tokens.push(token);
+            // The next flush sends the operations in `fresh` to the peers. A peer that has sent us
+            // this operation first may have withheld it from the others.
+            if is_new || waiting.add_sender(Owner::Sender(me)) {
+                self.fresh.push(signed);
+            }
         }
         self.flush_soon(cx);
     }
@@ -114,7 +114,7 @@ impl Order {
     /// `overloaded` and may resubmit.
     ///
     /// `from` is the member that the operation came from, which may be this replica. `state` is the
-    /// state of its lane, or `None` if a member has signed it, so that its seq does not matter.
+    /// state of its lane, or `None` for a confirmation, whose seq does not matter.
     fn keep(
         &mut self,
         cx: &mut Cx<'_>,
@@ -123,10 +123,9 @@ impl Order {
         state: Option<LaneState>,
     ) {
         let due = cx.now.saturating_add(cx.wait_us(Wait::Resend));
-        let displaced =
-            self.mempool.insert(cx.now, due, &claim(cx, from, &signed.operation), signed, state);
-        for token in displaced.into_iter().flat_map(|waiting| waiting.tokens) {
-            cx.out(Effect::Done(token, Err(Unordered::Overloaded { held: self.mempool.len() })));
+        let claim = claim(cx, from, &signed.operation);
+        for displaced in self.mempool.insert(cx.now, due, &claim, signed, state) {
+            displaced.answer(cx, &Err(Unordered::Overloaded { held: self.mempool.len() }));
         }
     }
 
@@ -152,7 +151,7 @@ impl Order {
     }
 
     /// Signs a confirmation for all clients that wait for a confirmed read. It has no effect apart
-    /// from taking a place in the log, and no program sees it because its caller is a member.
+    /// from taking a place in the log, and no program sees it because it names no object.
     fn sign_confirmation(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me();
         let Some(keys) = cx.id.committee.keys(me.replica) else { return };
@@ -161,7 +160,7 @@ impl Order {
         }
         let operation = Operation {
             network: cx.id.network.id,
-            object: smt_types::Address::default(),
+            object: Address::default(),
             caller: keys.ed25519,
             lane: 0,
             // The time serves as a unique seq, because a restart takes longer than a microsecond.
@@ -203,7 +202,7 @@ impl Order {
         let fresh = std::mem::take(&mut self.fresh);
         // The sequencer does not send its own clients' operations, because its entries carry them.
         for message in if self.log.is_sequencer() { Vec::new() } else { messages(fresh) } {
-            // In a triad, send only to the sequencer. One suspicion is enough to start replacing
+            // In a triad, send only to the sequencer. One complaint is enough to start replacing
             // the sequencer, so the third member needs a copy only if an operation is late.
             if cx.id.is_pair_enough() {
                 cx.send(cx.id.peer(self.log.cut().sequencer), message);
@@ -241,7 +240,8 @@ impl Order {
         signed: SignedOperation,
     ) -> bool {
         let (operation, key) = (&signed.operation, signed.operation.lane_id());
-        let state = if is_member(cx, &operation.caller) {
+        let time_us = entry_time(cx);
+        let state = if confirmer(cx, operation).is_some() {
             None
         } else {
             // Drop an operation that no replica would run: its object is unknown, or its seq or
@@ -250,26 +250,23 @@ impl Order {
                 operation.seq.0.checked_sub(state.next.0).is_some_and(|ahead| ahead <= AHEAD_MAX)
             };
             match cx.ledger.lane(&key).filter(is_near) {
-                Some(state) if operation.is_timely(entry_time(cx)) => Some(state),
+                Some(state) if operation.is_timely(time_us) => Some(state),
                 _ => return false,
             }
         };
         // If another operation with the same seq is about to expire, the new operation replaces it.
-        if let Some(Waiting { tokens, .. }) =
-            state.and_then(|_| self.mempool.evict_expiring(operation, entry_time(cx)))
-        {
-            tokens
-                .into_iter()
-                .for_each(|token| cx.out(Effect::Done(token, Err(Unordered::Expired))));
+        if let Some(old) = state.and_then(|_| self.mempool.evict_expiring(operation, time_us)) {
+            old.answer(cx, &Err(Unordered::Expired));
         }
-        let is_new = self.mempool.get_mut(&key, operation.seq).is_none()
-            && (state.is_none() || cx.ledger.unpaid(&key, agreed_us(cx)).is_none())
-            && self.mempool.has_room(
-                &claim(cx, from.replica, operation),
-                &key,
-                operation.seq,
-                state,
-            );
+        if let Some(waiting) = self.mempool.get_mut(&key, operation.seq) {
+            if waiting.signed.operation == *operation {
+                waiting.add_sender(owner(cx, from.replica, operation));
+            }
+            return false;
+        }
+        let claim = claim(cx, from.replica, operation);
+        let is_new = (state.is_none() || cx.ledger.unpaid(&key, agreed_us(cx)).is_none())
+            && self.mempool.has_room(&claim, &key, operation.seq, state);
         if is_new {
             self.keep(cx, from.replica, signed, state);
         }
@@ -286,44 +283,33 @@ impl Order {
         if has_changed && self.mempool.refresh_objects(cx.now, |lane| cx.ledger.lane(lane)) {
             self.flush_soon(cx);
         }
-        // The sequencer may never have received an operation that waits here, so we must resend it
-        // before we suspect the sequencer. Operations are resent in sweeps, the periodic passes
-        // over the mempool. In a large mempool the next sweep may come too late, so force one in
-        // time.
-        let idle_since =
-            self.mempool.waiting_since(entry_time(cx)).map(|since| since.max(self.final_at));
-        if self.mempool.start_sweep(
-            cx.now,
-            idle_since.map(|since| since.saturating_add(cx.wait_us(Wait::Resend))),
-        ) {
+        if self.mempool.start_sweep(cx.now) {
             self.sweep(cx);
         }
         // If we are the sequencer, retransmit the entries that have not become final in time.
         self.send_open_entries(cx);
+        self.watch_sequencer(cx);
         self.arm_waiting_check_timer(cx);
     }
 
     /// Makes one pass over the mempool. Drops the operations that have expired or whose payers
     /// cannot pay, and retransmits the operations that are due. Our own clients' operations go to
     /// all members, and the others only to the sequencer.
-    fn sweep(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn sweep(&mut self, cx: &mut Cx<'_>) {
         let time_us = entry_time(cx);
-        for Waiting { tokens, signed, .. } in self.mempool.remove_expired(cx.now, time_us) {
+        for waiting in self.mempool.remove_expired(cx.now, time_us) {
             // `Overdue` means that the operation's own expiry has passed, and `Expired` that we
             // have merely stopped retrying. An expiry of 0 marks a confirmation.
-            let is_overdue = (1..=time_us).contains(&signed.operation.expires_us);
+            let is_overdue = (1..=time_us).contains(&waiting.signed.operation.expires_us);
             let why = if is_overdue { Unordered::Overdue } else { Unordered::Expired };
-            tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Err(why.clone()))));
+            waiting.answer(cx, &Err(why));
         }
         // Drop the operations whose payers can no longer pay. Such an operation may be in an entry
         // already and still run, so its client gets `Expired` rather than a refusal, and has to
         // resubmit it to learn the outcome.
         let (unpaid, has_resumed) =
             self.mempool.remove_unpaid(|lane, share| is_paid(cx, lane, share));
-        unpaid
-            .into_iter()
-            .flat_map(|waiting| waiting.tokens)
-            .for_each(|token| cx.out(Effect::Done(token, Err(Unordered::Expired))));
+        unpaid.iter().for_each(|waiting| waiting.answer(cx, &Err(Unordered::Expired)));
         // A lane that was set aside can be paid for again, so let the sequencer make an entry.
         if has_resumed {
             self.flush_soon(cx);
@@ -379,16 +365,24 @@ fn claim(cx: &Cx<'_>, from: ReplicaIndex, operation: &Operation) -> Claim {
     // Confirmations have no paying account (`holder`). They get the highest weight, because a
     // member signs few of them and each serves many clients.
     let weight = share.holder().map_or(u32::MAX, |holder| cx.ledger.units(holder));
-    Claim { from, members: cx.id.committee.size(), share, weight }
+    Claim { from: owner(cx, from, operation), members: cx.id.committee.size(), share, weight }
 }
 
-/// Returns whether `key` belongs to a member of the committee. A member's operations do nothing but
-/// take a place in the log.
-pub(super) fn is_member(cx: &Cx<'_>, key: &PublicKey) -> bool {
-    cx.id
-        .committee
-        .indices()
-        .any(|replica| cx.id.committee.keys(replica).is_some_and(|keys| keys.ed25519 == *key))
+/// Returns whose portion of the mempool holds an operation that `from` has sent.
+fn owner(cx: &Cx<'_>, from: ReplicaIndex, operation: &Operation) -> Owner {
+    match confirmer(cx, operation) {
+        Some(signer) if signer != from => Owner::Relay(from),
+        _ => Owner::Sender(from),
+    }
+}
+
+/// Returns the member that has signed `operation`, if it is a confirmation. Any other operation of
+/// a member is checked and paid for like a client's.
+fn confirmer(cx: &Cx<'_>, operation: &Operation) -> Option<ReplicaIndex> {
+    if operation.object != Address::default() || !operation.arguments.is_empty() {
+        return None;
+    }
+    cx.id.committee.indices().find(|seat| cx.id.committee.seats(*seat, &operation.caller))
 }
 
 /// Packs operations into messages, within the limits on a message's count and size. An operation is

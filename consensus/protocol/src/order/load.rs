@@ -1,7 +1,7 @@
 //! Tracks who has used the shard's budget, and who is waiting for it (protocol.md 9.8).
 //!
 //! The sequencer uses these figures to divide the budget fairly (`shares.rs`). Every other replica
-//! keeps them too, to detect a sequencer that delays work without a reason (`delays.rs`).
+//! keeps them too, so that it can take over, and complain if work waits too long (`complaints.rs`).
 //!
 //! - A *share* is a party that pays for work, such as a key or an object.
 //! - *Tasks* are the items of the log other than operations: deliveries of messages, calls from an
@@ -11,13 +11,12 @@
 //! The budget refills at a fixed rate, so amounts of it are measured in nanoseconds of refill time.
 
 use super::Order;
-use super::delays::Ready;
 use super::shares::{Charge, Line, Work};
 use crate::budget::{Share, UNCUT_BYTES_MAX, Used};
 use crate::context::Cx;
 use smt_types::LaneId;
 use smt_types::log::{Entry, Item, UPGRADE_STEP};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// Limits the tasks that compete for the budget at a time. This many objects with due calls are
 /// considered, and as many objects with upgrades. The other objects wait for their turn in the
@@ -32,44 +31,57 @@ impl Order {
     /// waited. `used` has the cost of each item of the entry.
     pub(super) fn charge(&mut self, cx: &Cx<'_>, entry: &Entry, used: &[Used]) {
         let budgets = cx.ledger.budgets();
-        let charge = |(item, &Used { share, cost, has_run, .. }): (&Item, &Used)| Charge {
-            line: (share, work_of(item)),
-            time_ns: cost.time_ns(&budgets),
+        let (mut charges, mut ran_ns) = (Vec::new(), 0u64);
+        for (item, &Used { share, cost, has_run, .. }) in entry.items.iter().zip(used) {
+            let (line, time_ns) = ((share, work_of(item)), cost.time_ns(&budgets));
+            if has_run {
+                ran_ns = ran_ns.saturating_add(time_ns);
+                // A line's tasks run in order, so this was its oldest, and its wait starts anew.
+                self.tasks.remove(&line);
+            }
             // A confirmation is a replica's empty operation for a linearizable read. It runs no
-            // program, so it counts as run once it is in an entry.
-            has_run: has_run || share == Share::Confirmations,
-        };
-        let charges: Vec<Charge> = entry.items.iter().zip(used).map(charge).collect();
-        let lines =
-            self.refresh_ready_work(cx).into_keys().chain(charges.iter().map(|charge| charge.line));
-        let contenders: BTreeSet<Share> = lines.map(|(share, _)| share).collect();
-        // Judge the sequencer by the shares' debts from before this entry, and then update them.
-        self.delays.ran(cx.now, &charges, contenders.len(), &self.shares);
+            // program, so for its share it counts as run once it is in an entry.
+            let has_run = has_run || share == Share::Confirmations;
+            // A Byzantine sequencer could put any share into debt with items that do not run, so
+            // these count only if we have listed them ourselves.
+            if has_run || self.log.is_sequencer() {
+                charges.push(Charge { line, time_ns, has_run });
+            }
+        }
+        self.refresh_tasks(cx);
+        self.excuse(cx, ran_ns / 1_000);
+        let lines = self.tasks.keys().chain(charges.iter().map(|charge| &charge.line));
+        let callers = self.mempool.waiting(entry_time(cx)).map(|(_, share, _)| share);
+        let contenders: BTreeSet<Share> = lines.map(|(share, _)| *share).chain(callers).collect();
         self.shares.settle(&charges, &contenders, |holder| cx.ledger.units(holder));
     }
 
-    /// Records whether the sequencer has a valid reason to make no entries: the budget is low, or
-    /// the log must wait for a cut. Also looks for newly due tasks after each cut, and whenever
-    /// this replica starts or stops voting.
-    pub(super) fn track_sequencer_delays(&mut self, cx: &Cx<'_>) {
-        let is_low = cx.ledger.budget().at(agreed_us(cx)).level_ns() < HEADROOM_NS;
-        self.delays.hold(cx.now, is_low || needs_cut(cx));
+    /// Returns when the longest wait began among the operations and tasks that could run, or `None`
+    /// if there are none.
+    pub(super) fn waiting_since(&self, cx: &Cx<'_>) -> Option<u64> {
+        let tasks = self.tasks.values().map(|(since, _)| *since);
+        tasks.chain(self.mempool.waiting(entry_time(cx)).map(|(since, ..)| since)).min()
+    }
+
+    /// Looks for newly due tasks after each cut, and whenever this replica starts or stops voting.
+    pub(super) fn track_tasks(&mut self, cx: &Cx<'_>) {
         let seen = Some((cx.ledger.epoch(), cx.is_voting()));
         if std::mem::replace(&mut self.tasks_checked_for, seen) != seen {
-            self.refresh_ready_work(cx);
+            self.refresh_tasks(cx);
         }
     }
 
-    /// Returns all lines with work that could run now, and starts timing the waits of new lines.
-    fn refresh_ready_work(&mut self, cx: &Cx<'_>) -> BTreeMap<Line, Ready> {
-        let mut ready: BTreeMap<Line, Ready> = self.mempool.ready(entry_time(cx)).collect();
-        let tasks =
-            if cx.is_voting() { cx.ledger.tasks(agreed_us(cx), TASKS_MAX) } else { Vec::new() };
-        ready.extend(
-            tasks.iter().map(|task| (line_of(cx, &task.item), Ready { since: cx.now, lanes: 1 })),
-        );
-        self.delays.update_ready(&ready);
-        ready
+    /// Reads the due tasks from the ledger, and starts timing the waits of new lines.
+    fn refresh_tasks(&mut self, cx: &Cx<'_>) {
+        let before = std::mem::take(&mut self.tasks);
+        if !cx.is_voting() {
+            return;
+        }
+        for task in cx.ledger.tasks(agreed_us(cx), TASKS_MAX) {
+            let line = line_of(cx, &task.item);
+            let since = before.get(&line).map_or(cx.now, |(since, _)| *since);
+            self.tasks.insert(line, (since, task.item));
+        }
     }
 }
 
@@ -114,7 +126,8 @@ fn work_of(item: &Item) -> Work {
 
 /// Returns whether a lane's operations may stay in the mempool, where they are queued under
 /// `share`. The lane must still belong to that share, and its payer must be able to pay for an
-/// operation.
+/// operation. Confirmations are free.
 pub(super) fn is_paid(cx: &Cx<'_>, lane: &LaneId, share: Share) -> bool {
-    cx.ledger.share(lane) == share && cx.ledger.unpaid(lane, agreed_us(cx)).is_none()
+    share == Share::Confirmations
+        || (cx.ledger.share(lane) == share && cx.ledger.unpaid(lane, agreed_us(cx)).is_none())
 }

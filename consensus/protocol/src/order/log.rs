@@ -99,7 +99,7 @@ pub struct Log {
     me: ReplicaIndex,
     /// The number of replicas in the committee.
     size: usize,
-    quorum: usize,
+    pub(super) quorum: usize,
     /// The number of Byzantine replicas that the committee tolerates.
     liars: usize,
     /// The log's end, term and sequencer as of the newest executed cut.
@@ -152,12 +152,6 @@ impl Log {
     #[must_use]
     pub fn cut(&self) -> &LogHead {
         &self.cut
-    }
-
-    /// Returns the size of a quorum, and the number of Byzantine members that the committee
-    /// tolerates.
-    pub(super) fn committee(&self) -> (usize, usize) {
-        (self.quorum, self.liars)
     }
 
     /// Returns whether this replica signs the entries.

@@ -13,14 +13,14 @@
 //! `planted(Bug::…)` is false except in tests, which use it to switch on a deliberate bug.
 
 use super::backlog::waits_for_cut;
-use super::gateway::{UNSIGNED, is_member};
+use super::complaints::Term;
+use super::gateway::UNSIGNED;
 use super::load::needs_cut;
 use super::log::{Counted, Link, OPEN_MAX, Taken, UNCUT_MAX};
-use super::mempool::Waiting;
 use super::{Order, entry_row};
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
-use crate::effect::{Done, Effect, Ignored, Unordered};
+use crate::effect::{Done, Ignored, Unordered};
 use crate::epoch::Wanted;
 use crate::executor::Results;
 use crate::pacing;
@@ -53,8 +53,7 @@ impl Order {
             }
         }
         self.execute_final_entries(cx);
-        // Record whether the sequencer has a valid reason to make no entries, such as a low budget.
-        self.track_sequencer_delays(cx);
+        self.track_tasks(cx);
         if self.log.is_sequencer() {
             self.arm_next_entry_timer(cx);
         }
@@ -95,6 +94,7 @@ impl Order {
             dense,
             salt: smt_types::Digest::ZERO,
         };
+        self.assert_may_sign_entry(cx, &header);
         // The salt must be unpredictable. The core has no randomness, so derive it from a
         // signature, which only this replica can compute.
         header.salt = hash(Domain::OperationSeed, &cx.id.signer.sign(&header.seed()).0);
@@ -152,12 +152,7 @@ impl Order {
             cx.now.saturating_add(cx.round_trip().backed_off_us(Wait::Resend, tries)),
             tries.saturating_add(1),
         );
-        for entry in self
-            .entries
-            .range(last.saturating_add(1)..)
-            .map(|(_, entry)| entry.clone())
-            .collect::<Vec<_>>()
-        {
+        for (_, entry) in self.entries.range(last.saturating_add(1)..) {
             let point = Link::of(&entry.signed.header).point;
             let vote = self.stored_votes(cx, point).into_iter().next();
             cx.broadcast(Message::Entry(Box::new(entry.as_ref().clone()), vote.map(Box::new)));
@@ -258,6 +253,7 @@ impl Order {
         let (committee, term, replica) =
             (cx.id.committee.digest(), self.log.cut().term, cx.me().replica);
         let mut vote = LogVote { committee, term, point, phase, replica, signature: UNSIGNED };
+        self.assert_may_sign_vote(cx, &vote);
         vote.signature = cx.id.signer.sign(&vote.digest());
         cx.write(stored::put(
             Column::LogVote,
@@ -448,19 +444,15 @@ impl Order {
                 // This operation has no outcome. If it is an ordinary operation, it has not run and
                 // waits for another entry.
                 //
-                // If its caller is a member or it names no object, it is an empty operation, which
-                // a committee member puts into the log to confirm that its state is up to date
-                // before a read. Such an operation only has to become final, so answer its clients.
-                if !is_member(cx, &operation.caller) && operation.object != Address::default() {
+                // If it names no object, it is an empty operation, which a committee member puts
+                // into the log to confirm that its state is up to date before a read. Such an
+                // operation only has to become final, so answer its clients.
+                if operation.object != Address::default() {
                     self.mempool.update(cx.now, &key, cx.ledger.lane(&key));
                     self.mempool.unlist(&key, operation.seq);
-                } else if let Some(Waiting { tokens, id, .. }) =
-                    self.mempool.remove(&key, operation.seq)
-                {
-                    let done = Done { id, ordinal, outcome: Ok(Vec::new()) };
-                    tokens
-                        .into_iter()
-                        .for_each(|token| cx.out(Effect::Done(token, Ok(done.clone()))));
+                } else if let Some(waiting) = self.mempool.remove(&key, operation.seq) {
+                    waiting
+                        .answer(cx, &Ok(Done { id: waiting.id, ordinal, outcome: Ok(Vec::new()) }));
                 }
                 continue;
             };
@@ -473,10 +465,7 @@ impl Order {
                 } else {
                     Err(Unordered::SeqUsed { got: waiting.signed.operation.seq, next })
                 };
-                waiting
-                    .tokens
-                    .into_iter()
-                    .for_each(|token| cx.out(Effect::Done(token, done.clone())));
+                waiting.answer(cx, &done);
             }
         }
     }
@@ -512,13 +501,12 @@ impl Order {
             return;
         }
         self.entries.clear();
-        self.appointed_at = cx.now;
+        self.term = Term::begin(cx);
         self.resend = (0, 0);
         self.newest = None;
-        // Make all operations available for new entries, and do not blame the new sequencer for the
-        // work that the old one has skipped.
+        // Make all operations available for new entries, and send the newest ones again.
         self.mempool.unlist_all();
-        self.delays.restart();
+        self.sweep(cx);
         let old = cx.id.peer(before.sequencer);
         while let Some((_, entry)) = open.pop_first() {
             for signed in entry.items.iter().filter_map(Item::signed) {

@@ -23,18 +23,22 @@
 //! which is its storage quota. When a portion is full, the share with the highest load loses its
 //! newest operation. So a flood from one share cannot crowd out a share with a lower load.
 //!
+//! An operation counts against its first sender. If it is displaced there, it moves to another of
+//! its senders that has room. Otherwise a Byzantine member could keep resetting its age, by sending
+//! it first and then displacing it.
+//!
 //! A *sweep* is a periodic pass over all operations, which drops or retransmits them.
 //!
 //! # Detecting a faulty sequencer
 //!
-//! Members suspect a sequencer that lets operations wait too long. To avoid blaming an honest
+//! Members complain if a sequencer lets operations wait too long. To avoid blaming an honest
 //! sequencer, they count only operations that can certainly run:
 //!
 //! - The operation is the next of its lane, and its object is *open*, which means that it accepts
 //!   operations. The lane is then called *ready*.
 //! - The operation's expiry time is valid by every honest clock ([`Lane::is_waiting`]).
 //!
-//! Operations that nobody can pay for are removed long before they would cause a suspicion
+//! Operations that nobody can pay for are removed long before they would cause a complaint
 //! ([`Mempool::remove_unpaid`]).
 //!
 //! # Times
@@ -43,13 +47,17 @@
 //! log entry now. Both are in microseconds. An operation is *timely* if it has not expired by
 //! `time_us`, and does not expire too far after it.
 
-use super::delays::Ready;
-use super::shares::{Line, Work, load};
+mod portion;
+
+pub(crate) use portion::{Claim, Owner};
+
 use crate::budget::Share;
-use crate::effect::Token;
+use crate::context::Cx;
+use crate::effect::{Done, Effect, Token, Unordered};
 use crate::planted::{Bug, planted};
 use crate::ports::LaneState;
 use crate::timeouts::{RoundTrip, Wait};
+use portion::Portion;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::{LaneId, Operation, OperationId, ReplicaIndex, Seq, SignedOperation};
 use std::collections::{BTreeMap, BTreeSet};
@@ -76,8 +84,11 @@ const TRIES_ALL: u32 = 2;
 /// these have run, the share's next operations take their place.
 const AGAIN_MAX: usize = 16;
 
-/// How long an operation is kept, in microseconds.
+/// How long an operation is kept while it is not the next to run in its lane, in microseconds.
 const KEEP_US: u64 = 20_000_000;
+/// How long an operation is kept once it could run. That leaves time to replace a sequencer that
+/// ignores it.
+const KEEP_READY_US: u64 = super::complaints::WAIT_US_MAX + 5_000_000;
 
 /// How far the sequencer's time may differ from this replica's, in microseconds.
 const MARGIN_US: u64 = 2 * MAX_DRIFT_US;
@@ -99,8 +110,12 @@ const SWEEP_LANES_MAX: usize = 50;
 pub(crate) struct Waiting {
     pub(crate) signed: SignedOperation,
     pub(crate) id: OperationId,
-    /// The member that has sent the operation, or this replica if a client has submitted it here.
-    from: ReplicaIndex,
+    /// The owner of the portion that holds the operation.
+    from: Owner,
+    /// The operation's other senders, whose portions can take it over.
+    heirs: BTreeSet<Owner>,
+    /// The weight of the operation's share when it arrived.
+    weight: u32,
     /// When the operation arrived.
     since: u64,
     /// The operation's number in the order of arrival.
@@ -114,6 +129,18 @@ pub(crate) struct Waiting {
     is_listed: bool,
     /// The clients that wait for the operation's outcome.
     pub(crate) tokens: Vec<Token>,
+}
+
+impl Waiting {
+    /// Answers all clients that wait for this operation.
+    pub(super) fn answer(&self, cx: &mut Cx<'_>, answer: &Result<Done, Unordered>) {
+        self.tokens.iter().for_each(|token| cx.out(Effect::Done(*token, answer.clone())));
+    }
+
+    /// Records that `sender` has sent this operation too. Returns whether that is news.
+    pub(crate) fn add_sender(&mut self, sender: Owner) -> bool {
+        sender != self.from && self.heirs.insert(sender)
+    }
 }
 
 /// Returns the number of slots that an operation occupies, which is at least 1.
@@ -169,6 +196,15 @@ impl Lane {
         false
     }
 
+    /// Returns when the mempool gives up one of this lane's operations.
+    fn kept_until(&self, waiting: &Waiting) -> u64 {
+        let is_next = self.state.is_none_or(|state| state.next == waiting.signed.operation.seq);
+        match self.ready_since.filter(|_| is_next) {
+            Some(ready_since) => ready_since.max(waiting.since).saturating_add(KEEP_READY_US),
+            None => waiting.since.saturating_add(KEEP_US),
+        }
+    }
+
     /// Returns whether the sequencer is to blame if the lane's next operation does not run.
     /// `time_us` is the shard's time at this replica.
     fn is_waiting(&self, time_us: u64) -> bool {
@@ -183,80 +219,6 @@ impl Lane {
     }
 }
 
-/// The member and the share against which an operation's place in the mempool is counted.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Claim {
-    /// The member that has sent the operation, or this replica if a client has submitted it here.
-    pub(crate) from: ReplicaIndex,
-    /// The size of the committee.
-    pub(crate) members: usize,
-    pub(crate) share: Share,
-    pub(crate) weight: u32,
-}
-
-impl Claim {
-    /// Returns the number of slots in a member's portion. An operation is admitted if one slot is
-    /// free, so a large operation can push the portion over this limit.
-    fn portion_max(&self) -> usize {
-        MEMPOOL_MAX.checked_div(self.members).unwrap_or(MEMPOOL_MAX)
-    }
-}
-
-/// The operations of one share within a member's portion.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Holding {
-    weight: u32,
-    slots: usize,
-    /// The operations, by their numbers in the order of arrival.
-    operations: BTreeMap<u64, (LaneId, Seq)>,
-}
-
-/// The operations that have come from one member.
-#[derive(Clone, Debug, Default)]
-struct Portion {
-    /// The slots that all these operations take. `early` counts the slots of those that are not in
-    /// turn.
-    all: usize,
-    early: usize,
-    holdings: BTreeMap<Share, Holding>,
-    /// The shares of `holdings`, ordered by load.
-    loads: BTreeSet<(u64, Share)>,
-}
-
-impl Portion {
-    /// Applies `change` to a share's holding, and keeps `loads` in sync. Removes the holding if it
-    /// becomes empty.
-    fn change(&mut self, share: Share, change: impl FnOnce(&mut Holding)) {
-        let holding = self.holdings.entry(share).or_default();
-        self.loads.remove(&(load(holding.slots, holding.weight), share));
-        change(holding);
-        if holding.operations.is_empty() {
-            self.holdings.remove(&share);
-        } else {
-            self.loads.insert((load(holding.slots, holding.weight), share));
-        }
-    }
-
-    /// Returns the number of slots that a share uses in this portion.
-    fn count(&self, share: &Share) -> usize {
-        self.holdings.get(share).map_or(0, |holding| holding.slots)
-    }
-
-    /// Returns whether the claim may displace an operation when this portion is full. That requires
-    /// another share whose load is higher than the claim's share would have with one more slot.
-    fn yields_to(&self, claim: &Claim) -> bool {
-        let own = load(self.count(&claim.share).saturating_add(1), claim.weight);
-        self.loads.last().is_some_and(|(load, share)| *load > own && *share != claim.share)
-    }
-
-    /// Returns the operation to displace next: the newest operation of the share with the highest
-    /// load.
-    fn next_to_displace(&self) -> Option<(LaneId, Seq)> {
-        let (_, heaviest) = self.loads.last()?;
-        self.holdings.get(heaviest)?.operations.values().next_back().copied()
-    }
-}
-
 /// All operations that wait to be run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Mempool {
@@ -266,14 +228,13 @@ pub(crate) struct Mempool {
     lines: BTreeMap<Share, BTreeMap<u64, LaneId>>,
     /// For each share, the lanes whose next operation could run, by their `ready_since`.
     ready: BTreeMap<Share, BTreeSet<(u64, LaneId)>>,
-    /// When the last sweep began, and when the next is due.
-    swept_at: u64,
+    /// When the next sweep is due.
     sweep_at: u64,
     /// The number of operations in the mempool.
     count: usize,
     /// The number of operations that have ever been added.
     arrived: u64,
-    portions: BTreeMap<ReplicaIndex, Portion>,
+    portions: BTreeMap<Owner, Portion>,
 }
 
 impl Mempool {
@@ -324,25 +285,15 @@ impl Mempool {
         state: Option<LaneState>,
     ) -> Vec<Waiting> {
         let Claim { from, share, weight, .. } = *claim;
-        let (displaced, taken) = (self.make_room(claim), slots(&signed));
+        let displaced = self.make_room(claim);
         // If the lane's payer has changed, keep using the old share. The next sweep removes the
         // lane.
         let share = self.lanes.get(&signed.operation.lane_id()).map_or(share, |lane| lane.share);
         let operation = &signed.operation;
         let (key, seq, id, number) =
             (operation.lane_id(), operation.seq, operation.id(), self.arrived);
-        if state.is_some() {
-            self.update(now, &key, state);
-        }
+        self.update(now, &key, state);
         let is_in_turn = self.is_in_turn(&key, seq, state);
-        let portion = self.portions.entry(from).or_default();
-        // The operation counts as early at first. `mark_in_turn` below corrects that.
-        (portion.all, portion.early) =
-            (portion.all.saturating_add(taken), portion.early.saturating_add(taken));
-        portion.change(share, |holding| {
-            (holding.weight, holding.slots) = (weight, holding.slots.saturating_add(taken));
-            holding.operations.insert(number, (key, seq));
-        });
         (self.count, self.arrived) = (self.count.saturating_add(1), number.saturating_add(1));
         let new = Lane {
             state,
@@ -360,6 +311,8 @@ impl Mempool {
             signed,
             id,
             from,
+            heirs: BTreeSet::new(),
+            weight,
             since: now,
             number,
             due,
@@ -368,6 +321,8 @@ impl Mempool {
             is_listed: false,
             tokens: Vec::new(),
         };
+        // The operation counts as early at first. `mark_in_turn` below corrects that.
+        self.portions.entry(from).or_default().add(share, &waiting);
         lane.operations.insert(seq, waiting);
         if becomes_ready {
             self.set_ready(&key, Some(now));
@@ -384,16 +339,31 @@ impl Mempool {
     fn make_room(&mut self, claim: &Claim) -> Vec<Waiting> {
         let may_displace =
             self.portions.get(&claim.from).is_some_and(|portion| portion.yields_to(claim));
-        let displace = || {
-            let full = self
-                .portions
-                .get(&claim.from)
-                .filter(|portion| may_displace && portion.all >= claim.portion_max());
-            let (key, seq) = full?.next_to_displace()?;
-            self.stall(&key, seq);
-            self.remove(&key, seq)
-        };
-        std::iter::from_fn(displace).collect()
+        let mut displaced = Vec::new();
+        while may_displace
+            && let Some(portion) = self.portions.get(&claim.from)
+            && portion.all >= claim.portion_max()
+            && let Some((key, seq)) = portion.next_to_displace()
+        {
+            if self.move_to_heir(&key, seq, claim.portion_max()).is_none() {
+                displaced.extend(self.give_up(&key, seq));
+            }
+        }
+        displaced
+    }
+
+    /// Moves an operation to the portion of another of its senders, and returns that sender.
+    /// Returns `None` if none of them has a free slot.
+    fn move_to_heir(&mut self, key: &LaneId, seq: Seq, portion_max: usize) -> Option<Owner> {
+        let lane = self.lanes.get_mut(key)?;
+        let waiting = lane.operations.get_mut(&seq)?;
+        let has_room = |heir: &Owner| self.portions.get(heir).is_none_or(|to| to.all < portion_max);
+        let heir = waiting.heirs.iter().copied().find(has_room)?;
+        self.portions.get_mut(&waiting.from)?.remove(lane.share, waiting);
+        self.portions.entry(heir).or_default().add(lane.share, waiting);
+        waiting.heirs.remove(&heir);
+        waiting.from = heir;
+        Some(heir)
     }
 
     /// Records since when a lane has been ready, or with `None` that it is not ready. Keeps the
@@ -492,16 +462,7 @@ impl Mempool {
             self.lanes.remove(key);
         }
         self.count = self.count.saturating_sub(1);
-        let taken = slots(&waiting.signed);
-        if let Some(portion) = self.portions.get_mut(&waiting.from) {
-            portion.change(share, |holding| {
-                holding.slots = holding.slots.saturating_sub(taken);
-                holding.operations.remove(&waiting.number);
-            });
-            portion.all = portion.all.saturating_sub(taken);
-            portion.early =
-                portion.early.saturating_sub(if waiting.is_in_turn { 0 } else { taken });
-        }
+        self.portions.entry(waiting.from).or_default().remove(share, &waiting);
         Some(waiting)
     }
 
@@ -530,7 +491,7 @@ impl Mempool {
     /// operation is about to expire and `rival` is not. Returns the removed operation.
     ///
     /// Without this, a caller could keep the seq occupied at the sequencer with operations that
-    /// expire at once. The other members would wait for `rival` in vain, and come to suspect the
+    /// expire at once. The other members would wait for `rival` in vain, and complain about the
     /// sequencer.
     pub(crate) fn evict_expiring(&mut self, rival: &Operation, time_us: u64) -> Option<Waiting> {
         let (key, soon_us) = (rival.lane_id(), time_us.saturating_add(MARGIN_US / 2));
@@ -541,8 +502,7 @@ impl Mempool {
         {
             return None;
         }
-        self.stall(&key, rival.seq);
-        self.remove(&key, rival.seq)
+        self.give_up(&key, rival.seq)
     }
 
     /// Puts a lane into its share's line, and restarts the lane's search for an unlisted operation.
@@ -583,12 +543,15 @@ impl Mempool {
         }
     }
 
-    /// Marks all operations as unlisted, because a new sequencer has taken over.
+    /// Marks all operations as unlisted, because a new sequencer has taken over. Those that were
+    /// never retransmitted become due for that, because only the old sequencer may have them.
     pub(crate) fn unlist_all(&mut self) {
-        self.lanes
-            .values_mut()
-            .flat_map(|lane| lane.operations.values_mut())
-            .for_each(|w| w.is_listed = false);
+        for waiting in self.lanes.values_mut().flat_map(|lane| lane.operations.values_mut()) {
+            waiting.is_listed = false;
+            if waiting.tries == 0 {
+                waiting.due = 0;
+            }
+        }
         let keys: Vec<LaneId> = self.lanes.keys().copied().collect();
         keys.into_iter().for_each(|key| self.line_up(key));
     }
@@ -610,47 +573,31 @@ impl Mempool {
     /// Returns whether a share has an operation for an entry stamped `time_us`. Lanes without such
     /// an operation are removed from the front of the line, so on success the first lane has the
     /// operation. `state` reads a lane's current state from the ledger.
+    ///
+    /// A lane whose payer cannot cover the operation leaves the line until the next sweep.
     pub(crate) fn has_ready(
         &mut self,
         share: &Share,
         (now, time_us): (u64, u64),
         state: impl Fn(&LaneId) -> Option<LaneState>,
+        is_paid: impl Fn(&LaneId) -> bool,
     ) -> bool {
         while let Some(key) = self.first_lane(share) {
             self.update(now, &key, state(&key));
-            if self.lanes.get_mut(&key).is_some_and(|lane| lane.find_unlisted(time_us)) {
-                return true;
+            let Some(lane) = self.lanes.get_mut(&key) else { break };
+            if lane.find_unlisted(time_us) {
+                if is_paid(&key) {
+                    return true;
+                }
+                lane.is_set_aside = true;
             }
-            self.leave_line(&key);
-        }
-        false
-    }
-
-    /// Works like `has_ready`, but also requires that the lane's payer can cover the operation,
-    /// which `is_paid` checks. Lanes that fail this check leave the line until the next sweep.
-    /// `times` is `(now, time_us)`.
-    pub(crate) fn has_paid(
-        &mut self,
-        share: &Share,
-        times: (u64, u64),
-        state: impl Fn(&LaneId) -> Option<LaneState>,
-        is_paid: impl Fn(&LaneId) -> bool,
-    ) -> bool {
-        while self.has_ready(share, times, &state)
-            && let Some(key) = self.first_lane(share)
-            && let Some(lane) = self.lanes.get_mut(&key)
-        {
-            if lane.state.is_none() || is_paid(&key) {
-                return true;
-            }
-            lane.is_set_aside = true;
             self.leave_line(&key);
         }
         false
     }
 
     /// Removes the unlisted operations of the lanes whose payers cannot cover them. A lane that
-    /// `has_paid` has set aside returns to its line if its payer can pay again.
+    /// `has_ready` has set aside returns to its line if its payer can pay again.
     ///
     /// Returns the removed operations, and whether any lane has returned to its line.
     pub(crate) fn remove_unpaid(
@@ -675,59 +622,47 @@ impl Mempool {
             }
         }
         resumed.iter().for_each(|key| self.line_up(*key));
-        (self.drop_operations(unpaid), !resumed.is_empty())
+        let removed = unpaid.into_iter().filter_map(|(key, seq)| self.give_up(&key, seq));
+        (removed.collect(), !resumed.is_empty())
     }
 
     /// Marks the operation that [`Mempool::has_ready`] has just found as listed, and returns it.
     /// Its lane moves to the end of the line.
-    pub(crate) fn list_next(&mut self, share: &Share) -> Option<SignedOperation> {
+    pub(crate) fn list_next(&mut self, share: &Share, time_us: u64) -> Option<SignedOperation> {
         let key = self.first_lane(share)?;
         self.leave_line(&key);
         self.join_line(key);
-        let lane = self.lanes.get_mut(&key)?;
-        let waiting = lane.operations.get_mut(&lane.resume?)?;
+        self.list_from(&key, time_us)
+    }
+
+    /// Marks a lane's next operation as listed and returns it, if it can run at `time_us`.
+    pub(super) fn list_from(&mut self, key: &LaneId, time_us: u64) -> Option<SignedOperation> {
+        let lane = self.lanes.get_mut(key)?;
+        let seq = lane.find_unlisted(time_us).then_some(lane.resume?)?;
+        let waiting = lane.operations.get_mut(&seq)?;
         waiting.is_listed = true;
         Some(waiting.signed.clone())
     }
 
-    /// Returns the shares that are waiting for the sequencer. Each comes with the time since which
-    /// it has waited, and with the number of its ready lanes.
-    pub(super) fn ready(&self, time_us: u64) -> impl Iterator<Item = (Line, Ready)> {
+    /// Returns the lane of each share that has waited longest for the sequencer, and since when.
+    pub(super) fn waiting(&self, time_us: u64) -> impl Iterator<Item = (u64, Share, LaneId)> {
         self.ready.iter().filter_map(move |(share, lanes)| {
-            let (since, _) = self.oldest(lanes, time_us)?;
-            let lanes = u64::try_from(lanes.len()).unwrap_or(u64::MAX);
-            Some(((*share, Work::Operations), Ready { since, lanes }))
+            let is_waiting = |key| self.lanes.get(key).is_some_and(|lane| lane.is_waiting(time_us));
+            let (since, key) = lanes.iter().find(|(_, key)| is_waiting(key))?;
+            Some((*since, *share, *key))
         })
-    }
-
-    /// Returns the lane in `lanes` that has been ready the longest, and since when. Skips lanes for
-    /// whose wait the sequencer is not to blame.
-    fn oldest(&self, lanes: &BTreeSet<(u64, LaneId)>, time_us: u64) -> Option<(u64, LaneId)> {
-        lanes
-            .iter()
-            .copied()
-            .find(|(_, key)| self.lanes.get(key).is_some_and(|lane| lane.is_waiting(time_us)))
-    }
-
-    /// Returns since when the oldest operation that is ready to run has been waiting. `time_us` is
-    /// the shard's time at this replica.
-    pub(crate) fn waiting_since(&self, time_us: u64) -> Option<u64> {
-        self.ready(time_us).map(|(_, ready)| ready.since).min()
     }
 
     /// Returns whether a sweep is due, and if so schedules the next sweep. The caller then runs
     /// [`Mempool::remove_expired`], [`Mempool::remove_unpaid`] and [`Mempool::due_for_resend`].
     ///
-    /// These functions read every operation, so sweeps are separated by a pause. The first call at
-    /// or after the time `urgent_at` ends the pause early.
-    pub(crate) fn start_sweep(&mut self, now: u64, urgent_at: Option<u64>) -> bool {
-        let is_due =
-            now >= self.sweep_at || urgent_at.is_some_and(|at| self.swept_at < at && at <= now);
+    /// These functions read every operation, so sweeps are separated by a pause.
+    pub(crate) fn start_sweep(&mut self, now: u64) -> bool {
+        let is_due = now >= self.sweep_at;
         if is_due {
             let lanes = self.lanes.len().min(SWEEP_LANES_MAX);
             let for_lanes = SWEEP_LANE_US.saturating_mul(lanes as u64);
             let for_operations = SWEEP_US.saturating_mul(self.count as u64);
-            self.swept_at = now;
             self.sweep_at = now.saturating_add(for_lanes.max(for_operations));
         }
         is_due
@@ -756,15 +691,16 @@ impl Mempool {
                     *count = count.saturating_add(usize::from(waiting.is_in_turn));
                     !waiting.is_in_turn || *count > AGAIN_MAX
                 };
+                let is_own = waiting.from == Owner::Sender(me) || !waiting.tokens.is_empty();
                 // Count a try only when a copy is really sent. If skipped tries counted, an
                 // operation could be in the middle of a long backoff when its turn comes.
-                if is_left_out || waiting.due > now || (waiting.from != me && !waiting.is_in_turn) {
+                if is_left_out || waiting.due > now || (!is_own && !waiting.is_in_turn) {
                     continue;
                 }
                 waiting.tries = waiting.tries.saturating_add(1);
                 waiting.due =
                     now.saturating_add(round_trip.backed_off_us(Wait::Resend, waiting.tries));
-                if waiting.from == me {
+                if is_own {
                     own.push(waiting.signed.clone());
                 } else {
                     others.push(waiting.signed.clone());
@@ -774,43 +710,25 @@ impl Mempool {
         (own, others)
     }
 
-    /// Removes and returns the operations that have waited longer than [`KEEP_US`], or have expired
-    /// by the shard's time.
-    ///
-    /// The oldest operation of each share stays until it expires. Members use it to detect a
-    /// sequencer that ignores the share, and under load that can take longer than `KEEP_US`.
+    /// Removes and returns the operations that have waited too long, or have expired by the
+    /// shard's time.
     pub(crate) fn remove_expired(&mut self, now: u64, time_us: u64) -> Vec<Waiting> {
-        let oldest: BTreeSet<LaneId> =
-            self.ready.values().filter_map(|lanes| Some(self.oldest(lanes, time_us)?.1)).collect();
         let mut old = Vec::new();
         for (key, lane) in &self.lanes {
-            let kept = lane.state.filter(|_| oldest.contains(key)).map(|state| state.next);
-            let has_expired = |waiting: &Waiting| {
-                lane.state.is_some() && waiting.signed.operation.expires_us <= time_us
-            };
-            let is_stale = |waiting: &Waiting| {
-                now >= waiting.since.saturating_add(KEEP_US)
-                    && Some(waiting.signed.operation.seq) != kept
-            };
-            let is_old = |waiting: &Waiting| is_stale(waiting) || has_expired(waiting);
-            old.extend(
-                lane.operations
-                    .iter()
-                    .filter(|(_, waiting)| is_old(waiting))
-                    .map(|(seq, _)| (*key, *seq)),
-            );
+            for (seq, waiting) in &lane.operations {
+                let has_expired = waiting.signed.operation.expires_us <= time_us;
+                if now >= lane.kept_until(waiting) || (lane.state.is_some() && has_expired) {
+                    old.push((*key, *seq));
+                }
+            }
         }
-        self.drop_operations(old)
+        old.into_iter().filter_map(|(key, seq)| self.give_up(&key, seq)).collect()
     }
 
-    /// Removes and returns operations that have not run. The later operations of their lanes become
-    /// early.
-    fn drop_operations(&mut self, operations: Vec<(LaneId, Seq)>) -> Vec<Waiting> {
-        let remove = |(key, seq)| {
-            self.stall(&key, seq);
-            self.remove(&key, seq)
-        };
-        operations.into_iter().filter_map(remove).collect()
+    /// Removes and returns an operation that has not run. The later ones of its lane become early.
+    fn give_up(&mut self, key: &LaneId, seq: Seq) -> Option<Waiting> {
+        self.stall(key, seq);
+        self.remove(key, seq)
     }
 
     /// Marks the lane's operations from `seq` on as early. They cannot run now, so the sequencer is

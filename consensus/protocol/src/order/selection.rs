@@ -80,6 +80,13 @@ impl Order {
     /// Returns no items for `PAUSE_US` after the budget was found too low. An entry that would
     /// contain only tasks also has to wait for `PAUSE_US` after the last entry with tasks.
     pub(super) fn select(&mut self, cx: &Cx<'_>) -> Vec<Item> {
+        // An entry's first item runs unless the budget is empty.
+        if self.term.owes_oldest && cx.ledger.budget().at(entry_time(cx)).level_ns() > 0 {
+            self.term.owes_oldest = false;
+            if let Some(item) = self.list_oldest(cx) {
+                return vec![item];
+            }
+        }
         let is_paused = pause_left_us(cx.now, self.pace.tasks_at) > 0;
         let is_held = self.pace.held_at.is_some_and(|at| pause_left_us(cx.now, at) > 0);
         if is_held || (is_paused && self.mempool.shares().next().is_none()) {
@@ -95,6 +102,19 @@ impl Order {
             self.pace.tasks_at = cx.now;
         }
         items
+    }
+
+    /// Lists the operation or task that has waited longest, whatever its share's rank. Each term
+    /// begins with it, so progress does not depend on ranks that a predecessor has influenced.
+    fn list_oldest(&mut self, cx: &Cx<'_>) -> Option<Item> {
+        let task = self.tasks.values().min_by_key(|(since, _)| *since);
+        let waiting = self.mempool.waiting(entry_time(cx));
+        match waiting.filter(|(_, share, lane)| is_paid(cx, lane, *share)).min() {
+            Some((since, _, lane)) if task.is_none_or(|(task_since, _)| since <= *task_since) => {
+                self.mempool.list_from(&lane, entry_time(cx)).map(Item::Operation)
+            }
+            _ => task.map(|(_, item)| item.clone()),
+        }
     }
 
     /// Takes items from the shares in order of rank, until the entry is full or the budget is low.
@@ -125,7 +145,7 @@ impl Order {
                 break;
             }
             let has_item = |work: &Work| match work {
-                Work::Operations => self.mempool.has_paid(
+                Work::Operations => self.mempool.has_ready(
                     &share,
                     (cx.now, time_us),
                     |lane| cx.ledger.lane(lane),
@@ -149,7 +169,7 @@ impl Order {
                 break;
             }
             let item = match work {
-                Work::Operations => self.mempool.list_next(&share).map(Item::Operation),
+                Work::Operations => self.mempool.list_next(&share, time_us).map(Item::Operation),
                 Work::Queue | Work::Upgrade => take_task(cx, &mut tasks, (share, work), time_us),
             };
             let cost_ns = item.as_ref().map_or(0, |item| self.expected_ns(cx, &share, item));

@@ -1,8 +1,8 @@
 //! Divides a shard's budget fairly among *shares*, the parties that pay for work (protocol.md 9.8).
 //!
 //! This is a local policy and not part of the replicated state. Still, every committee member does
-//! the same bookkeeping: the sequencer to choose the items of its entries, and the others to check
-//! that it chooses fairly.
+//! the same bookkeeping: the sequencer to choose the items of its entries, and the others so that
+//! they can take over.
 //!
 //! The budget refills at a fixed rate, so costs are measured as refill time. An item that uses 1 %
 //! of a second's budget costs 10 ms.
@@ -157,7 +157,7 @@ pub(super) struct Shares {
 }
 
 impl Shares {
-    pub(super) fn debt_ns(&self, share: &Share) -> u64 {
+    fn debt_ns(&self, share: &Share) -> u64 {
         self.debts.get(share).map_or(0, |(debt_ns, _)| *debt_ns)
     }
 
@@ -191,8 +191,7 @@ impl Shares {
     /// A new share loses a part of its lead, which grows with its `demand`. To a replica that has
     /// just started, all shares are new.
     ///
-    /// Whatever its demand, a share ranks at most a quantum above its debt. The other replicas rely
-    /// on that to judge the sequencer (`delays.rs`), because they may see other demands.
+    /// Whatever its demand, a share ranks at most a quantum above its debt.
     pub(super) fn rank(&self, share: &Share, demand: u64) -> u64 {
         // Deliveries come from many senders, so their past costs say little about the next one.
         let known = self.known(share).filter(|_| *share != Share::Deliveries);

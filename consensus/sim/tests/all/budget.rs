@@ -104,7 +104,7 @@ fn serve_beside_strangers(salt: u32) {
         50,
         "paid three seconds ago"
     );
-    assert_eq!((lab.replica(1).log_head().term, lab.replica(1).log_head().patience), (Epoch(0), 0));
+    assert_eq!(lab.replica(1).log_head().term, Epoch(0));
     let (total, seconds) = (ledger.budget().total, (lab.now - start) / 1_000_000);
     let used = [
         (total.fuel - before.total.fuel) / LIMITS.fuel_per_second,
@@ -218,7 +218,8 @@ fn a_full_shard_follows_new_budgets_and_ignores_stale_approvals() {
         let percent = (fuel[8] - fuel[4]) * 25 / want.fuel_per_second;
         assert!((85..=115).contains(&percent), "{percent} % of {want:?}");
     }
-    assert_eq!((trial.watch().seats.resized, trial.lab.replica(1).log_head().patience), (2, 0));
+    assert_eq!(trial.watch().seats.resized, 2);
+    assert_eq!(trial.lab.replica(1).log_head().recency[..3], [254, 255, 0], "two terms have ended");
 }
 
 #[test]

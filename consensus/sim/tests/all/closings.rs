@@ -122,13 +122,13 @@ pub(crate) fn certified_payment_without_funds() -> Check {
     trial.settle(1)
 }
 
-/// Right after the closing cut an operation does not reach the sequencer, so the next cut comes
-/// early.
+/// Right after the closing cut a member complains, so the next cut comes early.
 pub(crate) fn early_cut_after_the_closing_one() -> Check {
     let (mut trial, _) = approved(3);
     trial.lab.live(150_000, |_| true);
     assert_eq!(trial.lab.replica(0).log_head().sequencer, ReplicaIndex(1));
     trial.call(0);
+    crate::failover::complain(&mut trial.lab, 0, 1);
     trial.lab.live(500_000, |mail| !matches!(mail.message, Message::Operations(_)));
     assert_eq!(trial.lab.replica(0).decided(), Epoch(3));
     trial.settle(1)

@@ -123,11 +123,9 @@ impl Net {
         self.ask(&signed).ok()?.outcome.ok()
     }
 
-    /// Whether no cut has found enough suspicion to replace the first sequencer, or to raise the
-    /// patience with it.
+    /// Whether the first sequencer is still in office.
     fn is_trusted(&self) -> bool {
-        let head = self.trial.lab.replica(1).log_head();
-        (head.term, head.patience) == (Epoch(0), 0)
+        self.trial.lab.replica(1).log_head().term == Epoch(0)
     }
 
     /// Checks the ledger of replica 1 against the plain one, and lets it audit itself.
@@ -190,8 +188,6 @@ fn call_under_load(victim: (u64, Payer), load: &[(u64, Payer)], is_left_out: boo
 fn is_replaced_only_if_it_leaves_out(victim: (u64, Payer), own_share: [u64; 3]) {
     let others = [2, 3, 4, 6, 7].map(|caller| (caller, Payer::Caller));
     let own = own_share.map(|caller| (caller, victim.1));
-    // In the last case the sequencer's excuses outlast the time for which a pool keeps other
-    // operations.
     for load in [&[][..], &others, &own, &[&own[..1], &others].concat()] {
         let [honest, lying] =
             [false, true].map(|is_left_out| call_under_load(victim, load, is_left_out));

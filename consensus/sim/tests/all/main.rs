@@ -14,6 +14,7 @@ mod budget;
 mod byzantine;
 mod closings;
 mod executor;
+mod failover;
 mod fees;
 mod first_start;
 mod gas;

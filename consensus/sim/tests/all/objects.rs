@@ -35,9 +35,9 @@ fn a_dead_sequencer_is_replaced_and_comes_back_as_a_voter() {
     lab.live(600_000, |_| true);
     assert_eq!(answers(&lab), [(1, 1), (2, 2)], "the next one goes on after a quarter of a second");
     assert!(lab.replica(1).log_head().term > Epoch(0));
-    // It has missed all that, and takes part again.
+    // It has missed all that, and takes part again. Meanwhile its successor's tenure ends.
     lab.start(0);
-    lab.live(1_500_000, |_| true);
+    lab.live(5_000_000, |_| true);
     lab.stop(1);
     lab.operate(0, 3, &call(2));
     lab.live(1_500_000, |_| true);
@@ -146,7 +146,7 @@ fn operations_at_the_edge_of_their_time_depose_no_sequencer() {
         // Its lane is about to be forgotten.
         lab.operate(1, 0, &call_of(1, 1));
         lab.live(
-            3_000_000,
+            6_000_000,
             |mail| !matches!(&mail.message, Message::Report(report) if report.doubt),
         );
         assert!(lab.mail.is_empty(), "{ahead_us}: {:?}", lab.mail);
@@ -171,6 +171,7 @@ fn a_confirmed_read_sees_what_another_replica_has_answered() {
 fn two_of_three_go_on_whatever_was_final_while_the_third_suspected_the_sequencer() {
     let mut lab = Lab::new(0);
     lab.operate(2, 100, &call_of(1, 0));
+    crate::failover::complain(&mut lab, 1, 2);
     for seq in 0..20 {
         lab.operate(1, seq, &call(seq));
         lab.live(20_000, |mail| mail.to != 2 && mail.from != 2);
@@ -540,4 +541,26 @@ fn a_thousand_calls_at_one_time_leave_room_for_payments_and_other_objects() {
         );
     }
     assert_eq!((counts(&lab, 1, &busy).rung, lab.replica(1).log_head().term), (1_000, Epoch(0)));
+}
+
+/// Runs a call while the store of `node` holds what it has signed for another one, as if a bug had
+/// made its log forget that.
+fn call_beside_a_forgotten_rival(node: usize) {
+    let mut lab = Lab::new(0);
+    let mut other = lab.copy();
+    ask(&mut other, 2, &call_of(1, 0)).unwrap();
+    lab.places[node].store = other.places[node].store.clone();
+    ask(&mut lab, 2, &call(0)).unwrap();
+}
+
+#[test]
+#[should_panic(expected = "is signed already")]
+fn a_sequencer_stops_rather_than_sign_a_second_entry() {
+    call_beside_a_forgotten_rival(0);
+}
+
+#[test]
+#[should_panic(expected = "contradicts")]
+fn a_voter_stops_rather_than_sign_a_second_vote() {
+    call_beside_a_forgotten_rival(1);
 }

@@ -1,15 +1,14 @@
 //! The ordered log: every schedule within small bounds, and what the search does not reach.
 //! `smt-sim order` goes deeper.
 
-use smt_consensus::order::failover::{NoCut, PATIENCE_MAX, Progress, next_cut, suspects_from};
+use smt_consensus::order::failover::{NoCut, next_cut};
 use smt_consensus::order::log::{Counted, Link, Log, LogReport, OPEN_MAX, Taken};
-use smt_consensus::timeouts::RoundTrip;
 use smt_sim::order::{Bounds, search};
 use smt_sim::shape::shape;
 use smt_types::cut::Phase;
 use smt_types::log::LogVote;
 use smt_types::{Digest, Epoch, LogHead, LogPoint, ReplicaIndex, Signature};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[test]
 #[ignore = "slow: scripts/test networks"]
@@ -137,79 +136,47 @@ fn two_entries_of_a_triad_at_one_position_stop_its_log() {
     assert_eq!(next_cut(&log, Epoch(1), &BTreeMap::new()), Err(NoCut::Forked));
 }
 
-#[test]
-fn cuts_change_sequencer_and_patience() {
-    let cut = LogHead { sequencer: ReplicaIndex(2), patience: 1, ..LogHead::default() };
-    let log = log(3, 0, cut);
-    let decided = |epoch, suspects: [Option<bool>; 3]| {
-        let report = |doubt| LogReport { log: LogPoint::default(), doubt };
-        let reports = (0..)
-            .zip(suspects)
-            .filter_map(|(place, doubt)| Some((ReplicaIndex(place), report(doubt?))));
-        next_cut(&log, Epoch(epoch), &reports.collect()).unwrap()
+/// Returns the log's head after a cut of the reports of `seats`, of which the first `suspecting`
+/// suspect the sequencer.
+fn decide(size: usize, head: LogHead, seats: &[u8], suspecting: usize) -> LogHead {
+    let report = |(index, seat): (usize, &u8)| {
+        (ReplicaIndex(*seat), LogReport { log: head.end, doubt: index < suspecting })
     };
-    assert_eq!(decided(1, [Some(false), Some(false), None]), cut);
-    assert_eq!(decided(8, [Some(false), Some(false), None]), LogHead { patience: 0, ..cut });
-    assert_eq!(decided(8, [Some(true), Some(false), Some(false)]), LogHead { patience: 2, ..cut });
-    let next = LogHead { patience: 2, term: Epoch(3), ..cut };
-    assert_eq!(
-        decided(3, [Some(true), Some(true), None]),
-        LogHead { sequencer: ReplicaIndex(0), ..next }
-    );
-    assert_eq!(
-        decided(3, [None, Some(true), Some(true)]),
-        LogHead { sequencer: ReplicaIndex(1), ..next }
-    );
+    let reports = seats.iter().enumerate().map(report).collect();
+    next_cut(&log(size, 0, head), Epoch(head.term.0 + 1), &reports).unwrap()
 }
 
 #[test]
-fn suspicions_come_in_time() {
-    const P: u64 = 250_000;
-    let near = RoundTrip::default();
-    let cases = [
-        ("nothing waits", Progress::default(), None),
-        (
-            "nothing becomes final",
-            Progress { waiting_since: Some(P), ..Progress::default() },
-            Some(2 * P),
-        ),
-        (
-            "others become final",
-            Progress { waiting_since: Some(P), final_at: 3 * P, ..Progress::default() },
-            Some(4 * P),
-        ),
-        (
-            "one is left out",
-            Progress { waiting_since: Some(P), final_at: 9 * P, ..Progress::default() },
-            Some(9 * P),
-        ),
-        (
-            "a new sequencer",
-            Progress { waiting_since: Some(P), appointed_at: 5 * P, ..Progress::default() },
-            Some(6 * P),
-        ),
-        (
-            "another suspects",
-            Progress { final_at: P, suspecting: 1, ..Progress::default() },
-            Some(P + P / 2),
-        ),
-    ];
-    for (name, progress, expected) in cases {
-        assert_eq!(
-            suspects_from(&log(3, 1, LogHead::default()), &progress, near),
-            expected,
-            "{name}"
-        );
-        let own = suspects_from(&log(3, 0, LogHead::default()), &progress, near);
-        assert_eq!(own.is_some(), progress.waiting_since.is_some(), "{name}: the sequencer itself");
-        assert!(
-            own.is_none_or(|own| own > P + (P << PATIENCE_MAX)),
-            "{name}: the sequencer is the last"
-        );
-        let patient = LogHead { patience: 1, ..LogHead::default() };
-        assert!(
-            suspects_from(&log(3, 1, patient), &progress, near) >= expected,
-            "{name}: more patience"
-        );
+fn a_quorum_of_suspicions_appoints_the_reporter_that_has_waited_longest() {
+    let mut head = LogHead::default();
+    assert_eq!(decide(3, head, &[0, 1, 2], 1), head);
+    for (term, (seats, next)) in (1..).zip([(&[0, 2][..], 2), (&[0, 1, 2], 1), (&[0, 1, 2], 0)]) {
+        head = decide(3, head, seats, 2);
+        assert_eq!((head.term, head.sequencer), (Epoch(term), ReplicaIndex(next)));
+    }
+}
+
+/// Every third seat lies. The liars propose all cuts, and leave out the report of each honest seat
+/// that would be appointed, for as long as a quorum remains.
+#[test]
+fn liars_cannot_keep_the_role_by_choosing_reports() {
+    for size in [4, 9, 27] {
+        let committee = shape(0, size).network.committees[0].clone();
+        let lies = |seat: u8| seat.is_multiple_of(3) && usize::from(seat / 3) < committee.liars();
+        let (mut head, mut sequencers) = (LogHead::default(), vec![0]);
+        for _ in 0..300 {
+            let mut seats: Vec<u8> = (0..size as u8).collect();
+            head = loop {
+                let next = decide(size, head, &seats, size);
+                if lies(next.sequencer.0) || seats.len() == committee.quorum() {
+                    break next;
+                }
+                seats.retain(|seat| *seat != next.sequencer.0);
+            };
+            sequencers.push(head.sequencer.0);
+        }
+        for terms in sequencers.windows(committee.quorum()) {
+            assert_eq!(BTreeSet::from_iter(terms).len(), terms.len(), "{terms:?}");
+        }
     }
 }

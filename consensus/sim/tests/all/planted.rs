@@ -89,7 +89,7 @@ fn seeds(bug: Bug, end: u64) -> impl Iterator<Item = u64> {
 }
 
 fn caught(bug: Bug) -> Option<String> {
-    if bug == Bug::FollowSlowly {
+    if bug == Bug::NeverEcho {
         return late_hand_over();
     }
     if bug == Bug::BelieveOneReplica {

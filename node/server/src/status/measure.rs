@@ -93,8 +93,7 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
             live: replica.live(),
             contested: replica.contested(),
             convictions: replica.misbehaviour(),
-            // `patience` is how often the timeout for the sequencer has been doubled.
-            log: (replica.ledger().ran(), log.sequencer.0, log.patience),
+            log: (replica.ledger().ran(), log.sequencer.0, log.term.0),
             // These are the final log entries that have not run yet.
             backlog: replica.backlog(),
             // These are the payments and messages that wait to be delivered to objects.

@@ -15,7 +15,7 @@ from .testnet import find
 #: The port of a replica with new keys. A thief may still be listening at the old one.
 NEW_PORT = 9450
 #: The pause between the restarts of two replicas that the book asks for.
-UPGRADE_PAUSE_EPOCHS = 10
+UPGRADE_PAUSE_SECONDS = 10
 
 
 class Faults:
@@ -225,7 +225,7 @@ class Faults:
                 operator.install(net.program)
                 self._restart(operator, **settings)
                 wait_until_ready(net.replicas)
-                time.sleep(UPGRADE_PAUSE_EPOCHS * plan.EPOCH_MS / 1000)
+                time.sleep(UPGRADE_PAUSE_SECONDS)
         rules = net.replicas[0].insist("smt_getSeats")["rules_known"]
         for shard in net.shards:
             for node in shard[: plan.QUORUM]:

@@ -2,6 +2,7 @@
 //! that the lanes give.
 
 use super::*;
+use crate::order::shares::load;
 use smt_types::{Address, Bounded, NetworkId, PublicKey, Signature};
 
 /// An operation in one of nine lanes, three at each object. Object 0 stands for members' own
@@ -113,8 +114,8 @@ fn indexes_and_counters_follow_the_lanes() {
                 5 if state.is_none() => drop(mempool.remove(&key, seq)),
                 5 => mempool.unlist(&key, seq),
                 6 => drop(mempool.remove_expired(now, now)),
-                7 | 8 if mempool.has_ready(&share, (now, now), ledger) => {
-                    assert!(mempool.list_next(&share).is_some(), "{at}")
+                7 | 8 if mempool.has_ready(&share, (now, now), ledger, |_| true) => {
+                    assert!(mempool.list_next(&share, now).is_some(), "{at}")
                 }
                 9 => {
                     let tries = |mempool: &Mempool| -> u32 {
@@ -140,14 +141,14 @@ fn indexes_and_counters_follow_the_lanes() {
                     check(&mempool, now, &at);
                     // Portions of twelve fill up.
                     let claim = Claim {
-                        from: ReplicaIndex(draw(2) as _),
+                        from: Owner::Sender(ReplicaIndex(draw(2) as _)),
                         members: MEMPOOL_MAX / 12,
                         share,
                         weight: 2,
                     };
-                    if mempool.get_mut(&key, seq).is_none()
-                        && mempool.has_room(&claim, &key, seq, state)
-                    {
+                    if let Some(waiting) = mempool.get_mut(&key, seq) {
+                        waiting.add_sender(claim.from);
+                    } else if mempool.has_room(&claim, &key, seq, state) {
                         let arguments = Bounded::truncated(vec![
                             0;
                             [0, 0, 0, 9_000, 64 << 10]
@@ -165,7 +166,12 @@ fn indexes_and_counters_follow_the_lanes() {
 }
 
 fn insert(mempool: &mut Mempool, now: u64, operation: Operation, state: Option<LaneState>) {
-    let claim = Claim { from: ReplicaIndex(0), members: 3, share: Share::Confirmations, weight: 1 };
+    let claim = Claim {
+        from: Owner::Sender(ReplicaIndex(0)),
+        members: 3,
+        share: Share::Confirmations,
+        weight: 1,
+    };
     mempool.insert(
         now,
         now,
@@ -181,7 +187,9 @@ fn a_members_operations_are_listed_as_they_came() {
     [5, 9, 1].into_iter().for_each(|seq| insert(&mut mempool, 0, operation(0, seq, 1), None));
     let share = Share::Confirmations;
     let listed = std::iter::from_fn(|| {
-        mempool.has_ready(&share, (0, 0), |_| None).then(|| mempool.list_next(&share))?
+        mempool
+            .has_ready(&share, (0, 0), |_| None, |_| true)
+            .then(|| mempool.list_next(&share, 0))?
     });
     assert_eq!(listed.map(|signed| signed.operation.seq.0).collect::<Vec<_>>(), [5, 9, 1]);
 }
@@ -195,15 +203,4 @@ fn the_oldest_lane_is_sent_again_whatever_its_number() {
     let [.., last] = [1, 2, 3]
         .map(|round| mempool.due_for_resend(round * 5_000_000, RoundTrip::NEAR, ReplicaIndex(0)).0);
     assert_eq!((last.len(), last[0].operation.lane), (AGAIN_MAX, 99));
-}
-
-#[test]
-fn a_silent_log_cuts_the_pause_between_sweeps_short_once() {
-    let mut mempool = Mempool::default();
-    (0..100).for_each(|seq| insert(&mut mempool, 0, operation(0, seq, 1), None));
-    let sweeps = [(1, None), (2, None), (3, Some(4)), (4, Some(4)), (5, Some(4))];
-    assert_eq!(
-        sweeps.map(|(now, urgent_at)| mempool.start_sweep(now, urgent_at)),
-        [true, false, false, true, false]
-    );
 }

@@ -311,6 +311,8 @@ fn a_dropped_entry_does_not_use_up_an_answer() {
     }));
     lab.lose(is_lost);
     lab.stop(1);
+    // The second sequencer is replaced only after its tenure.
+    lab.live(SECOND, |_| true);
     assert_works(&mut lab, &[5, 8]);
 }
 

@@ -67,7 +67,7 @@ fn operations_behind_an_expired_one_raise_no_suspicion() {
     [0, 2].into_iter().for_each(|node| lab.stop(node));
     for seq in 0..3 {
         lab.operate(1, 0, &call(&lab, 0, seq));
-        lab.live(7_500_000, |_| true);
+        lab.live(if seq == 0 { 17_500_000 } else { 7_500_000 }, |_| true);
     }
     [0, 2].into_iter().for_each(|node| lab.start(node));
     lab.live(2 * SECOND, |_| true);

@@ -1,0 +1,204 @@
+//! The log's failure detector (protocol.md 9.3). Complaints spread as in Bracha's reliable
+//! broadcast (Information and Computation, 1987).
+//!
+//! A member *complains* while work waits too long or the sequencer ignores pings. That stops no
+//! vote, so a false complaint is harmless. A member also *echoes* the complaints of more peers than
+//! can be Byzantine. Once a quorum complains, it *suspects* the sequencer in its reports, and a cut
+//! ends the term (`failover.rs`).
+//!
+//! Members do not judge whether the sequencer is fair, because a Byzantine sequencer controls most
+//! of what they could observe. Instead, every deadline has a fixed cap, and a new sequencer has a
+//! *tenure* in which it can work however impatient its peers are.
+//!
+//! All times are in microseconds. `planted(..)` is false except in tests.
+
+use super::Order;
+use super::load::HEADROOM_NS;
+use crate::context::Cx;
+use crate::effect::Ignored;
+use crate::epoch::EpochState;
+use crate::planted::{Bug, planted};
+use crate::timeouts::Wait;
+use smt_types::ReplicaIndex;
+use smt_types::evidence::TWO_ENTRIES;
+use smt_types::message::{Message, NodeId, Standing};
+use std::collections::BTreeMap;
+
+/// How long a new sequencer is safe from complaints, unless there is evidence against it.
+const TENURE_US: u64 = 5_000_000;
+
+/// The cap on how long a predecessor's use of the budget postpones the tenure. It covers a stamp
+/// that is 5 s ahead, and the overdraft at a public network's rates.
+const DEBT_US_MAX: u64 = 7_500_000;
+
+/// How long work may wait without an excuse.
+const WAIT_US: u64 = 3_000_000;
+
+/// How long work may wait whatever the excuse. Under overload a term lasts this long, and a
+/// hand-over on slow machines can take 2 s, so a shorter time would cost over a tenth of the calls.
+pub(super) const WAIT_US_MAX: u64 = 25_000_000;
+
+/// Work that has run excuses this many times its cost, so a shard that uses a sixteenth of its
+/// budget counts as busy. A slow machine may be unable to use much more.
+const EXCUSE_FACTOR: u64 = 16;
+
+/// The sequencer is pinged this many times per [`Wait::Sequencer`] while it is quiet.
+const PINGS: u64 = 5;
+
+/// How often a complaint is repeated.
+const REPEAT_US: u64 = 250_000;
+
+/// How long a complaint counts unless it is repeated. If it lasted for the term, a member could be
+/// left suspecting alone after its peers have restarted, and would keep forcing early cuts.
+const LAPSE_US: u64 = 2_000_000;
+
+/// What a member has observed during the current term. None of it is stored.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Term {
+    /// Whether the sequencer has yet to list the oldest work (the rule "oldest" in protocol.md).
+    pub(super) owes_oldest: bool,
+    /// Waits count from this time at the earliest.
+    starts_at: u64,
+    /// When the tenure ends. It is 0 if the term began before this replica started.
+    tenure_ends_at: u64,
+    /// The time up to which the work that has run excuses the wait of other work.
+    excused_to: u64,
+    /// When the sequencer last answered a ping.
+    answered_at: u64,
+    /// When we sent the first and the last ping of the newest series.
+    first_ping_at: u64,
+    last_ping_at: u64,
+    /// When each member last complained, including this replica.
+    complaints: BTreeMap<ReplicaIndex, u64>,
+}
+
+impl Term {
+    /// Begins the term of a sequencer that has just been appointed. Its time starts when it can
+    /// afford any item, so that its predecessor cannot spoil the tenure by emptying the budget.
+    pub(super) fn begin(cx: &Cx<'_>) -> Term {
+        let (budget, budgets) = (cx.ledger.budget(), cx.ledger.budgets());
+        let debt_us = budget.taken(&budgets).time_ns(&budgets).saturating_sub(HEADROOM_NS) / 1_000;
+        let refilled_at = budget.time_us.saturating_add(debt_us);
+        let starts_at = refilled_at.clamp(cx.now, cx.now.saturating_add(DEBT_US_MAX));
+        let tenure_ends_at = starts_at.saturating_add(TENURE_US);
+        Term { owes_oldest: true, starts_at, tenure_ends_at, ..Term::default() }
+    }
+}
+
+impl Order {
+    /// Returns whether this replica suspects the sequencer, because a quorum complains.
+    ///
+    /// Reports can overtake complaints, so it also believes more suspecting reports than can be
+    /// Byzantine. And it suspects after a cut has announced new keys, rules or budgets, because
+    /// such a change takes effect at the end of a term.
+    pub(crate) fn suspects(&self, cx: &Cx<'_>, epoch: &EpochState) -> bool {
+        let suspecting = epoch.reports.values().filter(|report| report.doubt).count();
+        self.term.complaints.len() >= cx.id.committee.quorum()
+            || suspecting > cx.id.committee.liars()
+            || epoch.announced.is_some()
+    }
+
+    /// Returns whether a complaint of `member` counts at present.
+    pub(crate) fn complains(&self, member: ReplicaIndex) -> bool {
+        self.term.complaints.contains_key(&member)
+    }
+
+    /// Handles a peer's complaint, ping or answer to a ping.
+    pub(crate) fn on_standing(&mut self, cx: &mut Cx<'_>, from: NodeId, standing: Standing) {
+        let Standing { term, complains, asks } = standing;
+        if term != self.log.cut().term || !cx.id.committee.has(from.replica) {
+            return cx.ignore(Ignored::Unfit);
+        }
+        if from.replica == self.log.cut().sequencer {
+            self.term.answered_at = cx.now;
+        }
+        // A sequencer that must not sign stays silent, so that it is replaced quickly.
+        if asks && cx.is_working() {
+            cx.send(from, Message::Standing(Standing { term, complains: false, asks: false }));
+        }
+        if complains {
+            self.term.complaints.insert(from.replica, cx.now);
+            self.update_complaints(cx, false);
+            self.arm_waiting_check_timer(cx);
+        }
+    }
+
+    /// Checks the sequencer's deadlines, and pings it or complains if that is due.
+    pub(super) fn watch_sequencer(&mut self, cx: &mut Cx<'_>) {
+        if !cx.is_working() {
+            // The work may be waiting for our own votes, so this time does not count.
+            self.term.starts_at = self.term.starts_at.max(cx.now);
+        }
+        let since = self.waiting_in_term_since(cx);
+        let has_failed = since.is_some_and(|at| self.ignores_pings(cx, at) || self.is_late(cx, at));
+        let is_past_tenure = cx.now >= self.term.tenure_ends_at;
+        self.update_complaints(cx, (has_failed && is_past_tenure) || self.has_equivocated(cx));
+    }
+
+    /// Returns whether the sequencer must be watched even if no work waits.
+    pub(super) fn is_disputed(&self, cx: &Cx<'_>) -> bool {
+        !self.term.complaints.is_empty() || self.has_equivocated(cx)
+    }
+
+    /// Extends the sequencer's excuse, because work that has cost `cost_us` of the budget has run.
+    /// Excuses cannot be saved up beyond the time in which the budget regains that cost.
+    pub(super) fn excuse(&mut self, cx: &Cx<'_>, cost_us: u64) {
+        let from = self.waiting_in_term_since(cx).unwrap_or(cx.now).max(self.term.excused_to);
+        let earned_to = from.saturating_add(cost_us.saturating_mul(EXCUSE_FACTOR));
+        self.term.excused_to = earned_to.min(cx.now.saturating_add(cost_us)).max(from);
+    }
+
+    /// Returns since when the oldest work has been waiting for the current sequencer.
+    fn waiting_in_term_since(&self, cx: &Cx<'_>) -> Option<u64> {
+        self.waiting_since(cx).map(|since| since.max(self.term.starts_at))
+    }
+
+    /// Returns whether work that has been waiting `since` that time has missed its deadline.
+    fn is_late(&self, cx: &Cx<'_>, since: u64) -> bool {
+        let deadline = since.max(self.term.excused_to).saturating_add(WAIT_US);
+        self.caught_up_at(cx) >= deadline.min(since.saturating_add(WAIT_US_MAX))
+    }
+
+    /// Pings a sequencer that is quiet although work has been waiting `since` that time. Returns
+    /// whether it has been quiet for [`Wait::Sequencer`].
+    fn ignores_pings(&mut self, cx: &mut Cx<'_>, since: u64) -> bool {
+        let (head, term) = (self.log.cut(), &mut self.term);
+        let pause_us = cx.wait_us(Wait::Sequencer) / PINGS;
+        let quiet_since = since.max(self.final_at).max(term.answered_at);
+        if self.log.is_sequencer() || cx.now < quiet_since.saturating_add(pause_us) {
+            return false;
+        }
+        // Count from our first ping, so that a pause of our own is not blamed on the sequencer.
+        if term.first_ping_at <= quiet_since {
+            term.first_ping_at = cx.now;
+        }
+        if cx.now >= term.last_ping_at.saturating_add(pause_us) {
+            term.last_ping_at = cx.now;
+            let ping = Standing { term: head.term, complains: false, asks: true };
+            cx.send(cx.id.peer(head.sequencer), Message::Standing(ping));
+        }
+        cx.now.saturating_sub(term.first_ping_at) >= pause_us.saturating_mul(PINGS - 1)
+    }
+
+    /// Returns whether the sequencer has signed two entries at one position. Such a sequencer can
+    /// keep one replica busy replacing entries, while the others notice no delay.
+    fn has_equivocated(&self, cx: &Cx<'_>) -> bool {
+        cx.misbehaviour.contains(&(self.log.cut().sequencer, TWO_ENTRIES))
+    }
+
+    /// Forgets the complaints that have lapsed, and broadcasts ours if we have a cause of our own
+    /// or an honest peer must be complaining. The sequencer does so too, because it is needed for
+    /// the quorum if only q replicas are up.
+    fn update_complaints(&mut self, cx: &mut Cx<'_>, has_cause: bool) {
+        let (me, complaints) = (cx.me().replica, &mut self.term.complaints);
+        complaints.retain(|_, at| cx.now < at.saturating_add(LAPSE_US));
+        let peers = complaints.keys().filter(|member| **member != me).count();
+        let echoes = peers > cx.id.committee.liars() && !planted(Bug::NeverEcho);
+        let is_due = complaints.get(&me).is_none_or(|at| cx.now >= at.saturating_add(REPEAT_US));
+        if (has_cause || echoes) && is_due && cx.is_working() {
+            complaints.insert(me, cx.now);
+            let complaint = Standing { term: self.log.cut().term, complains: true, asks: false };
+            cx.broadcast(Message::Standing(complaint));
+        }
+    }
+}
