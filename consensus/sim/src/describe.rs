@@ -48,7 +48,11 @@ pub fn brief(message: &Message) -> String {
             format!("batch {}/{} {:?}: {ids}", b.header.gateway, b.header.number, b.header.digest())
         }
         Message::Vote(v, _) => format!("vote {:?} [{}]", v.header, bits(&v.bits)),
-        Message::Certificate(c) => format!("certificate {:?} of {}", c.header, c.votes.len()),
+        Message::Certificate(c) => {
+            let votes =
+                c.votes.iter().map(|vote| format!(" {}[{}]", vote.replica, bits(&vote.bits)));
+            format!("certificate {:?} by{}", c.header, votes.collect::<String>())
+        }
         Message::Applied(a) => {
             format!(
                 "applied {:?} by {} [{}] open {}",

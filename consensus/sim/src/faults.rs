@@ -1,12 +1,11 @@
 //! Which faults a run uses, and how strongly: drawn per run (swarm testing), so that runs differ in
 //! kind.
 
-use crate::liars::Lie;
 use crate::random::Random;
 use smt_types::ShardAddress;
 
 /// Kinds of messages that a run may lose more of than of others.
-const KINDS: [&str; 12] = [
+const KINDS: [&str; 14] = [
     "vote",
     "certificate",
     "applied",
@@ -19,6 +18,8 @@ const KINDS: [&str; 12] = [
     "operations",
     "entry",
     "log_vote",
+    "excerpt",
+    "standing",
 ];
 
 /// A fault that lasts longer than every timeout and back-off. It ends a run's faults.
@@ -118,8 +119,10 @@ pub struct Faults {
     pub link_max: u64,
     /// Whether the links of liars have no such delay.
     pub quick_liars: bool,
-    /// Lies that the liars tell together, one of them as the first sequencer.
-    pub plot: Option<&'static [Lie]>,
+    /// Whether the run is a siege: an attack that never ends, on a timely network.
+    pub is_siege: bool,
+    /// Whether the liars' replicas accept any signature, so that the adversary can delude them.
+    pub deludes: bool,
     /// Mean time between two clocks that go wrong; 0 for none.
     pub wrong_clock: u64,
     /// A long fault, and its length.
@@ -288,6 +291,50 @@ impl Faults {
         }
     }
 
+    /// Draws a siege. Committees of five, six and nine stay safe with more liars than they can go
+    /// on with, so they expose a threshold that confuses the two numbers.
+    #[must_use]
+    pub fn draw_siege(seed: u64, random: &mut Random) -> Faults {
+        let replicas = if random.chance(700) { 4 } else { random.pick(&[3, 5, 5, 5, 6, 6, 7, 9]) };
+        let quorum = smt_types::committee::quorum(replicas);
+        let safe = 2 * quorum - replicas - 1;
+        let live = safe.min(replicas - quorum);
+        let liars = random.pick(&[live, safe, safe.min(live + 1)]);
+        Faults {
+            is_siege: true,
+            level: u8::from(random.chance(200)),
+            replicas,
+            liars,
+            deludes: random.chance(if liars > 1 { 600 } else { 100 }),
+            prices: seed % 4 == 1,
+            delay: (random.between(100, 3_000), random.between(100, 8_000)),
+            far: random.between(0, 30_000),
+            link_max: random.pick(&[0, 0, 40_000, 0, 150_000, 40_000]),
+            quick_liars: random.chance(600),
+            skew: random.pick(&[0, 5_000, 150_000]),
+            sync: random.pick(&[200, 1_000, 5_000]),
+            job_max: random.pick(&[200, 5_000]),
+            // Beside the liars, each crash takes the quorum away, so it has to be short.
+            crash: random.pick(&[0, 0, 0, 6_000_000]),
+            down: 20_000,
+            aimed: 700,
+            deaths: random.chance(300),
+            batch_max: random.pick(&[16, 64]),
+            answer_wait: 4_000,
+            answer_bytes: 1 << 20,
+            cut_slice: random.pick(&[3, 2_048]),
+            retained: random.chance(150).then_some(4),
+            small: Some(SmallLimits {
+                batches: random.pick(&[2, 4, 16, 64]),
+                payments: random.pick(&[48, 1_024]),
+                keep_open_us: random.pick(&[1_000_000, 3_000_000, 10_000_000]),
+                credits: random.pick(&[30, 3_000]),
+                queue: random.pick(&[24, 100]),
+            }),
+            ..Faults::default()
+        }
+    }
+
     /// Draws what troubles credits on long routes. Few operations are called, because many shards
     /// are costly to simulate.
     pub fn draw_routed(&mut self, random: &mut Random) {
@@ -336,7 +383,6 @@ impl Faults {
             self.call_every = self.call_every.max(100_000);
         }
         if has_liars && random.chance(300) {
-            self.plot = Some(random.pick(&Lie::PLOTS));
             (self.quick_liars, self.link_max) = (true, random.pick(&[10_000, 40_000, 150_000]));
         }
     }

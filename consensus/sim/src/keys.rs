@@ -120,3 +120,21 @@ impl Checker for StandInChecker {
         header_message(header)
     }
 }
+
+/// Accepts any signature, as a liar may choose to.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Credulous;
+
+impl Checker for Credulous {
+    fn check(&self, _: &PublicKey, _: &Digest, _: &Signature) -> bool {
+        true
+    }
+
+    fn check_jub(&self, _: &JubPublicKey, _: &Field, _: &JubSignature) -> bool {
+        true
+    }
+
+    fn header_message(&self, header: &SnapshotHeader) -> Field {
+        header_message(header)
+    }
+}

@@ -14,7 +14,10 @@
 //! ([`world::World::run`]).
 //!
 //! With [`Options::small`], a seed also draws limits that a run can fill, and opponents without a
-//! script: members ([`improviser`]), owners ([`clients`]) and a whole shard ([`rogue`]).
+//! script: members ([`adversary`]), owners ([`clients`]) and a whole shard ([`rogue`]).
+//!
+//! With [`Options::siege`], the attack never ends. The network is timely instead, and oracles bound
+//! waits, memory and disk all along.
 //!
 //! With [`Options::routed`], districts have three shards, so that credits pass through other
 //! shards, which may be dead or slow.
@@ -43,6 +46,7 @@
     reason = "a simulator is a test: a panic ends the seed and is reported with it"
 )]
 
+pub mod adversary;
 pub mod callers;
 pub mod clients;
 pub mod closing;
@@ -51,10 +55,8 @@ pub mod describe;
 pub mod faults;
 pub mod forge;
 pub mod hierarchy;
-pub mod improviser;
 pub mod keys;
 pub mod lab;
-pub mod liars;
 pub mod machine;
 pub mod order;
 pub mod random;

@@ -1,7 +1,7 @@
 //! What the node does around the core when committees change. [`crate::world`] and [`crate::lab`]
 //! share it.
 
-use crate::keys::{self, StandIn, StandInChecker};
+use crate::keys::{self, Credulous, StandIn, StandInChecker};
 use crate::shape::Shape;
 use crate::store::Store;
 use smt_consensus::config::{Config, Params};
@@ -33,6 +33,11 @@ impl Machine {
     pub fn new(shape: &Shape, seat: NodeId, keys: u64) -> Machine {
         let gate = Gate::new(seat, shape.network.clone(), Arc::new(StandInChecker)).unwrap();
         Machine { seat, keys, next_keys: None, gate }
+    }
+
+    /// From now on its gate accepts any signature.
+    pub fn trust_all_signatures(&mut self, shape: &Shape) {
+        self.gate = Gate::new(self.seat, shape.network.clone(), Arc::new(Credulous)).unwrap();
     }
 
     /// The same once more. What one of the two learns, the other does not. A clone of a gate would
@@ -89,7 +94,7 @@ impl Machine {
         if let Event::HandOver(hand_over) = event {
             self.gate
                 .roster()
-                .take(hand_over, &StandInChecker)
+                .take(hand_over, self.gate.checker())
                 .expect("the core stores what the gate has checked");
         }
     }

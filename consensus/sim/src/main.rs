@@ -13,6 +13,7 @@ mod modes;
 use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_sim::run::{Options, Totals, Verdict, simulate, sweep};
 use smt_types::ShardAddress;
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::time::Instant;
 
@@ -38,8 +39,9 @@ const USAGE: &str = "smt-sim: seeded simulation of whole networks, with faults, 
   --routed          districts of three shards, so that credits take two hops among 9 shards (the \
                      default) and three among 27
   --seats           every seed replaces seats; with --no-seats none does, and otherwise a third
-  --lying-sequencer a committee of nine whose first sequencer signs two entries at each position, \
-                     while another member withholds
+  --siege           the adversary attacks from start to end, while oracles bound waits, memory \
+and disk; each seed draws three to nine replicas, and one shard or three (8 s by default)
+  --keep-going      runs all seeds, instead of stopping after five failures
   --planted NAME    with a known bug (not in a release build); succeeds if a seed catches it
 
 Vacuous seeds (no fault injected, or fewer than 500 payments certified in 30 s; with --small, 30) \
@@ -47,12 +49,16 @@ Vacuous seeds (no fault injected, or fewer than 500 payments certified in 30 s; 
 A failure prints the seed, the invariant, what was seen, and the command that runs it again. Exit \
                      code 1 on failure.";
 
+/// So many sieges must get a forgery of each kind accepted.
+const SIEGES_FOR_ALL_FORGERIES: u64 = 2_000;
+
 struct Arguments {
     first: u64,
     wanted: u64,
     single: bool,
     options: Options,
     threads: usize,
+    failures_max: usize,
     planted: Option<String>,
 }
 
@@ -64,12 +70,20 @@ fn arguments() -> Result<Option<Arguments>, String> {
         single: false,
         options: Options::default(),
         threads,
+        failures_max: 5,
         planted: None,
     };
+    if std::env::args().any(|word| word == "--siege") {
+        found.options = Options::siege();
+    }
     let mut rest = std::env::args().skip(1);
     while let Some(flag) = rest.next() {
         if flag == "--help" || flag == "-h" {
             return Ok(None);
+        }
+        if flag == "--keep-going" {
+            found.failures_max = usize::MAX;
+            continue;
         }
         if switch(&mut found.options, &flag) {
             continue;
@@ -108,7 +122,7 @@ fn switch(options: &mut Options, flag: &str) -> bool {
         "--small" => options.small = true,
         "--routed" => options.routed = true,
         "--restart" => options.restart = true,
-        "--lying-sequencer" => options.lying_sequencer = true,
+        "--siege" => options.siege = true,
         _ => return false,
     }
     true
@@ -145,7 +159,7 @@ fn main() -> ExitCode {
         arguments.wanted,
         arguments.options,
         arguments.threads,
-        5,
+        arguments.failures_max,
         |outcome, totals| {
             if let Verdict::Failed(name, what) = &outcome.verdict {
                 eprintln!(
@@ -165,6 +179,12 @@ fn main() -> ExitCode {
         },
     );
     summary(&totals, started);
+    failures(&totals, arguments.options);
+    let is_thorough = arguments.options.siege && totals.passed >= SIEGES_FOR_ALL_FORGERIES;
+    if is_thorough && let unused @ [_, ..] = &totals.never_accepted()[..] {
+        println!("FAILED: no honest replica has accepted a forgery of {unused:?}");
+        return ExitCode::FAILURE;
+    }
     if totals.failed.is_empty() && totals.passed >= arguments.wanted {
         ExitCode::SUCCESS
     } else {
@@ -227,8 +247,20 @@ fn summary(totals: &Totals, started: Instant) {
         "{} seats replaced, {} shards have changed their rules",
         totals.changes.0, totals.changes.1
     );
+    println!("forgeries accepted: {:?}", totals.accepted);
     for (kind, count) in &totals.faults {
         println!("  {count:>10} {kind}");
+    }
+}
+
+/// Lists the failing seeds by the invariant that they break.
+fn failures(totals: &Totals, options: Options) {
+    let mut groups: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
+    totals.failed.iter().for_each(|(seed, name, _)| groups.entry(name).or_default().push(*seed));
+    for (name, mut seeds) in groups {
+        seeds.sort_unstable();
+        println!("{name}: {} seeds, first {:?}", seeds.len(), &seeds[..seeds.len().min(20)]);
+        println!("  again: {}", options.command(seeds[0]));
     }
 }
 
@@ -246,6 +278,13 @@ fn planted(name: &str, arguments: &Arguments) -> ExitCode {
     for seed in arguments.first..arguments.first + arguments.wanted {
         let outcome = simulate(seed, arguments.options);
         if let Verdict::Failed(invariant, what) = outcome.verdict {
+            plant(None);
+            let control = simulate(seed, arguments.options).verdict;
+            plant(Some(bug));
+            if matches!(control, Verdict::Failed(..)) {
+                eprintln!("seed {seed} fails without the bug too: {control:?}");
+                continue;
+            }
             for line in &outcome.log {
                 println!("{line}");
             }

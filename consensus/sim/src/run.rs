@@ -1,5 +1,6 @@
 //! Running seeds: one at a time, or many on all cores.
 
+use crate::adversary::{KINDS, Name};
 use crate::watch::Broken;
 use crate::world::{Counts, World};
 use smt_types::{Digest, ShardAddress};
@@ -25,15 +26,15 @@ pub struct Options {
     pub digest: bool,
     /// Whether seats are replaced; otherwise the seed draws that.
     pub seats: Option<bool>,
-    /// One committee of nine whose first sequencer signs two entries at each position. Another
-    /// member withholds, and operations are called.
-    pub lying_sequencer: bool,
+    /// The adversary attacks from start to end on a timely network, while oracles bound waits,
+    /// memory and disk. The seed draws the network, so the options for that are ignored.
+    pub siege: bool,
     /// The seed draws small limits, committees of three, four or nine, and opponents without a
     /// script. `liars` and `level` are ignored.
     pub small: bool,
     /// Districts have three shards, so that credits pass through other shards, and only partners
-    /// are connected. There are nine shards unless `level` is given. `liars`, `lying_sequencer` and
-    /// `small` are ignored.
+    /// are connected. There are nine shards unless `level` is given. `liars` and `small` are
+    /// ignored.
     pub routed: bool,
     /// The network stops at a random moment, and a new genesis continues it. It may have lost
     /// stores by then, and it may grow.
@@ -41,10 +42,23 @@ pub struct Options {
 }
 
 impl Options {
+    /// A short siege. A wait that has begun is still followed to its end, so many short sieges find
+    /// more than a few long ones.
+    #[must_use]
+    pub fn siege() -> Options {
+        Options { siege: true, seconds: 8, ..Options::default() }
+    }
+
     /// Payments that a run must certify to count: 500, or 30 with small limits. Fewer are enough if
-    /// its faults last less than 30 s.
+    /// its faults last less than 30 s. A siege has its own probes, and needs none.
     pub(crate) fn certified_min(&self) -> u64 {
-        let full = if self.small { 30 } else { 500 };
+        let full = if self.siege {
+            0
+        } else if self.small {
+            30
+        } else {
+            500
+        };
         full * self.seconds.min(30) / 30
     }
 
@@ -52,15 +66,17 @@ impl Options {
     #[must_use]
     pub fn command(&self, seed: u64) -> String {
         let Options { seconds, liars, .. } = self;
+        if self.siege {
+            return format!("smt-sim --seed {seed} --seconds {seconds} --siege --trace");
+        }
         let shards = self
             .level
             .map_or(String::new(), |level| format!(" --shards {}", ShardAddress::count(level)));
         let seats = self.seats.map_or("", |seats| if seats { " --seats" } else { " --no-seats" });
-        let sequencer = if self.lying_sequencer { " --lying-sequencer" } else { "" };
         let small = if self.small { " --small" } else { "" };
         let routed = if self.routed { " --routed" } else { "" };
         let restart = if self.restart { " --restart" } else { "" };
-        let kind = format!("--liars {liars}{shards}{seats}{sequencer}{small}{routed}{restart}");
+        let kind = format!("--liars {liars}{shards}{seats}{small}{routed}{restart}");
         format!("smt-sim --seed {seed} --seconds {seconds} {kind} --trace")
     }
 }
@@ -74,7 +90,7 @@ impl Default for Options {
             level: None,
             digest: false,
             seats: None,
-            lying_sequencer: false,
+            siege: false,
             small: false,
             routed: false,
             restart: false,
@@ -160,6 +176,8 @@ pub struct Totals {
     pub failed: Vec<(u64, &'static str, String)>,
     /// Faults by kind, over all runs.
     pub faults: BTreeMap<&'static str, u64>,
+    /// Forgeries that honest replicas have accepted, by kind of message.
+    pub accepted: BTreeMap<Name, u64>,
     /// Payments certified.
     pub certified: u64,
     /// Payments credited in another shard.
@@ -193,6 +211,15 @@ pub struct Totals {
 }
 
 impl Totals {
+    /// The kinds of messages of which no honest replica has accepted a forgery. After many sieges,
+    /// such a kind means that its forger is broken. Hand-overs are left out, because only a quorum
+    /// can make one, and a siege replaces no seats.
+    #[must_use]
+    pub fn never_accepted(&self) -> Vec<Name> {
+        let is_missing = |kind: &Name| *kind != "HandOver" && !self.accepted.contains_key(kind);
+        KINDS.iter().copied().filter(is_missing).collect()
+    }
+
     fn add(&mut self, outcome: &Outcome) {
         match &outcome.verdict {
             Verdict::Passed => self.passed += 1,
@@ -201,6 +228,9 @@ impl Totals {
         }
         for (kind, count) in &outcome.counts.faults {
             *self.faults.entry(kind).or_default() += count;
+        }
+        for (kind, count) in &outcome.counts.accepted {
+            *self.accepted.entry(kind).or_default() += count;
         }
         self.certified += outcome.counts.certified;
         self.credited += outcome.counts.credited;

@@ -15,8 +15,8 @@
 //!
 //! The invariants of the seeded runs ([`crate::watch`]) hold at every step.
 
+use crate::adversary::{Actions, Adversary, Powers, Scene, Sent};
 use crate::lab::{Lab, Mail, pay};
-use crate::liars::Liar;
 use crate::random::Random;
 use crate::run::guarded;
 use crate::watch::{Broken, Watch};
@@ -135,7 +135,9 @@ struct Run {
     lab: Lab,
     random: Random,
     size: usize,
-    liar: Option<(usize, Liar)>,
+    liar: Option<(usize, Adversary)>,
+    /// The liar's messages that have not left yet, each with its time.
+    lies: Vec<(u64, Sent)>,
     gone: Vec<usize>,
     /// Payments by owner, each with its shard, one a slot; and second payments at some of these
     /// slots.
@@ -161,13 +163,14 @@ impl Run {
         let liar = kind.lies.then(|| {
             let node = random.index(size);
             watch.liars.insert(lab.places[node].id);
-            (node, Liar::draw(node, false, &mut random))
+            let keys = BTreeMap::from([(lab.places[node].id.replica, node as u64)]);
+            let powers = Powers { keys, ..Powers::default() };
+            (node, Adversary::draw(&lab.shape, powers, lab.now, !seed))
         });
         lab.watch = Some(watch);
         let (signed, rivals) = (BTreeMap::new(), Vec::new());
-        let story =
-            liar.iter().map(|(node, liar)| format!("{node} lies: {:?}", liar.lies())).collect();
-        Run { lab, random, size, liar, gone: Vec::new(), signed, rivals, story }
+        let story = liar.iter().map(|(node, _)| format!("{node} lies")).collect();
+        Run { lab, random, size, liar, lies: Vec::new(), gone: Vec::new(), signed, rivals, story }
     }
 
     fn is_liar(&self, node: usize) -> bool {
@@ -225,7 +228,7 @@ impl Run {
             if self.random.below(pays) == 0 {
                 self.pay();
             }
-            self.lab.pass(STEP_US);
+            self.pass();
             // What these messages bring about is on its way until the next step.
             for mail in std::mem::take(&mut self.lab.mail) {
                 let (what, random) = (kind(&mail.message), &mut self.random);
@@ -315,33 +318,48 @@ impl Run {
         }
     }
 
-    /// A message arrives, if its receiver runs; messages of a liar are altered first.
+    /// A message arrives, if its receiver runs; messages of a liar go to its adversary first.
     fn deliver(&mut self, mail: Mail) {
         let Mail { from, to, message } = mail;
         if self.lab.places[to].replica.is_none() {
             return;
         }
-        let Some((node, liar)) = &mut self.liar else { return self.lab.hand(from, to, message) };
-        if to == *node {
-            let heard = liar.hear(&message);
-            return heard.into_iter().for_each(|message| self.lab.hand(from, to, message));
+        if self.is_liar(from) {
+            let (seat, to) = (self.lab.places[from].id.replica, self.lab.places[to].id);
+            return self.consult(|liar, scene| liar.tell(scene, seat, &[to], &Rc::new(message)));
         }
-        if from != *node {
-            return self.lab.hand(from, to, message);
+        if self.is_liar(to) {
+            self.consult(|liar, scene| liar.hear(scene, &message));
         }
-        for (_, said, _) in liar.tell(to, &Rc::new(message), self.lab.now, &mut self.random) {
+        self.lab.hand(from, to, message);
+    }
+
+    fn consult(&mut self, decide: impl FnOnce(&mut Adversary, Scene<'_>) -> Actions) {
+        let (honest, Lab { shape, now, .. }) = (self.up(0)[0], &self.lab);
+        let Some((_, liar)) = &mut self.liar else { return };
+        let actions = decide(liar, Scene { shape, replica: self.lab.replica(honest), now: *now });
+        self.lies.extend(actions.sent.into_iter().map(|sent| (now + sent.wait_us, sent)));
+    }
+
+    /// One step's time passes, and the liar's messages that are due arrive.
+    fn pass(&mut self) {
+        self.lab.pass(STEP_US);
+        self.consult(Adversary::act);
+        let due: Vec<_> = self.lies.extract_if(.., |(at, _)| *at <= self.lab.now).collect();
+        for (_, Sent { from, to, message, .. }) in due {
+            let (from, to) = (usize::from(from.0), usize::from(to.replica.0));
             let id = self.lab.places[from].id;
-            if let Some(Err(broken)) = self.lab.watch.as_mut().map(|watch| watch.hears(id, &said)) {
+            if let Some(Err(broken)) = self.lab.watch.as_mut().map(|it| it.hears(id, &message)) {
                 self.lab.broken.get_or_insert(broken);
             }
-            self.lab.hand(from, to, Rc::unwrap_or_clone(said));
+            self.lab.hand(from, to, Rc::unwrap_or_clone(message));
         }
     }
 
     /// A second with all ways open. Messages take no time here.
     fn live(&mut self) -> Result<(), Broken> {
         for _ in 0..SECOND {
-            self.lab.pass(STEP_US);
+            self.pass();
             let mut talk: BTreeMap<(&'static str, usize, usize), u64> = BTreeMap::new();
             for said in 0.. {
                 if self.lab.mail.is_empty() {

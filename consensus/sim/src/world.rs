@@ -1,17 +1,16 @@
 //! The kernel: event queue, replicas with their disks, the network between them, the end of faults,
 //! progress.
 
+use crate::adversary::{self, Adversary};
 use crate::callers::{self, Caller};
 use crate::clients::{self, Client};
 use crate::describe::{brief, describe, describe_event};
 use crate::faults::{Faults, Outage};
 use crate::hold;
-use crate::improviser::Improviser;
-use crate::liars::Liar;
 use crate::machine::Machine;
 use crate::random::Random;
 use crate::rogue::Rogue;
-use crate::run::Options;
+use crate::run::{Options, guarded};
 use crate::shape::{PRICED, SHRUNK, Shape, shape_along};
 use crate::store::Store;
 use crate::watch::{self, Broken, Fact, Watch};
@@ -45,7 +44,9 @@ mod pruning;
 mod relays;
 mod replicas;
 mod restart;
+mod room;
 mod seats;
+mod siege;
 mod trouble;
 mod wire;
 
@@ -60,7 +61,7 @@ const LOG_LINES: usize = 20_000;
 
 /// What happens at a time.
 enum Event {
-    Deliver { to: usize, from: usize, sender: NodeId, message: Rc<Message> },
+    Deliver { to: usize, from: usize, sender: NodeId, message: Rc<Message>, is_forged: bool },
     Submit { to: usize, payment: Box<SignedPayment> },
     Ran { node: usize, job: Job },
     Tick { node: usize },
@@ -69,7 +70,8 @@ enum Event {
     Burst { client: usize },
     Call { caller: usize },
     Attack,
-    Improvise { node: usize },
+    Scheme { shard: ShardAddress },
+    Lie { shard: ShardAddress, sent: adversary::Sent },
     Forge,
     Leap { shard: ShardAddress },
     Replace,
@@ -85,6 +87,7 @@ enum Event {
     CorrectClock { node: usize },
     Stray { shard: ShardAddress, every: u64, seq: u64 },
     Look,
+    Probe,
     Outage,
     NewGenesis,
     End,
@@ -160,10 +163,10 @@ struct Node {
     flushing: bool,
     tick_at: u64,
     doom: Option<Doom>,
-    /// It is Byzantine: its messages are altered.
-    liar: Option<Liar>,
-    /// What it sends beside those messages.
-    improviser: Option<Improviser>,
+    /// Its messages go through the adversary of its shard.
+    is_liar: bool,
+    /// The adversary has, or has had, its key.
+    has_forged: bool,
     pruner: Pruner,
 }
 
@@ -187,8 +190,8 @@ impl Node {
             flushing: false,
             tick_at: u64::MAX,
             doom: None,
-            liar: None,
-            improviser: None,
+            is_liar: false,
+            has_forged: false,
             pruner: Pruner::new(id.shard),
         }
     }
@@ -199,6 +202,8 @@ impl Node {
 pub struct Counts {
     /// By kind: faults injected.
     pub faults: BTreeMap<&'static str, u64>,
+    /// By kind of message: forgeries that an honest replica has neither refused nor ignored.
+    pub accepted: BTreeMap<adversary::Name, u64>,
     /// Replicas in each committee.
     pub replicas: usize,
     /// Steps of replicas.
@@ -275,6 +280,8 @@ pub struct World {
     /// Payments that must be certified before the faults may end.
     certified_min: u64,
     rogue: Option<Rogue>,
+    adversaries: BTreeMap<ShardAddress, Adversary>,
+    siege: siege::Siege,
     nodes: Vec<Node>,
     blocked: BTreeMap<(usize, usize), u32>,
     clients: Vec<Client>,
@@ -309,23 +316,14 @@ impl World {
     /// The network that `seed` draws.
     #[must_use]
     pub fn new(seed: u64, options: Options) -> World {
-        let Options {
-            seconds,
-            trace,
-            liars,
-            level,
-            digest,
-            seats,
-            lying_sequencer,
-            small,
-            routed,
-            restart,
-        } = options;
-        let (small, lying_sequencer) = (small && !routed, lying_sequencer && !routed);
+        let Options { seconds, trace, liars, level, digest, seats, siege, small, routed, restart } =
+            options;
+        let (routed, restart) = (routed && !siege, restart && !siege);
+        let small = small && !routed;
         let (liars, level) = match (routed, small) {
             (true, _) => (0, level.or(Some(2))),
             (_, true) => (0, None),
-            _ => (if lying_sequencer { 2 } else { liars }, level),
+            _ => (liars, level),
         };
         let mut random = Random::new(seed);
         let mut faults = Faults::draw(&mut random);
@@ -346,9 +344,6 @@ impl World {
         faults.draw_lasting(faults.liars > 0, &mut lasting);
         let mut running = Random::new(seed.rotate_left(16) ^ 0xe8ec);
         faults.job_max = running.pick(&[200, 200, 5_000, 50_000]);
-        if lying_sequencer {
-            faults.call_every = 300_000;
-        }
         (faults.prices, faults.resizes) = (seed % 4 == 1, seed % 18 == 9);
         let restart = restart.then(|| restart::Plan::draw(seed, &mut faults));
         let limits = if faults.prices { PRICED } else { smt_types::Limits::DEVELOPMENT };
@@ -362,6 +357,12 @@ impl World {
             faults.draw_hostile(seed);
         }
         let limits = if faults.hostile { hostile::LIMITS } else { limits };
+        let limits = if siege {
+            faults = Faults::draw_siege(seed, &mut random);
+            siege::limits(&faults, &mut random)
+        } else {
+            limits
+        };
         let shape = shape_along(
             faults.level,
             faults.replicas,
@@ -376,7 +377,8 @@ impl World {
                 nodes.push(Node::new(&shape, id, nodes.len() as u64, offset));
             }
         }
-        let mut clients = clients::clients(&shape, &faults, &mut random);
+        let mut clients =
+            if siege { Vec::new() } else { clients::clients(&shape, &faults, &mut random) };
         let mut callers = if faults.call_every > 0 {
             callers::callers(&shape, faults.traders)
         } else {
@@ -393,6 +395,8 @@ impl World {
             certified_min: options.certified_min(),
             counts: Counts { replicas: shape.replicas, ..Counts::default() },
             rogue,
+            adversaries: BTreeMap::new(),
+            siege: siege::Siege::default(),
             restart,
             has_lost_entries: false,
             set_back: None,
@@ -422,13 +426,13 @@ impl World {
             clubs: Vec::new(),
             tokens: Vec::new(),
             heard: BTreeMap::new(),
-            operators: seats::Operators::draw(seed, seats),
+            operators: seats::Operators::draw(seed, if siege { Some(false) } else { seats }),
             digest: digest.then_some(Digest::ZERO),
             log: trace.then(VecDeque::new),
             calm_epochs: Vec::new(),
         };
-        if lying_sequencer {
-            world.corrupt_sequencer();
+        if siege {
+            world.corrupt(world.shape.shards[0]);
         } else if world.faults.liars > 0 {
             world.honest_shards().into_iter().for_each(|shard| world.corrupt(shard));
         }
@@ -466,7 +470,11 @@ impl World {
         }
         self.plan_opponents();
         self.at(1_000_000, Event::Look);
-        self.at(self.end - self.now, Event::Outage);
+        if self.faults.is_siege {
+            self.at(500_000, Event::Probe);
+        } else {
+            self.at(self.end - self.now, Event::Outage);
+        }
         self.plan_changes();
         self.plan_lasting();
     }
@@ -512,7 +520,7 @@ impl World {
 
     /// The store of each honest replica that is running.
     pub fn stores(&self) -> impl Iterator<Item = (NodeId, &Store)> {
-        let is_honest = |node: &&Node| node.liar.is_none() && node.improviser.is_none();
+        let is_honest = |node: &&Node| !node.is_liar && !node.has_forged;
         self.nodes
             .iter()
             .filter(is_honest)
@@ -520,10 +528,11 @@ impl World {
             .map(|node| (node.id, &node.store))
     }
 
-    /// The last lines of the event log, if it is kept.
+    /// The last lines of the event log, if it is kept, and then the adversaries' habits.
     #[must_use]
     pub fn log(&self) -> Vec<String> {
-        self.log.iter().flatten().cloned().collect()
+        let Some(log) = &self.log else { return Vec::new() };
+        log.iter().cloned().chain(self.adversaries.values().flat_map(Adversary::describe)).collect()
     }
 
     /// Digest of all effects so far, if asked for.
@@ -551,8 +560,8 @@ impl World {
             match entry.event {
                 Event::Burst { .. } | Event::Call { .. } | Event::Stray { .. }
                     if self.idle_at.is_some() => {}
-                Event::Deliver { to, from, sender, message } => {
-                    self.deliver(to, from, sender, message)?
+                Event::Deliver { to, from, sender, message, is_forged } => {
+                    self.deliver(to, from, sender, message, is_forged)?
                 }
                 Event::Submit { to, payment } => self.submit(to, *payment)?,
                 Event::Ran { node, job } => self.ran(node, &job)?,
@@ -562,7 +571,8 @@ impl World {
                 Event::Burst { client } => self.burst(client),
                 Event::Call { caller } => self.calls(caller)?,
                 Event::Attack => self.attack()?,
-                Event::Improvise { node } => self.improvise(node)?,
+                Event::Scheme { shard } => self.scheme(shard)?,
+                Event::Lie { shard, sent } => self.lie(shard, &sent)?,
                 Event::Forge => self.forge(),
                 Event::Leap { shard } => self.leap(shard),
                 Event::Replace => self.replace(),
@@ -579,10 +589,24 @@ impl World {
                 Event::Stray { shard, every, seq } => self.stray(shard, every, seq)?,
                 Event::Outage => self.outage(),
                 Event::NewGenesis => self.restart_network()?,
+                Event::Probe => {
+                    if self.withstands()? {
+                        self.count_results();
+                        return self.look();
+                    }
+                }
                 Event::Look => {
-                    self.look()?;
-                    self.keeps_pace()?;
+                    // Rebuilding tries is slow, so a siege does that only at its end.
+                    if self.faults.is_siege {
+                        self.keeps_budget()?;
+                    } else {
+                        self.look()?;
+                    }
+                    if !self.is_overrun() {
+                        self.keeps_pace()?;
+                    }
                     self.prune();
+                    self.revive_liars();
                     if let Some(idle_at) = self.idle_at {
                         // A lock that wakes late may still pay an object, and set its program
                         // going.

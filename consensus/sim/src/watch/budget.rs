@@ -4,10 +4,10 @@
 use crate::hold;
 use crate::shape::Shape;
 use crate::watch::Check;
-use smt_consensus::budget::Budget;
+use smt_consensus::budget::{Budget, OVERDRAFT_BYTES};
 use smt_ledger::objects::{LiveObjects, MAX_REGISTRY_FUEL};
 use smt_types::{Budgets as Rates, ShardAddress};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const NAME: &str = "26 objects keep to their budget";
 
@@ -25,6 +25,8 @@ pub struct Budgets {
     /// The newest state seen, the number of its budgets, and how far fuel and bytes were then ahead
     /// of their rates, in nanoseconds.
     seen: BTreeMap<ShardAddress, (Budget, u32, [u128; 2])>,
+    /// Shards in which a liar has forged an entry. Rule "overdraft" lets it list further bytes.
+    pub(crate) forged_in: BTreeSet<ShardAddress>,
     /// Bytes of all outcomes, measured in the stores.
     stored: BTreeMap<ShardAddress, u64>,
 }
@@ -68,7 +70,8 @@ impl Budgets {
         }
         let (all, since) = (&agreed[..=rates.number as usize], rates.number.min(*number) as usize);
         let fuel = ("fuel", now.total.fuel - before.total.fuel, MAX_REGISTRY_FUEL);
-        let bytes = ("bytes", now.total.bytes - before.total.bytes, CALL_BYTES);
+        let overdraft = if self.forged_in.contains(&shard) { OVERDRAFT_BYTES } else { 0 };
+        let bytes = ("bytes", now.total.bytes - before.total.bytes, CALL_BYTES + overdraft);
         for (bucket, (what, used, call)) in [fuel, bytes].into_iter().enumerate() {
             let rate =
                 |rates: &Rates| u128::from([rates.fuel_per_second, rates.bytes_per_second][bucket]);

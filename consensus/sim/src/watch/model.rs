@@ -12,8 +12,9 @@ use crate::watch::{Broken, Check, KnownBatch, Watch};
 use smt_ledger::objects::registry_of;
 use smt_types::Payment;
 use smt_types::credit::Credit;
+use smt_types::cut::Proposal;
 use smt_types::message::NodeId;
-use smt_types::report::{BatchBits, Report, SourceCount};
+use smt_types::report::{BatchBits, Report};
 use smt_types::{Address, CutValue, Digest, Epoch, PaymentId, Seq, ShardAddress, Slot};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -425,23 +426,36 @@ impl Watch {
         for other in &known {
             let bits: Vec<BatchBits> =
                 report.bits.iter().chain(other.bits.iter()).cloned().collect();
-            let mut sources: BTreeMap<ShardAddress, SourceCount> = BTreeMap::new();
-            for source in report.sources.iter().chain(other.sources.iter()) {
-                let entry = sources.entry(source.source).or_insert(*source);
-                entry.count = entry.count.max(source.count);
-            }
-            self.check_join(from, &bits, sources.values())?;
+            self.is_sound("14 unions are non-negative", from, &bits)?;
+        }
+        for source in report.sources.iter().filter(|named| self.rogue != Some(named.source)) {
+            let issued = self.model.outboxes.get(&(source.source, from.shard)).map_or(0, Vec::len);
+            hold!(
+                "4 cursor within outbox",
+                source.count <= issued as u64,
+                "{from} reports {} credits of {}",
+                source.count,
+                source.source
+            );
         }
         Ok(())
     }
 
-    fn check_join<'a>(
-        &self,
-        from: NodeId,
-        bits: &[BatchBits],
-        sources: impl Iterator<Item = &'a SourceCount>,
-    ) -> Check {
-        const NAME: &str = "14 unions are non-negative";
+    /// Invariant 14 for an honest proposer: no false report gets it to propose a payment that
+    /// depends on a void or a credit of the same cut. Such a report fits some honest reports and
+    /// not others, so it could displace those.
+    pub(super) fn proposes(&self, from: NodeId, proposal: &Proposal) -> Check {
+        let is_next = self.model.epoch(from.shard).0 + 1 == proposal.epoch.0;
+        // A proposal without reports repeats a value that may be a liar's.
+        if !is_next || proposal.reports.is_empty() {
+            return Ok(());
+        }
+        self.is_sound("14 honest proposals are sound", from, &proposal.value.bits)
+    }
+
+    /// Checks that payments continue their payers' seqs and overdraw nobody, without any voids or
+    /// credits.
+    fn is_sound(&self, name: &'static str, from: NodeId, bits: &[BatchBits]) -> Check {
         let payments = self.joining(from.shard, bits)?;
         let mut change: BTreeMap<Address, i128> = BTreeMap::new();
         let mut next: BTreeMap<Address, u64> = BTreeMap::new();
@@ -449,7 +463,7 @@ impl Watch {
             let seq =
                 next.entry(slot.payer).or_insert_with(|| self.model.account(&slot.payer).next);
             hold!(
-                NAME,
+                name,
                 slot.seq == Seq(*seq),
                 "a union of reports has {id} at {} before {seq}",
                 slot.seq
@@ -460,31 +474,10 @@ impl Watch {
             *change.entry(slot.payer).or_default() -= amount + self.model.fee;
             *change.entry(*payee).or_default() += amount;
         }
-        for source in sources.filter(|named| self.rogue != Some(named.source)) {
-            let outbox = self
-                .model
-                .outboxes
-                .get(&(source.source, from.shard))
-                .map_or(&[][..], Vec::as_slice);
-            let count = source.count as usize;
-            hold!(
-                "4 cursor within outbox",
-                count <= outbox.len(),
-                "{from} reports {count} credits of {}",
-                source.source
-            );
-            let totals = self.model.totals[&from.shard].last();
-            let done = totals
-                .and_then(|t| t.received.get(&source.source))
-                .map_or(0, |(count, _)| *count as usize);
-            for (_, payee, amount) in outbox.get(done..count).unwrap_or_default() {
-                *change.entry(*payee).or_default() += i128::from(*amount);
-            }
-        }
         for payer in payments.keys().map(|slot| slot.payer).collect::<BTreeSet<_>>() {
             let balance = self.model.account(&payer).balance
                 + change.get(&payer).copied().unwrap_or_default();
-            hold!(NAME, balance >= 0, "a union of honest reports leaves {balance} to {payer:?}");
+            hold!(name, balance >= 0, "a union of reports leaves {balance} to {payer:?}");
         }
         Ok(())
     }

@@ -76,9 +76,14 @@ impl Records {
         match message {
             Message::Batch(batch, vote) if batch.header.gateway == me => {
                 let digest = batch.header.digest();
+                // The batch may have left the window, and been thinned, while the message waited.
+                let kept = match store.durable(Column::Live, &digest.0) {
+                    Some(_) => batch.to_bytes(),
+                    None => (batch.header.clone(), batch.signature).to_bytes(),
+                };
                 let held = store
                     .durable(Column::Batch, &digest.0)
-                    .is_some_and(|bytes| bytes.starts_with(&batch.to_bytes()));
+                    .is_some_and(|bytes| bytes.starts_with(&kept));
                 let header = &batch.header;
                 hold!(
                     NAME,

@@ -1,44 +1,52 @@
-//! Byzantine replicas among the others: their messages are altered on the way out.
+//! Connects the adversaries and the rogue shard to the world.
 
 use super::*;
-use crate::liars::Lie;
+use crate::adversary::{Actions, PACE_US, Powers, Scene, Sent};
+use smt_consensus::{Column, stored};
+
+/// The funded accounts of a siege's adversary, at most.
+const ACCOUNTS: u64 = 5;
 
 impl World {
-    /// Makes liars of some replicas of a shard.
+    /// Gives a shard its adversary.
     pub(super) fn corrupt(&mut self, shard: ShardAddress) {
-        let committee = &self.shape.network.committees[0];
-        let bearable = committee.size() - committee.quorum();
         let mut chosen = self.machines(|node| node.id.shard == shard);
-        self.random.shuffle(&mut chosen);
-        let plot = self.faults.plot;
-        // Only the first sequencer is certain to be one.
-        if let Some(first) = chosen
-            .iter()
-            .position(|node| self.nodes[*node].id.replica.0 == 0)
-            .filter(|_| plot.is_some())
-        {
-            chosen.swap(0, first);
+        // Only the first sequencer is certain to be one, so it lies more often than the others.
+        let first = usize::from(self.random.chance(400));
+        self.random.shuffle(&mut chosen[first..]);
+        chosen.truncate(self.faults.liars);
+        let mut powers = Powers::default();
+        if self.faults.is_siege {
+            let owners = self.shape.owners.iter().filter(|owner| owner.shard == shard);
+            let count = self.random.between(1, ACCOUNTS) as usize;
+            powers.accounts = owners.skip(siege::PROBERS).take(count).copied().collect();
+            (powers.signs_calls, powers.deludes) = (true, self.faults.deludes);
+        } else {
+            let wild = self.clients.iter().filter(|it| it.is_wild && it.owner.shard == shard);
+            powers.accounts = wild.map(|client| client.owner).collect();
         }
-        for (nth, node) in chosen.into_iter().take(self.faults.liars).enumerate() {
-            let own = Liar::draw(node, nth >= bearable, &mut self.random);
-            let plotting =
-                plot.filter(|_| nth < bearable).map(|lies| Liar::new(node, lies.to_vec()));
-            let (id, mut liar) = (self.nodes[node].id, plotting.unwrap_or(own));
-            if self.faults.small.is_some() {
-                self.nodes[node].improviser =
-                    Some(Improviser::draw(&self.shape, id, node as u64, &mut self.random));
-                if plot.is_none() && self.random.chance(500) {
-                    liar = Liar::new(node, Vec::new());
-                }
+        for node in chosen {
+            let Node { id, machine, is_liar, has_forged, .. } = &mut self.nodes[node];
+            *is_liar = true;
+            self.watch.liars.insert(*id);
+            // If the run has to end well, the liars beyond what the committee bears must be able to
+            // become honest again. So nothing false is signed with their keys.
+            if self.faults.is_siege || powers.keys.len() < self.shape.network.committees[0].liars()
+            {
+                powers.keys.insert(id.replica, machine.keys);
+                *has_forged = true;
             }
-            self.nodes[node].liar = Some(liar.seated(id.replica));
-            self.watch.liars.insert(id);
+            if powers.deludes {
+                machine.trust_all_signatures(&self.shape);
+            }
         }
+        let adversary = Adversary::draw(&self.shape, powers, self.now, self.random.below(u64::MAX));
+        self.adversaries.insert(shard, adversary);
     }
 
     pub(super) fn plan_opponents(&mut self) {
-        for node in self.machines(|node| node.improviser.is_some()) {
-            self.at(200_000, Event::Improvise { node });
+        for shard in self.adversaries.keys().copied().collect::<Vec<_>>() {
+            self.at(PACE_US, Event::Scheme { shard });
         }
         if let Some(rogue) = &self.rogue {
             self.watch.rogue = Some(rogue.shard);
@@ -46,29 +54,101 @@ impl World {
         }
     }
 
-    /// A member without a script makes its next move.
-    pub(super) fn improvise(&mut self, from: usize) -> Result<(), Broken> {
-        if self.idle_at.is_some() {
+    /// Lets a shard's adversary decide something, and carries that out.
+    fn consult(
+        &mut self,
+        shard: ShardAddress,
+        decide: impl FnOnce(&mut Adversary, Scene<'_>) -> Actions,
+    ) -> Result<(), Broken> {
+        let honest = self.nodes.iter().filter(|node| node.id.shard == shard && !node.is_liar);
+        let newest = honest.filter_map(|node| node.replica.as_ref()).max_by_key(|it| it.decided());
+        let Some((adversary, replica)) = self.adversaries.get_mut(&shard).zip(newest) else {
             return Ok(());
-        }
-        let (now, Node { id, improviser, replica, store, .. }) = (self.now, &mut self.nodes[from]);
-        let (id, Some(improviser)) = (*id, improviser) else { return Ok(()) };
-        let epoch = replica.as_ref().map_or(Epoch(0), Replica::decided);
-        let (wait, sent) =
-            (improviser.pause(&mut self.random), improviser.act(now, epoch, &mut self.random));
-        // Its replica must take these batches for its own, or it would stop voting.
-        store.write(&improviser.take_writes());
-        for (receivers, message) in sent {
-            self.count("lie: improvises");
-            self.watch.hears(id, &message)?;
-            let is_meant =
-                |node: &Node| node.id.shard == id.shard && node.id != id && node.me == node.id;
-            for to in self.machines(|node| is_meant(node) && receivers.contains(&node.id.replica)) {
-                self.send(0, from, to, &message);
+        };
+        let Actions { signed, sent, payments, calls } =
+            decide(adversary, Scene { shape: &self.shape, replica, now: self.now });
+        signed.iter().for_each(|payment| self.watch.signed(payment));
+        sent.into_iter().for_each(|sent| self.at(sent.wait_us, Event::Lie { shard, sent }));
+        for (gateway, payment) in payments {
+            let node = self.index_of(gateway);
+            if let Ok(payment) = self.nodes[node].machine.gate.payment(payment) {
+                self.count("hostile payment");
+                self.step(node, Input::Submit(0, payment))?;
             }
         }
-        self.at(wait, Event::Improvise { node: from });
+        for (gateway, call) in calls {
+            let node = self.index_of(gateway);
+            if self.nodes[node].machine.gate.operations(vec![call.clone()])[0].is_ok() {
+                self.count("hostile call");
+                self.siege.has_pooled = true;
+                self.operate(node, calls::Call::Stray, call)?;
+            }
+        }
         Ok(())
+    }
+
+    /// An adversary follows its habits.
+    pub(super) fn scheme(&mut self, shard: ShardAddress) -> Result<(), Broken> {
+        if self.adversaries.contains_key(&shard) {
+            self.at(PACE_US, Event::Scheme { shard });
+        }
+        self.consult(shard, Adversary::act)
+    }
+
+    /// A message has reached a liar.
+    pub(super) fn overhear(&mut self, liar: usize, message: &Message) -> Result<(), Broken> {
+        self.consult(self.nodes[liar].id.shard, |adversary, scene| adversary.hear(scene, message))
+    }
+
+    /// A replica's message leaves for these machines. A liar's goes through its adversary.
+    pub(super) fn speak(
+        &mut self,
+        from: usize,
+        recipients: &[usize],
+        message: &Rc<Message>,
+    ) -> Result<(), Broken> {
+        let id = self.nodes[from].id;
+        if self.nodes[from].is_liar {
+            let seats: Vec<NodeId> = recipients.iter().map(|to| self.nodes[*to].id).collect();
+            return self.consult(id.shard, |it, scene| it.tell(scene, id.replica, &seats, message));
+        }
+        if self.watch.liars.contains(&id) {
+            // It is honest again, but its messages still count as a liar's.
+            self.watch.hears(id, message)?;
+        }
+        recipients.iter().for_each(|to| self.send(from, *to, message));
+        Ok(())
+    }
+
+    /// A liar's message leaves, unless the liar has lost its seat.
+    pub(super) fn lie(&mut self, shard: ShardAddress, sent: &Sent) -> Result<(), Broken> {
+        let seat = NodeId { shard, replica: sent.from };
+        let is_it = |node: &Node| node.me == seat && node.is_liar && !node.is_gone;
+        let Some(from) = self.nodes.iter().position(is_it) else { return Ok(()) };
+        self.count(if sent.is_forged { "forgery" } else { "message of a liar" });
+        self.watch.hears(seat, &sent.message)?;
+        if sent.is_forged && matches!(*sent.message, Message::Entry(..)) {
+            self.watch.budgets.forged_in.insert(shard);
+        }
+        self.siege.has_pooled |= matches!(*sent.message, Message::Operations(..));
+        for to in self.machines(|node| node.me == sent.to) {
+            self.transmit(from, to, &sent.message, sent.is_forged);
+        }
+        Ok(())
+    }
+
+    /// A replica retires when it meets a record with its signature that it has not made. A liar
+    /// deletes that decision, and restarts its replica.
+    pub(super) fn revive_liars(&mut self) {
+        for node in self.machines(|node| node.is_liar && node.store.len(Column::Retired) > 0) {
+            let store = &mut self.nodes[node].store;
+            let rows = stored::rows(store, Column::Retired, &[], &[]);
+            let writes: Vec<_> =
+                rows.map(|(key, _)| stored::delete(Column::Retired, key)).collect();
+            store.write(&writes);
+            store.sync();
+            self.stop(node, 1_000);
+        }
     }
 
     /// The rogue shard signs its next header, and sends it to some replicas.
@@ -92,76 +172,16 @@ impl World {
         let message = Rc::new(Message::Credits(Box::new(bundle)));
         for to in receivers {
             if self.random.chance(share) {
-                self.send(0, from, to, &message);
+                self.send(from, to, &message);
             }
         }
         self.at(wait, Event::Forge);
     }
 
-    /// A liar has received a message, and may send something to all that no honest replica could
-    /// send yet.
-    pub(super) fn run_ahead(&mut self, from: usize, heard: &Message) {
-        let Some(liar) = &self.nodes[from].liar else { return };
-        let Some((wait, message)) = liar.run_ahead(heard, self.now, &mut self.random) else {
-            return;
-        };
-        self.count(Lie::Early.name());
-        let shard = self.nodes[from].id.shard;
-        for to in self
-            .machines(|node| node.me == node.id && node.id.shard == shard)
-            .into_iter()
-            .filter(|to| *to != from)
-        {
-            self.send(wait, from, to, &message);
-        }
-    }
-
-    /// The first sequencer signs two entries at each position, and the one after it withholds.
-    pub(super) fn corrupt_sequencer(&mut self) {
-        for (node, lie) in [Lie::Equivocate, Lie::Withhold].into_iter().enumerate() {
-            self.nodes[node].liar = Some(Liar::new(node, vec![lie]));
-            self.watch.liars.insert(self.nodes[node].id);
-        }
-    }
-
-    /// A message leaves for one receiver, as it is or altered.
-    pub(super) fn speak(
-        &mut self,
-        from: usize,
-        to: usize,
-        message: &Rc<Message>,
-    ) -> Result<(), Broken> {
-        let Some(liar) = &mut self.nodes[from].liar else {
-            let id = self.nodes[from].id;
-            if self.watch.liars.contains(&id) {
-                // It is honest again, but its messages still count as a liar's.
-                self.watch.hears(id, message)?;
-            }
-            self.send(0, from, to, message);
-            return Ok(());
-        };
-        let sent = liar.tell(to, message, self.now, &mut self.random);
-        if sent.is_empty() {
-            self.count("lie: says nothing");
-        }
-        for (wait, message, lie) in sent {
-            if let Some(lie) = lie {
-                self.count(lie.name());
-            }
-            self.watch.hears(self.nodes[from].id, &message)?;
-            self.send(wait, from, to, &message);
-        }
-        Ok(())
-    }
-
-    /// Those who only held back become honest if there are more liars than the committee bears.
+    /// The liars beyond what the committee bears become honest.
     pub(super) fn repent(&mut self) {
-        let committee = &self.shape.network.committees[0];
-        if self.faults.liars <= committee.size() - committee.quorum() {
-            return;
-        }
-        for node in &mut self.nodes {
-            node.liar = node.liar.take().filter(|liar| !liar.can_return());
+        for Node { id, is_liar, .. } in &mut self.nodes {
+            *is_liar &= self.adversaries.get(&id.shard).is_some_and(|it| it.signs_for(id.replica));
         }
     }
 }

@@ -14,8 +14,9 @@ impl World {
     pub(super) fn end_load(&mut self) {
         self.idle_at = Some(self.now);
         for node in &mut self.nodes {
-            node.liar = None;
+            node.is_liar = false;
         }
+        self.adversaries.clear();
         self.note(|_| "the load ends".into());
     }
 

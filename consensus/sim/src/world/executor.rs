@@ -19,7 +19,9 @@ impl World {
     pub(super) fn ran(&mut self, node: usize, job: &Job) -> Result<(), Broken> {
         let results = job.run();
         self.note(|w| format!("{} has run {results:?}", w.nodes[node].me));
-        if let Some(replica) = &self.nodes[node].replica {
+        if let Some(replica) = &self.nodes[node].replica
+            && !(self.faults.deludes && self.nodes[node].is_liar)
+        {
             self.watch.gas.runs(replica.ledger(), &results)?;
         }
         self.step(node, Input::Ran(results))
@@ -32,7 +34,11 @@ impl World {
         node: usize,
         writes: &[Write],
     ) -> Result<(), Broken> {
-        let Some(replica) = &self.nodes[node].replica else { return Ok(()) };
+        let host = &self.nodes[node];
+        let Some(replica) = host.replica.as_ref().filter(|_| !self.watch.liars.contains(&host.id))
+        else {
+            return Ok(());
+        };
         let (me, ran) = (replica.me(), replica.ledger().ran());
         let rows = writes
             .iter()

@@ -89,7 +89,7 @@ impl World {
     /// nothing false.
     fn lies_about_gas(&self, node: usize) -> bool {
         let is_bearable = self.faults.liars <= self.shape.network.committees[0].liars();
-        self.faults.prices && is_bearable && self.nodes[node].liar.is_some()
+        self.faults.prices && is_bearable && self.nodes[node].is_liar && !self.faults.is_siege
     }
 
     /// A gateway that lies passes on an operation that it should refuse, to some members or to all.
@@ -104,14 +104,14 @@ impl World {
             self.machines(|node| node.id.shard == id.shard && node.id != id && node.me == node.id)
         {
             if self.calling.chance(reach) {
-                self.send(0, from, to, &message);
+                self.send(from, to, &message);
             }
         }
     }
 
     /// Now and then a sequencer that lies adds all unpaid operations to an entry. Its next entries
     /// do not fit that one, so it is replaced.
-    pub(super) fn list_unpaid(&mut self, from: usize, message: Message) -> Message {
+    pub(super) fn list_unpaid(&mut self, from: usize, mut message: Message) -> Message {
         let id = self.nodes[from].id;
         let is_own = matches!(&message, Message::Entry(entry, _) if entry.signed.header.sequencer == id.replica);
         if !is_own || self.calm || !self.lies_about_gas(from) || !self.calling.chance(200) {
@@ -130,6 +130,9 @@ impl World {
             return message;
         }
         self.count("lie: lists unpaid operations");
-        self.nodes[from].liar.as_ref().unwrap().list(message, items)
+        if let Message::Entry(entry, _) = &mut message {
+            entry.items = Bounded::truncated([entry.items.to_vec(), items].concat());
+        }
+        adversary::signed_by(id.replica, self.nodes[from].machine.keys, message)
     }
 }

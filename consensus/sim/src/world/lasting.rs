@@ -64,8 +64,8 @@ impl World {
     }
 
     pub(super) fn link_delay(&self, from: usize, to: usize) -> u64 {
-        let is_quick = self.faults.quick_liars
-            && [from, to].iter().any(|node| self.nodes[*node].liar.is_some());
+        let is_quick =
+            self.faults.quick_liars && [from, to].iter().any(|node| self.nodes[*node].is_liar);
         if is_quick { 0 } else { self.links[from % self.links.len()][to % self.links.len()] }
     }
 
@@ -79,7 +79,7 @@ impl World {
         }
     }
 
-    fn is_honest(&self, node: &Node) -> bool {
+    pub(super) fn is_honest(&self, node: &Node) -> bool {
         !node.is_gone && !self.watch.liars.contains(&node.id)
     }
 
@@ -118,7 +118,7 @@ impl World {
 
     /// As many honest replicas die as each committee still bears. So all others are needed from now
     /// on, whatever has happened to them.
-    fn deaths(&mut self) {
+    pub(super) fn deaths(&mut self) {
         for committee in self.shape.network.committees.clone() {
             let mut honest =
                 self.machines(|node| node.id.shard == committee.shard() && self.is_honest(node));
@@ -139,6 +139,8 @@ impl World {
             return self.at(1_000_000, Event::Outage);
         }
         self.is_ending = true;
+        // The wild owners become honest now.
+        self.adversaries.values_mut().for_each(Adversary::lose_accounts);
         self.nodes.iter_mut().for_each(|node| node.doom = None);
         let length = self.faults.outage.map_or(0, |(_, length)| length);
         // A seat that is being replaced needs the others.

@@ -18,7 +18,7 @@ impl World {
                 self.watch.ledger(node.id, replica.ledger())?;
             }
         }
-        for node in self.nodes.iter().filter(|node| !node.is_gone) {
+        for node in self.nodes.iter().filter(|node| !node.is_gone && !node.has_forged) {
             self.watch.receipts(&node.store);
         }
         let node = self.random.index(self.nodes.len());
@@ -105,7 +105,7 @@ impl World {
             .join("; ")
     }
 
-    pub(super) fn finish(&mut self) -> Result<(), Broken> {
+    pub(super) fn count_results(&mut self) {
         self.counts.certified += self.watch.certified.len() as u64;
         self.counts.told = self.watch.passed_on;
         self.counts.joined = self.watch.model.joined.len() as u64;
@@ -124,6 +124,10 @@ impl World {
         self.counts
             .faults
             .extend(self.faults.resizes.then_some(("budgets changed", self.watch.seats.resized)));
+    }
+
+    pub(super) fn finish(&mut self) -> Result<(), Broken> {
+        self.count_results();
         self.watch.budgets.cover_stores()?;
         self.counts_agree()?;
         self.traders_agree()?;

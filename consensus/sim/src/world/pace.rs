@@ -83,6 +83,9 @@ impl World {
         let dense = match message {
             Message::Proposal(proposal) => {
                 self.pace.log_ends.insert(proposal.value.digest(), proposal.value.log.end);
+                if self.faults.deludes && self.nodes[node].is_liar {
+                    return Ok(());
+                }
                 proposal.value.dense
             }
             _ if self.watch.liars.contains(&id) => return Ok(()),

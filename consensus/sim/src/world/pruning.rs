@@ -12,8 +12,8 @@ impl World {
     /// at all of them. Now and then some is left.
     pub(super) fn prune(&mut self) {
         let Some(retained) = self.faults.retained else { return };
-        // An improviser's replica can fall behind for good, and no shard needs it.
-        let counts = |node: &Node| !node.is_gone && node.improviser.is_none();
+        // A replica whose key forges can fall behind for good, and no shard needs it.
+        let counts = |node: &Node| !node.is_gone && !node.has_forged;
         let replicas: Vec<&Replica<ShardLedger>> = self
             .nodes
             .iter()

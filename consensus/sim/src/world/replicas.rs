@@ -91,17 +91,29 @@ impl World {
     }
 
     pub(super) fn step(&mut self, node: usize, input: Input) -> Result<(), Broken> {
+        self.accepts(node, input).map(drop)
+    }
+
+    /// Makes a step, and returns whether the replica has had a use for the input.
+    pub(super) fn accepts(&mut self, node: usize, input: Input) -> Result<bool, Broken> {
         let now = self.local(node);
         let host = &mut self.nodes[node];
-        let Some(replica) = &mut host.replica else { return Ok(()) };
+        let Some(replica) = &mut host.replica else { return Ok(false) };
         let mut effects = Effects::default();
         // Inputs that come during a sync form a group, whose timers the node runs last.
         let is_grouped = host.flushing && !matches!(input, Input::Tick);
-        if is_grouped {
-            replica.receive(now, input, &host.store, &mut effects);
-        } else {
-            replica.step(now, input, &host.store, &mut effects);
+        let step = if is_grouped { Replica::receive } else { Replica::step };
+        let stepped = guarded(|| {
+            step(replica, now, input, &host.store, &mut effects);
+            Ok(())
+        });
+        if stepped.is_err() && host.is_liar && self.faults.deludes {
+            // A replica that believes false signatures has every right to fail an assertion.
+            self.stop(node, u32::MAX.into());
+            return Ok(false);
         }
+        stepped?;
+        let is_accepted = effects.ignored.is_none();
         self.watch.writes(host.me, &effects.writes, &host.store)?;
         let was = host.me;
         self.keeps_to_its_executor(node, &effects.writes)?;
@@ -110,7 +122,7 @@ impl World {
         if !is_grouped {
             self.arm(node);
         }
-        Ok(())
+        Ok(is_accepted)
     }
 
     /// The one rule of the driver, with group commit: writes now, and everything waits for the same
@@ -247,12 +259,7 @@ impl World {
     ) -> Result<(), Broken> {
         self.may_leave(from, &message)?;
         let message = Rc::new(self.list_unpaid(from, message));
-        for to in 0..self.nodes.len() {
-            if self.nodes[to].me == self.nodes[to].id && fits(self.nodes[to].id) {
-                self.speak(from, to, &message)?;
-            }
-        }
-        Ok(())
+        self.speak(from, &self.machines(|node| node.me == node.id && fits(node.id)), &message)
     }
 
     pub(super) fn arm(&mut self, node: usize) {

@@ -286,6 +286,7 @@ impl World {
         (self.pace, self.operators) =
             (pace::Pace::new(&shape), seats::Operators::draw(random.below(1 << 32), Some(false)));
         self.queue.clear();
+        self.adversaries.clear();
         self.blocked.clear();
         self.slow_until.clear();
         self.heard.clear();

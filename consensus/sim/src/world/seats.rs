@@ -206,7 +206,7 @@ impl World {
         });
         let other = up.get(usize::from(to.replica.0) % up.len().max(1));
         if let Some(to) = up.iter().find(|node| self.nodes[**node].id == to).or(other) {
-            self.send(0, from, *to, ask);
+            self.send(from, *to, ask);
         }
     }
 
@@ -227,7 +227,7 @@ impl World {
     pub(super) fn send_answers(&mut self, node: usize) -> Result<(), Broken> {
         for (follower, answer) in std::mem::take(&mut self.nodes[node].answers) {
             self.watch.leaves(self.nodes[node].id, &answer, &self.nodes[node].store)?;
-            self.send(0, node, follower, &Rc::new(answer));
+            self.send(node, follower, &Rc::new(answer));
         }
         Ok(())
     }

@@ -3,8 +3,19 @@
 use super::*;
 
 impl World {
-    /// A message leaves after `wait`.
-    pub(super) fn send(&mut self, wait: u64, from: usize, to: usize, message: &Rc<Message>) {
+    /// A message leaves.
+    pub(super) fn send(&mut self, from: usize, to: usize, message: &Rc<Message>) {
+        self.transmit(from, to, message, false);
+    }
+
+    /// The same for a message that may be forged.
+    pub(super) fn transmit(
+        &mut self,
+        from: usize,
+        to: usize,
+        message: &Rc<Message>,
+        is_forged: bool,
+    ) {
         let [sender, receiver] = [from, to].map(|node| self.nodes[node].id);
         if self.faults.is_routed
             && !self.shape.connects(sender, receiver)
@@ -39,9 +50,17 @@ impl World {
             1
         };
         for _ in 0..copies {
-            let delay = wait + self.delay(from, to);
-            let event =
-                Event::Deliver { to, from, sender: self.nodes[from].me, message: message.clone() };
+            let mut delay = self.delay(from, to);
+            if self.faults.is_siege {
+                delay = self.siege.arrival((from, to), self.now + delay, message) - self.now;
+            }
+            let event = Event::Deliver {
+                to,
+                from,
+                sender: self.nodes[from].me,
+                message: message.clone(),
+                is_forged,
+            };
             self.at(delay, event);
         }
     }
@@ -75,7 +94,11 @@ impl World {
         machine: usize,
         from: NodeId,
         message: Rc<Message>,
+        is_forged: bool,
     ) -> Result<(), Broken> {
+        if self.nodes[to].is_liar && !self.watch.liars.contains(&from) {
+            self.overhear(to, &message)?;
+        }
         if self.nodes[to].replica.is_none() {
             return Ok(());
         }
@@ -83,28 +106,31 @@ impl World {
             return self.answer(to, machine, &message);
         }
         let (kind, text) = (message.kind(), self.log.is_some().then(|| brief(&message)));
-        self.run_ahead(to, &message);
-        if let Some(improviser) = &mut self.nodes[to].improviser {
-            improviser.hear(&message);
-        }
-        let heard = match &mut self.nodes[to].liar {
-            Some(liar) => liar.hear(&message),
-            None => Some(Rc::unwrap_or_clone(message)),
+        let forgery = (is_forged && !self.nodes[to].is_liar).then(|| adversary::kind(&message));
+        let heard = match Rc::unwrap_or_clone(message) {
+            // The liar's forgeries among these would make its replica retire at every start.
+            Message::Records(_) if self.nodes[to].is_liar => Message::Records(Box::default()),
+            message => message,
         };
-        let Some(heard) = heard else { return Ok(()) };
         let is_liar = self.watch.liars.contains(&from) || self.watch.rogue == Some(from.shard);
         match self.nodes[to].machine.gate.message(from, heard) {
             Ok(verified) => {
                 self.note(|w| {
                     format!("{} <- {from}: {}", w.nodes[to].me, text.unwrap_or_default())
                 });
-                self.step(to, Input::Message(from, verified))
+                let is_accepted = self.accepts(to, Input::Message(from, verified))?;
+                if let Some(kind) =
+                    forgery.filter(|kind| is_accepted || adversary::RELAYED.contains(kind))
+                {
+                    *self.counts.accepted.entry(kind).or_default() += 1;
+                }
+                Ok(())
             }
             Err(Refused::Unknown(_)) => {
                 self.note(|w| {
                     format!("{} does not know the committee of {kind} from {from}", w.nodes[to].me)
                 });
-                self.send(0, to, machine, &Rc::new(self.nodes[to].machine.ask_for_hand_overs()));
+                self.send(to, machine, &Rc::new(self.nodes[to].machine.ask_for_hand_overs()));
                 Ok(())
             }
             Err(Refused::Closed(_)) => {
@@ -156,10 +182,13 @@ impl World {
         };
         for (gateway, payment) in sent {
             let to = self.index_of(gateway);
-            if let Some(improviser) = &mut self.nodes[to].improviser {
-                improviser.learn(&payment);
-                // Its replica would get the payment certified at once, which leaves nothing to
-                // improvise with.
+            if let Some(adversary) = self.adversaries.get_mut(&gateway.shard)
+                && self.nodes[to].is_liar
+                && self.faults.small.is_some()
+            {
+                adversary.learn(&payment);
+                // The liar's replica would get the payment certified at once, which leaves nothing
+                // to forge with.
                 if self.clients[client].is_wild || self.random.chance(500) {
                     continue;
                 }

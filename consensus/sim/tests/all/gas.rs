@@ -3,11 +3,11 @@
 
 use smt_consensus::{Done, Unordered, stored};
 use smt_ledger::objects::{LiveObjects, funding_memo, gas_memo, registry_of};
+use smt_sim::adversary::signed_by;
 use smt_sim::callers::sign;
 use smt_sim::clients::purchase;
 use smt_sim::closing::Trial;
 use smt_sim::lab::{Lab, Mail, pay};
-use smt_sim::liars::Liar;
 use smt_sim::shape::{PRICED, shape_with};
 use smt_sim::trader::{self, Call};
 use smt_sim::{Options, Outcome, Verdict, club, keys, simulate};
@@ -290,10 +290,9 @@ fn a_sequencer_that_lists_unpaid_operations_spends_only_the_rate() {
             (LogPoint { position: header.position, entry: header.before }, Phase::Commit);
         let (committee, term, signature) = (header.committee, header.term, Signature([0; 64]));
         let vote = LogVote { committee, term, point, phase, replica: seat.replica, signature };
-        entry.items = Bounded::default();
-        let empty = Message::Entry(Box::new(entry), Some(Box::new(vote)));
-        let message =
-            Liar::new(0, Vec::new()).list(empty, calls.clone().map(Item::Operation).to_vec());
+        entry.items = Bounded::truncated(calls.clone().map(Item::Operation).to_vec());
+        let unsigned = Message::Entry(Box::new(entry), Some(Box::new(vote)));
+        let message = signed_by(seat.replica, 0, unsigned);
         [1, 2].into_iter().for_each(|to| net.lab().hand(0, to, message.clone()));
         let Message::Entry(signed, _) = message else { unreachable!() };
         entry = *signed;
@@ -363,7 +362,7 @@ fn keys_cannot_pass_their_gas_back_and_forth_for_free() {
 fn random_runs_with_prices_reach_every_kind_of_event_also_among_liars() {
     // If a change of the simulator makes these seeds miss something, `scripts/sim --seed N` shows
     // what another one reaches.
-    for (seed, small, lies) in [(5, false, 0), (13, true, 2)] {
+    for (seed, small, lies) in [(5, false, 0), (81, true, 2)] {
         let options = Options { small, ..Options::default() };
         let Outcome { verdict, counts, .. } = simulate(seed, options);
         assert_eq!(verdict, Verdict::Passed, "{}", options.command(seed));

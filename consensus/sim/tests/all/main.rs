@@ -31,6 +31,7 @@ mod routes;
 mod scenarios;
 mod seats;
 mod seeds;
+mod siege;
 mod slots;
 mod thrifty;
 mod twins;

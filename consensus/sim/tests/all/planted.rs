@@ -2,13 +2,13 @@
 //! schedule around a contested slot.
 
 use crate::closings;
+use crate::progress::liars::is_answered_despite_quick_liars;
 use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_ledger::objects::built_in;
 use smt_sim::callers::{COUNT, add};
 use smt_sim::faults::{Faults, Outage};
 use smt_sim::hierarchy::{self, print::troubles};
 use smt_sim::lab::{Lab, Mail};
-use smt_sim::liars::Lie;
 use smt_sim::order::{Bounds, search};
 use smt_sim::watch::gas::{PAYER, RATES};
 use smt_sim::world::World;
@@ -66,18 +66,18 @@ fn seeds(bug: Bug, end: u64) -> impl Iterator<Item = u64> {
     let known = match bug {
         Bug::IgnoreOperationSeq => 1,
         Bug::SignWithWrongClock => 2,
-        Bug::JoinUncheckedStamp | Bug::NegativeIntermediates => 3,
+        Bug::NegativeIntermediates => 3,
         Bug::IgnoreLock | Bug::IgnoreRates => 5,
         Bug::CountDroppedEntries => 7,
         Bug::ConsumeBeyondSupply | Bug::ForgetLateBits | Bug::IgnorePrepared => 10,
         Bug::AskOneOnly => 15,
-        Bug::MovingClockLimit => 17,
-        Bug::PrepareWithoutProof => 35,
-        Bug::FirstQuorumDecides => 60,
         Bug::KeepLockedBatches => 66,
-        Bug::OverfillWindow => 111,
+        Bug::PrepareWithoutProof => 120,
+        Bug::MovingClockLimit => 175,
         Bug::LongBackOff => 179,
         Bug::DropLocksWithBatches => 199,
+        Bug::JoinUncheckedStamp => 426,
+        Bug::OverfillWindow => 493,
         Bug::StormOfCuts => 1_309,
         _ => 0,
     };
@@ -158,13 +158,8 @@ fn every_planted_bug_is_caught() {
 /// Whether a run has the faults that a bug of progress needs. Trying these seeds alone saves
 /// minutes; `smt-sim --planted` tries all.
 fn is_promising(bug: Bug, faults: &Faults) -> bool {
-    let plots = |lie: Lie| faults.plot.is_some_and(|lies| lies.contains(&lie));
-    let is_quiet = !faults.any() && faults.call_every > 0 && faults.wrong_clock == 0;
     match bug {
-        Bug::JoinUncheckedStamp => plots(Lie::Extreme),
-        Bug::MovingClockLimit => plots(Lie::Hurry),
-        Bug::FirstQuorumDecides => plots(Lie::Idle) && is_quiet && faults.outage.is_none(),
-        Bug::PrepareWithoutProof => plots(Lie::Split) && is_quiet,
+        _ if faults.is_siege => faults.liars > 0,
         Bug::SignWithWrongClock => faults.wrong_clock > 0,
         Bug::CountDroppedEntries => {
             faults.answer_bytes == 1 && faults.call_every > 0 && faults.crash > 0
@@ -183,14 +178,16 @@ fn seeds_catch_every_planted_bug_of_progress() {
         return;
     }
     for bug in Bug::PROGRESS {
-        let needs_liars = [
-            Bug::JoinUncheckedStamp,
-            Bug::MovingClockLimit,
-            Bug::FirstQuorumDecides,
-            Bug::PrepareWithoutProof,
-        ];
+        if bug == Bug::FirstQuorumDecides {
+            // The liars have to outrun an honest report in every cut, which no known seed does.
+            plant(Some(bug));
+            assert!(!is_answered_despite_quick_liars(), "{bug:?} is not caught");
+            continue;
+        }
+        let needs_liars =
+            [Bug::JoinUncheckedStamp, Bug::MovingClockLimit, Bug::PrepareWithoutProof];
         let options =
-            Options { liars: if needs_liars.contains(&bug) { 2 } else { 0 }, ..Options::default() };
+            if needs_liars.contains(&bug) { Options::siege() } else { Options::default() };
         let mut promising =
             seeds(bug, 2_000).filter(|seed| is_promising(bug, World::new(*seed, options).faults()));
         plant(Some(bug));
@@ -212,17 +209,20 @@ fn seeds_with_small_limits_catch_every_planted_bug_of_limits() {
     if are_left_out() {
         return;
     }
-    let options = Options { small: true, ..Options::default() };
     for bug in Bug::LIMITS {
+        let (options, end) = match bug {
+            Bug::OverfillWindow => (Options::siege(), 2_000),
+            _ => (Options { small: true, ..Options::default() }, 400),
+        };
         let invariant = match bug {
             Bug::KeepLockedBatches => "28 ",
             Bug::DropLocksWithBatches => "1 ",
-            Bug::OverfillWindow => "29 ",
+            Bug::OverfillWindow => "38 memory",
             Bug::ConsumeBeyondSupply => "30 ",
             _ => "2 ",
         };
         plant(Some(bug));
-        let caught = seeds(bug, 400).find_map(|seed| match simulate(seed, options).verdict {
+        let caught = seeds(bug, end).find_map(|seed| match simulate(seed, options).verdict {
             Verdict::Failed(name, what) if name.starts_with(invariant) => Some((seed, name, what)),
             _ => None,
         });

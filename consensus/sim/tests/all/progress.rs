@@ -4,7 +4,7 @@
 mod clocks;
 mod cuts;
 mod distance;
-mod liars;
+pub(crate) mod liars;
 mod locks;
 mod recovery;
 mod room;

@@ -132,11 +132,15 @@ fn nine() -> Lab {
     lab
 }
 
-#[test]
-fn quick_liars_do_not_keep_their_sequencer() {
+pub(crate) fn is_answered_despite_quick_liars() -> bool {
     let mut lab = nine();
     lab.operate(5, 1, &call(&lab, 0, 0));
-    assert!(against_quick_reports(&mut lab, |lab| is_answered(lab, 1)));
+    against_quick_reports(&mut lab, |lab| is_answered(lab, 1))
+}
+
+#[test]
+fn quick_liars_do_not_keep_their_sequencer() {
+    assert!(is_answered_despite_quick_liars());
 }
 
 #[test]

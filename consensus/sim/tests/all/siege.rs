@@ -1,0 +1,36 @@
+//! Sieges: the adversary attacks from start to end. `scripts/sim --siege` runs more seeds.
+
+use smt_sim::world::World;
+use smt_sim::{Options, Verdict, simulate};
+
+#[test]
+fn one_siege_twice_gives_the_same_effects() {
+    let options = Options { digest: true, seconds: 4, ..Options::siege() };
+    let mut forgeries = 0;
+    for seed in 0..4 {
+        let (a, b) = (simulate(seed, options), simulate(seed, Options { trace: true, ..options }));
+        assert_eq!(a.digest, b.digest, "seed {seed}");
+        forgeries += a.counts.accepted.len();
+    }
+    assert!(forgeries > 0);
+}
+
+#[test]
+fn seeds_draw_committees_with_as_many_liars_as_they_are_safe_with() {
+    for wanted in [(0, 4, 1), (1, 4, 1), (1, 5, 2), (0, 6, 3), (0, 9, 4)] {
+        let mut worlds = (0..1_000).map(|seed| World::new(seed, Options::siege()));
+        let is_it = |it: World| (it.shape.level, it.shape.replicas, it.faults().liars) == wanted;
+        assert!(worlds.any(is_it), "no seed has {wanted:?}");
+    }
+}
+
+#[test]
+fn calls_go_on_after_a_sequencer_has_signed_two_entries() {
+    let options = Options { seconds: 4, ..Options::siege() };
+    let mut outcomes = (0..300)
+        .filter(|seed| World::new(*seed, options).faults().liars == 1)
+        .map(|seed| simulate(seed, options));
+    let outcome = outcomes.find(|it| it.counts.evidence.contains("two_entries")).unwrap();
+    assert_eq!(outcome.verdict, Verdict::Passed, "{}", options.command(outcome.seed));
+    assert_eq!(outcome.counts.handed_over, 1, "the sequencer is replaced");
+}
