@@ -1,7 +1,8 @@
 //! Sieges: the adversary attacks from start to end. `scripts/sim --siege` runs more seeds.
 
+use smt_sim::run::Totals;
 use smt_sim::world::World;
-use smt_sim::{Options, Verdict, simulate};
+use smt_sim::{Options, Verdict, simulate, sweep};
 
 #[test]
 fn one_siege_twice_gives_the_same_effects() {
@@ -33,4 +34,27 @@ fn calls_go_on_after_a_sequencer_has_signed_two_entries() {
     let outcome = outcomes.find(|it| it.counts.evidence.contains("two_entries")).unwrap();
     assert_eq!(outcome.verdict, Verdict::Passed, "{}", options.command(outcome.seed));
     assert_eq!(outcome.counts.handed_over, 1, "the sequencer is replaced");
+}
+
+#[test]
+fn thirty_sieges_are_withstood() {
+    withstand(30);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn two_thousand_sieges_are_withstood_and_use_every_forger() {
+    let unused = withstand(2_000).never_accepted();
+    assert!(unused.is_empty(), "no honest replica has accepted a forgery of {unused:?}");
+}
+
+fn withstand(seeds: u64) -> Totals {
+    let threads = std::thread::available_parallelism().map_or(1, usize::from);
+    let totals = sweep(0, seeds, Options::siege(), threads, 3, |_, _| {});
+    for (seed, name, what) in &totals.failed {
+        println!("{}: {name}: {what}", Options::siege().command(*seed));
+    }
+    assert!(totals.failed.is_empty());
+    assert_eq!(totals.passed, seeds);
+    totals
 }
