@@ -44,7 +44,9 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
             .collect(),
         // Send the hand-overs after the committees that the follower already knows.
         Ask::HandOvers(known) => stored::hand_overs_for(reader, known),
-        Ask::Excerpt(digest, bits) => excerpt(reader, digest, bits).into_iter().collect(),
+        Ask::Excerpt(digest, bits) if !bits.is_empty() => {
+            excerpt(reader, digest, bits).into_iter().collect()
+        }
         Ask::Log(term, position) => {
             let entries =
                 stored::answer_entries(reader, *term, *position, ANSWER_BYTES).into_iter();

@@ -159,6 +159,8 @@ impl Parts {
                     cx.send(from, Message::Applied(Box::new(applied)));
                 }
             }
+            // An excerpt without payments proves nothing, so the peer would refuse it.
+            Ask::Excerpt(_, bits) if bits.is_empty() => {}
             Ask::Excerpt(digest, bits) => {
                 // Even a short answer, or none, can take reading and hashing the whole batch.
                 let bytes = cx.reader.get(Column::Batch, &digest.0).map_or(0, |row| row.len());

@@ -96,6 +96,10 @@ fn a_flood_of_requests_uses_up_only_its_sender_s_answers() {
     };
     assert!((100..200).contains(&(0..400).filter(|_| is_answered(LIAR)).count()));
     assert!(is_answered(1));
+
+    lab.mail.clear();
+    lab.hand(2, 0, Message::Ask(Ask::Excerpt(batch.header.digest(), Bitmap::zeros(200))));
+    assert!(lab.mail.is_empty(), "an empty excerpt would be malformed");
 }
 
 #[test]
