@@ -51,7 +51,8 @@ use smt_types::batch::Batch;
 use smt_types::report::BatchBits;
 use smt_types::vote::{Applied, Certificate, Vote, VotePart};
 use smt_types::{
-    Address, BatchNumber, Bitmap, Digest, Epoch, PaymentId, ReplicaIndex, SignedPayment, Slot,
+    Address, BatchHeader, BatchNumber, Bitmap, Digest, Epoch, PaymentId, ReplicaIndex,
+    SignedPayment, Slot,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -239,6 +240,19 @@ pub(crate) struct Load {
     pub(crate) payments: usize,
 }
 
+/// A batch outside the window whose receipts may be incomplete.
+#[derive(Clone, Debug)]
+pub(crate) struct PendingReceipts {
+    header: BatchHeader,
+    /// The payments that cuts have taken. In a closed committee's batch, these are all whose slots
+    /// cuts have passed.
+    passed: Bitmap,
+    /// The cut after which this replica stops waiting.
+    until: Epoch,
+    /// Whether this replica requests the peers' applied records, because a receipt is incomplete.
+    lacks_receipts: bool,
+}
+
 /// All certification state of one replica.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Certify {
@@ -251,7 +265,7 @@ pub(crate) struct Certify {
     /// The payments that have been fetched for the cut in progress.
     pub(crate) shelf: shelf::Shelf,
     /// The batches outside the window whose receipts may be incomplete.
-    pub(crate) pending_receipts: BTreeMap<Digest, receipts::PendingReceipts>,
+    pub(crate) pending_receipts: BTreeMap<Digest, PendingReceipts>,
     /// Those of them for which we may still owe an applied record.
     pub(crate) unsigned: BTreeSet<Digest>,
     /// The index of the payments that are in cuts.

@@ -428,7 +428,7 @@ impl EpochState {
         for point in value.iter().flat_map(|value| value.consumed.iter()) {
             // Credits are *vouched* for if an honest replica is known to have verified them. We can
             // then accept them without a header of the shard that sent them.
-            let is_vouched = self.decision.is_some() || value::is_attested(cx.id, &reports, point);
+            let is_vouched = self.decision.is_some() || union::is_attested(cx.id, &reports, point);
             named.push(Named { point: *point, by: None, is_vouched });
         }
         for report in reports.iter().filter(|_| value.is_none()) {

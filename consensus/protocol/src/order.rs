@@ -58,6 +58,13 @@ use smt_types::{Epoch, LogHead, ReplicaIndex, SignedOperation};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+/// With at least this much budget left, in nanoseconds, an honest sequencer can afford any item.
+const HEADROOM_NS: u64 = 500_000_000;
+
+/// How long work may wait whatever the excuse. Under overload a term lasts this long, and a
+/// hand-over on slow machines can take 2 s, so a shorter time would cost over a tenth of the calls.
+const WAIT_US_MAX: u64 = 25_000_000;
+
 /// How often a replica checks on waiting operations and entries, in microseconds.
 const WAITING_CHECK_US: u64 = 25_000;
 

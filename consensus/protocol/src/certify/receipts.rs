@@ -7,9 +7,9 @@
 //!   (protocol.md 10.2). Its votes, locks and certificates no longer count, so the payments that
 //!   are in no cut are batched again.
 
-use super::Certify;
 use super::forget::KEEP_FOR_RECEIPTS;
 use super::settle::keep_applied;
+use super::{Certify, PendingReceipts};
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::Event;
@@ -20,19 +20,6 @@ use crate::timeouts::Wait;
 use smt_types::message::{Ask, Message};
 use smt_types::vote::Applied;
 use smt_types::{BatchHeader, Bitmap, Digest, Epoch, Excerpt};
-
-/// A batch outside the window whose receipts may be incomplete.
-#[derive(Clone, Debug)]
-pub(crate) struct PendingReceipts {
-    header: BatchHeader,
-    /// The payments that cuts have taken. In a closed committee's batch, these are all whose slots
-    /// cuts have passed.
-    passed: Bitmap,
-    /// The cut after which this replica stops waiting.
-    until: Epoch,
-    /// Whether this replica requests the peers' applied records, because a receipt is incomplete.
-    lacks_receipts: bool,
-}
 
 /// Returns whether a payment of a batch has an incomplete receipt: at least one of the applied
 /// `records` names it, but fewer than a quorum do. Only the payments in `passed`, whose slots a cut

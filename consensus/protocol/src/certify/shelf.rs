@@ -6,7 +6,7 @@
 //! gateway does can keep a replica from verifying an honest report.
 
 use super::Certify;
-use super::voter::{NumberUse, store_number};
+
 use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::fetch::Fetcher;
@@ -217,9 +217,7 @@ impl Certify {
             earlier.iter().for_each(|earlier| excerpt.join(earlier));
             cx.write(stored::put(Column::Batch, digest.0.to_vec(), &(&excerpt, vote.flatten())));
             // With its number taken, the batch cannot enter the window later.
-            if self.check_number(cx, &excerpt.header, excerpt.signature) == NumberUse::Unused {
-                store_number(cx, &excerpt.header, digest);
-            }
+            self.reserve_number(cx, &excerpt.header, excerpt.signature);
             self.await_receipts(cx, excerpt.header, bits.clone(), !is_behind);
         }
         self.sign_pending_receipts(cx);

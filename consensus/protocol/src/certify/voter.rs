@@ -50,7 +50,7 @@ enum BatchOutcome {
 
 /// What this replica knows about the (gateway, number) of a batch that it has received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum NumberUse {
+enum NumberUse {
     /// This replica has never accepted a batch with this number.
     Unused,
     /// The number belongs to the received batch.
@@ -111,7 +111,7 @@ impl Certify {
     }
 
     /// Looks up which batch the number in `header` belongs to, and reacts if that reveals a fault.
-    pub(super) fn check_number(
+    fn check_number(
         &self,
         cx: &mut Cx<'_>,
         header: &BatchHeader,
@@ -137,6 +137,18 @@ impl Certify {
                 }
                 NumberUse::Unused
             }
+        }
+    }
+
+    /// Assigns its number to a batch outside the window, unless that number has been used.
+    pub(super) fn reserve_number(
+        &self,
+        cx: &mut Cx<'_>,
+        header: &BatchHeader,
+        signature: Signature,
+    ) {
+        if self.check_number(cx, header, signature) == NumberUse::Unused {
+            store_number(cx, header, &header.digest());
         }
     }
 
@@ -574,7 +586,7 @@ fn repeats_a_slot(batch: &Batch) -> bool {
 
 /// Records that a batch's number belongs to it, so that no other batch with that number gets our
 /// vote.
-pub(super) fn store_number(cx: &mut Cx<'_>, header: &BatchHeader, digest: &Digest) {
+fn store_number(cx: &mut Cx<'_>, header: &BatchHeader, digest: &Digest) {
     let key = stored::number_key(cx.id.committee.since(), header.gateway, header.number);
     cx.write(stored::put(Column::Number, key, digest));
 }

@@ -12,7 +12,8 @@
 //! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::EpochState;
-use super::value::{Held, check, is_attested};
+use super::union::is_attested;
+use super::value::{Held, check};
 use super::vote_keeper::{Counted, Opening};
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};

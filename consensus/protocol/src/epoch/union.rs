@@ -4,7 +4,9 @@
 //! A report lists its payments as one bitmap per batch. Replicas may have applied different
 //! payments of a batch, so the union is taken payment by payment, never over counts or sums.
 
-use smt_types::report::{BatchBits, Report};
+use crate::context::Identity;
+use crate::planted::{Bug, planted};
+use smt_types::report::{BatchBits, Report, SourceCount};
 use smt_types::{BatchNumber, Bitmap, DenseTime, Digest, Lamport, ReplicaIndex};
 use std::collections::BTreeMap;
 
@@ -43,4 +45,18 @@ pub fn union<'a>(reports: impl Iterator<Item = &'a Report>) -> Option<Union> {
         .map(|((gateway, number, header), bits)| BatchBits { gateway, number, header, bits })
         .collect();
     Some(Union { bits, lamport, dense })
+}
+
+/// Returns whether a point of a source's chain of credits is *attested*: so many reports name it
+/// that their signers could also fork the shard. So one of them is honest, and has verified the
+/// credits against a header. They are also more than may be down, so the credits can be fetched.
+pub(super) fn is_attested(id: &Identity, reports: &[&Report], point: &SourceCount) -> bool {
+    let agrees = |report: &&&Report| {
+        report
+            .source(point.source)
+            .is_some_and(|own| (own.count, own.chain) == (point.count, point.chain))
+    };
+    let committee = &id.committee;
+    let count = reports.iter().filter(agrees).count();
+    count >= committee.witnesses() || (planted(Bug::AttestByFew) && count > committee.liars())
 }

@@ -17,12 +17,12 @@
 
 use super::EpochState;
 use super::execute::Named;
-use super::union::union;
+use super::union::{is_attested, union};
 use super::unlock::voids;
 use super::vote_keeper::Opening;
 use crate::certify::Certify;
 use crate::clocks::{Limit, Stamp};
-use crate::context::{Cx, Identity};
+use crate::context::Cx;
 use crate::links::{Links, Offer, is_source};
 use crate::order::Order;
 use crate::order::failover::{last_cut, next_cut};
@@ -95,20 +95,6 @@ pub(super) fn check(
     let Named { payments, .. } = Named::of(certify, value);
     let credits = links.credits_of(value).unwrap_or_default();
     cx.ledger.check_cut(value, &payments, &credits)
-}
-
-/// Returns whether a point of a source's chain of credits is *attested*: so many reports name it
-/// that their signers could also fork the shard. So one of them is honest, and has verified the
-/// credits against a header. They are also more than may be down, so the credits can be fetched.
-pub(super) fn is_attested(id: &Identity, reports: &[&Report], point: &SourceCount) -> bool {
-    let agrees = |report: &&&Report| {
-        report
-            .source(point.source)
-            .is_some_and(|own| (own.count, own.chain) == (point.count, point.chain))
-    };
-    let committee = &id.committee;
-    let count = reports.iter().filter(agrees).count();
-    count >= committee.witnesses() || (planted(Bug::AttestByFew) && count > committee.liars())
 }
 
 impl EpochState {

@@ -12,8 +12,7 @@
 //!
 //! All times are in microseconds. `planted(..)` is false except in tests.
 
-use super::Order;
-use super::load::HEADROOM_NS;
+use super::{HEADROOM_NS, Order, WAIT_US_MAX};
 use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::epoch::EpochState;
@@ -33,10 +32,6 @@ const DEBT_US_MAX: u64 = 7_500_000;
 
 /// How long work may wait without an excuse.
 const WAIT_US: u64 = 3_000_000;
-
-/// How long work may wait whatever the excuse. Under overload a term lasts this long, and a
-/// hand-over on slow machines can take 2 s, so a shorter time would cost over a tenth of the calls.
-pub(super) const WAIT_US_MAX: u64 = 25_000_000;
 
 /// Work that has run excuses this many times its cost, so a shard that uses a sixteenth of its
 /// budget counts as busy. A slow machine may be unable to use much more.

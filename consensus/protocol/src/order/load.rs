@@ -23,9 +23,6 @@ use std::collections::BTreeSet;
 /// ledger.
 pub(super) const TASKS_MAX: usize = 256;
 
-/// With at least this much budget left, in nanoseconds, an honest sequencer can afford any item.
-pub(super) const HEADROOM_NS: u64 = 500_000_000;
-
 impl Order {
     /// Charges the shares for an entry that has run, and updates how long the remaining work has
     /// waited. `used` has the cost of each item of the entry.

@@ -88,7 +88,7 @@ const AGAIN_MAX: usize = 16;
 const KEEP_US: u64 = 20_000_000;
 /// How long an operation is kept once it could run. That leaves time to replace a sequencer that
 /// ignores it.
-const KEEP_READY_US: u64 = super::complaints::WAIT_US_MAX + 5_000_000;
+const KEEP_READY_US: u64 = super::WAIT_US_MAX + 5_000_000;
 
 /// How far the sequencer's time may differ from this replica's, in microseconds.
 const MARGIN_US: u64 = 2 * MAX_DRIFT_US;

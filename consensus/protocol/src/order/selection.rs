@@ -14,8 +14,9 @@
 //! An item's cost is known only after it has run. So the sequencer plans with an estimate for each
 //! share, both for the new entry and for earlier entries that have not run yet.
 
+use super::HEADROOM_NS;
 use super::Order;
-use super::load::{HEADROOM_NS, TASKS_MAX, entry_time, is_paid, line_of};
+use super::load::{TASKS_MAX, entry_time, is_paid, line_of};
 use super::shares::{Line, OBJECT_TASKS, QUANTUM_NS, Work, demand_of};
 use crate::budget::{Cost, ENTRY_FUEL, Share};
 use crate::context::{Cx, Timer};
