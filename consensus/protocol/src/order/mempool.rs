@@ -22,6 +22,7 @@
 //! A share's *load* is the number of slots that it uses in a portion, divided by its *weight*,
 //! which is its storage quota. When a portion is full, the share with the highest load loses its
 //! newest operation. So a flood from one share cannot crowd out a share with a lower load.
+//! Early operations may never run, and then cost nothing. So they yield to any operation in turn.
 //!
 //! An operation counts against its first sender. If it is displaced there, it moves to another of
 //! its senders that has room. Otherwise a Byzantine member could keep resetting its age, by sending
@@ -254,8 +255,12 @@ impl Mempool {
         let Some(portion) = self.portions.get(&claim.from) else { return true };
         let may_be_early = portion.early < claim.portion_max() / EARLY_PART
             || portion.count(&claim.share) < EARLY_MIN;
-        (portion.all < claim.portion_max() || portion.yields_to(claim))
-            && (may_be_early || self.is_in_turn(key, seq, state))
+        let fits = portion.all < claim.portion_max() || portion.yields_to(claim);
+        if self.is_in_turn(key, seq, state) {
+            fits || portion.all.saturating_sub(portion.early) < claim.portion_max()
+        } else {
+            fits && may_be_early
+        }
     }
 
     /// Returns whether a new operation at `seq` would be in turn. Its object must be open, and it
@@ -285,7 +290,8 @@ impl Mempool {
         state: Option<LaneState>,
     ) -> Vec<Waiting> {
         let Claim { from, share, weight, .. } = *claim;
-        let displaced = self.make_room(claim);
+        let is_in_turn = self.is_in_turn(&signed.operation.lane_id(), signed.operation.seq, state);
+        let displaced = self.make_room(claim, is_in_turn);
         // If the lane's payer has changed, keep using the old share. The next sweep removes the
         // lane.
         let share = self.lanes.get(&signed.operation.lane_id()).map_or(share, |lane| lane.share);
@@ -334,16 +340,18 @@ impl Mempool {
         displaced
     }
 
-    /// Displaces operations until the claim's portion has a free slot, provided that another share
-    /// has a higher load. Returns the displaced operations.
-    fn make_room(&mut self, claim: &Claim) -> Vec<Waiting> {
+    /// Displaces operations until the claim's portion has a free slot, and returns them. An
+    /// operation that `is_in_turn` displaces early ones first. Any other is displaced only if
+    /// another share has a higher load than the claim's.
+    fn make_room(&mut self, claim: &Claim, is_in_turn: bool) -> Vec<Waiting> {
         let may_displace =
             self.portions.get(&claim.from).is_some_and(|portion| portion.yields_to(claim));
         let mut displaced = Vec::new();
-        while may_displace
-            && let Some(portion) = self.portions.get(&claim.from)
+        while let Some(portion) = self.portions.get(&claim.from)
             && portion.all >= claim.portion_max()
-            && let Some((key, seq)) = portion.next_to_displace()
+            && let early = portion.newest_early().filter(|_| is_in_turn)
+            && let Some((key, seq)) =
+                early.or(portion.newest_of_heaviest().filter(|_| may_displace))
         {
             if self.move_to_heir(&key, seq, claim.portion_max()).is_none() {
                 displaced.extend(self.give_up(&key, seq));
@@ -440,7 +448,7 @@ impl Mempool {
             waiting.is_in_turn = true;
             next = found.next();
             if let Some(portion) = self.portions.get_mut(&waiting.from) {
-                portion.early = portion.early.saturating_sub(slots(&waiting.signed));
+                portion.set_early(waiting, false);
             }
         }
     }
@@ -746,7 +754,7 @@ impl Mempool {
         {
             waiting.is_in_turn = false;
             if let Some(portion) = self.portions.get_mut(&waiting.from) {
-                portion.early = portion.early.saturating_add(slots(&waiting.signed));
+                portion.set_early(waiting, true);
             }
         }
         if lane.operations.values().next().is_none_or(|first| !first.is_in_turn) {

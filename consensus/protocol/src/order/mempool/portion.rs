@@ -51,6 +51,8 @@ pub(super) struct Portion {
     /// turn.
     pub(super) all: usize,
     pub(super) early: usize,
+    /// The operations that are not in turn, by their numbers in the order of arrival.
+    pub(super) early_operations: BTreeMap<u64, (LaneId, Seq)>,
     pub(super) holdings: BTreeMap<Share, Holding>,
     /// The shares of `holdings`, ordered by load.
     pub(super) loads: BTreeSet<(u64, Share)>,
@@ -61,7 +63,7 @@ impl Portion {
     pub(super) fn add(&mut self, share: Share, waiting: &Waiting) {
         let (operation, taken) = (&waiting.signed.operation, slots(&waiting.signed));
         self.all = self.all.saturating_add(taken);
-        self.early = self.early.saturating_add(if waiting.is_in_turn { 0 } else { taken });
+        self.set_early(waiting, !waiting.is_in_turn);
         self.change(share, |holding| {
             (holding.weight, holding.slots) = (waiting.weight, holding.slots.saturating_add(taken));
             holding.operations.insert(waiting.number, (operation.lane_id(), operation.seq));
@@ -72,11 +74,23 @@ impl Portion {
     pub(super) fn remove(&mut self, share: Share, waiting: &Waiting) {
         let taken = slots(&waiting.signed);
         self.all = self.all.saturating_sub(taken);
-        self.early = self.early.saturating_sub(if waiting.is_in_turn { 0 } else { taken });
+        self.set_early(waiting, false);
         self.change(share, |holding| {
             holding.slots = holding.slots.saturating_sub(taken);
             holding.operations.remove(&waiting.number);
         });
+    }
+
+    /// Records whether one of this portion's operations counts as early.
+    pub(super) fn set_early(&mut self, waiting: &Waiting, is_early: bool) {
+        let (operation, taken) = (&waiting.signed.operation, slots(&waiting.signed));
+        if self.early_operations.remove(&waiting.number).is_some() {
+            self.early = self.early.saturating_sub(taken);
+        }
+        if is_early {
+            self.early_operations.insert(waiting.number, (operation.lane_id(), operation.seq));
+            self.early = self.early.saturating_add(taken);
+        }
     }
 
     /// Applies `change` to a share's holding, and keeps `loads` in sync. Removes the holding if it
@@ -104,9 +118,13 @@ impl Portion {
         self.loads.last().is_some_and(|(load, share)| *load > own && *share != claim.share)
     }
 
-    /// Returns the operation to displace next: the newest operation of the share with the highest
-    /// load.
-    pub(super) fn next_to_displace(&self) -> Option<(LaneId, Seq)> {
+    /// Returns the early operation that has arrived last.
+    pub(super) fn newest_early(&self) -> Option<(LaneId, Seq)> {
+        self.early_operations.values().next_back().copied()
+    }
+
+    /// Returns the newest operation of the share with the highest load.
+    pub(super) fn newest_of_heaviest(&self) -> Option<(LaneId, Seq)> {
         let (_, heaviest) = self.loads.last()?;
         self.holdings.get(heaviest)?.operations.values().next_back().copied()
     }

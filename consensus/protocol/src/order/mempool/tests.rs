@@ -36,6 +36,9 @@ fn check(mempool: &Mempool, now: u64, at: &str) {
             let taken = slots(&waiting.signed);
             (portion.all, portion.early) =
                 (portion.all + taken, portion.early + taken * usize::from(!is_in_turn));
+            portion
+                .early_operations
+                .extend((!is_in_turn).then_some((waiting.number, (*key, *seq))));
             let holding = portion.holdings.entry(lane.share).or_default();
             (holding.weight, holding.slots) = (2, holding.slots + taken);
             holding.operations.insert(waiting.number, (*key, *seq));
@@ -64,10 +67,12 @@ fn check(mempool: &Mempool, now: u64, at: &str) {
             .filter(|held| held.from == *from);
         let bytes: usize = held.map(|held| held.signed.operation.arguments.len()).sum();
         assert!(bytes < 12 * SLOT_BYTES + (64 << 10), "{at}: {bytes} bytes");
-        let Portion { all, early, holdings, .. } = model.portions.remove(from).unwrap_or_default();
+        let Portion { all, early, early_operations, holdings, .. } =
+            model.portions.remove(from).unwrap_or_default();
         let loads =
             holdings.iter().map(|(share, held)| (load(held.slots, held.weight), *share)).collect();
         assert_eq!((portion.all, portion.early), (all, early), "{at}");
+        assert_eq!(portion.early_operations, early_operations, "{at}");
         assert_eq!((&portion.holdings, &portion.loads), (&holdings, &loads), "{at}");
     }
 }
@@ -203,4 +208,26 @@ fn the_oldest_lane_is_sent_again_whatever_its_number() {
     let [.., last] = [1, 2, 3]
         .map(|round| mempool.due_for_resend(round * 5_000_000, RoundTrip::NEAR, ReplicaIndex(0)).0);
     assert_eq!((last.len(), last[0].operation.lane), (AGAIN_MAX, 99));
+}
+
+#[test]
+fn early_operations_of_many_shares_yield_to_one_in_turn() {
+    let (mut mempool, state) =
+        (Mempool::default(), Some(LaneState { next: Seq(0), until_us: u64::MAX, is_open: true }));
+    let mut offer = |lane: u64, seq| {
+        let claim = Claim {
+            from: Owner::Sender(ReplicaIndex(0)),
+            members: MEMPOOL_MAX / 12,
+            share: Share::Caller(Address([lane as u8; 32])),
+            weight: 1,
+        };
+        let operation = operation(lane, seq, u64::MAX);
+        let has_room = mempool.has_room(&claim, &operation.lane_id(), operation.seq, state);
+        let signed = SignedOperation { operation, signature: Signature([0; 64]) };
+        has_room.then(|| mempool.insert(0, 0, &claim, signed, state).len())
+    };
+    assert!((3..15).all(|lane| offer(lane, 1) == Some(0)));
+    assert_eq!(offer(15, 1), None);
+    assert!((16..28).all(|lane| offer(lane, 0) == Some(1)));
+    assert_eq!(offer(28, 0), None);
 }
