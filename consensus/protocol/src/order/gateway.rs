@@ -378,8 +378,11 @@ fn owner(cx: &Cx<'_>, from: ReplicaIndex, operation: &Operation) -> Owner {
 
 /// Returns the member that has signed `operation`, if it is a confirmation. Any other operation of
 /// a member is checked and paid for like a client's.
+///
+/// Lanes take turns, so each member has only one lane for its confirmations.
 fn confirmer(cx: &Cx<'_>, operation: &Operation) -> Option<ReplicaIndex> {
-    if operation.object != Address::default() || !operation.arguments.is_empty() {
+    let is_own_lane = operation.lane == 0 && operation.payer == smt_types::Payer::Object;
+    if operation.object != Address::default() || !operation.arguments.is_empty() || !is_own_lane {
         return None;
     }
     cx.id.committee.indices().find(|seat| cx.id.committee.seats(*seat, &operation.caller))
