@@ -204,7 +204,7 @@ fn behaviour(
         inbox: inbox.clone(),
         reading: ReadingBudget::new(config.limits.reading_bytes_max),
         admission: Arc::clone(&config.admission),
-        partner_budgets: Arc::default(),
+        sender_budgets: Arc::default(),
     });
     let member_protocols = MemberProtocols { exchange, gossip: gossip(config)?, messages };
     let others_max = usize::try_from(config.limits.other_peers_max).unwrap_or(usize::MAX);

@@ -115,15 +115,15 @@ pub struct Limits {
     /// The maximum number of requests that we may have in flight to one peer.
     pub requests_per_peer_max: usize,
     /// The maximum number of events in one portion of the application's queue. Each
-    /// [partner](Admission::partner_number) has one portion for its messages, and one for its
-    /// requests and gossip. All other members count as one partner, and non-members share a
+    /// [sender](Admission::sender_number) has one portion for its messages, and one for its
+    /// requests and gossip. Members without a number count as one sender, and non-members share a
     /// portion.
     pub inbox_count_max: usize,
     /// The maximum number of body bytes in one portion. A single body is always allowed, however
     /// large.
     pub inbox_bytes_max: usize,
     /// The maximum number of bytes of messages (above 132 KiB) being read at once, across all
-    /// peers. Beyond that, each [partner](Admission::partner_number) has room for one message.
+    /// peers. Beyond that, each [sender](Admission::sender_number) has room for one message.
     pub reading_bytes_max: usize,
     /// The maximum number of inbound connections from peers that are not committee members. Above
     /// the limit, the swarm closes a connection of the IP network that has the most.

@@ -158,11 +158,11 @@ pub trait Admission: fmt::Debug + Send + Sync {
         let _ = (member, peer);
     }
 
-    /// Returns a number that identifies `peer` if it is a *partner*: one of the few members whose
-    /// messages must arrive whatever the others do. Each number gets its own memory for one message
-    /// of the largest size and its own portions of the application's queue, so a partner must keep
-    /// its number when it changes its peer id.
-    fn partner_number(&self, peer: PeerId) -> Option<usize> {
+    /// Returns the number of the *sender* that `peer` counts as. Each sender gets its own memory for
+    /// one message of the largest size and its own portions of the application's queue, so its
+    /// messages arrive whatever the others do. There must be few numbers, and a member must keep its
+    /// number when it changes its peer id.
+    fn sender_number(&self, peer: PeerId) -> Option<usize> {
         let _ = peer;
         None
     }

@@ -1,5 +1,5 @@
 //! The queue that carries incoming network events to the *application*, the code that uses this
-//! crate. It is a [`fair`] channel, so a partner can neither take another's room nor delay it by
+//! crate. It is a [`fair`] channel, so a sender can neither take another's room nor delay it by
 //! more than a round.
 //!
 //! A one-way message that does not fit waits in its connection, which stops reading and so slows
@@ -30,7 +30,7 @@ impl EventReceiver {
     }
 }
 
-/// A portion of the queue. The number is a [partner's](Admission::partner_number), and all other
+/// A portion of the queue. The number is a [sender's](Admission::sender_number), and all other
 /// members share `None`. Peer ids would not do, because a member can make any number of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Portion {
@@ -76,14 +76,14 @@ impl Inbox {
     }
 
     fn portion(&self, event: &SwarmEvent) -> Portion {
-        let partner = |peer| self.admission.partner_number(peer);
+        let sender = |peer| self.admission.sender_number(peer);
         match *event {
-            SwarmEvent::Message { from, .. } => Portion::Messages(partner(from)),
+            SwarmEvent::Message { from, .. } => Portion::Messages(sender(from)),
             SwarmEvent::Request { from, .. } | SwarmEvent::Gossip { from, .. } => {
-                Portion::Requests(partner(from))
+                Portion::Requests(sender(from))
             }
             SwarmEvent::Connected(peer) | SwarmEvent::Disconnected(peer) => {
-                Portion::Connections(partner(peer))
+                Portion::Connections(sender(peer))
             }
             SwarmEvent::OtherRequest { .. } => Portion::OtherRequests,
             SwarmEvent::Listening(_) | SwarmEvent::Refused { .. } => Portion::Swarm,

@@ -57,21 +57,21 @@ pub(crate) struct Parts {
     pub(crate) inbox: Inbox,
     /// The memory limit for large message bodies that are being read. All peers share it.
     pub(crate) reading: ReadingBudget,
-    /// The hooks that tell which peers are *partners*, whose messages must always have room.
+    /// The hooks that tell which [sender](Admission::sender_number) a peer counts as.
     pub(crate) admission: Arc<dyn Admission>,
-    /// The additional budget that each partner has for itself, by the partner's number.
-    pub(crate) partner_budgets: Arc<Mutex<HashMap<usize, ReadingBudget>>>,
+    /// The additional budget that each sender has for itself, by the sender's number.
+    pub(crate) sender_budgets: Arc<Mutex<HashMap<usize, ReadingBudget>>>,
 }
 
 impl Parts {
     /// Reserves memory for a message of `length` bytes, or fails if there is none.
     ///
-    /// A faulty peer can occupy the shared budget with bodies that it never finishes. A partner
+    /// A faulty peer can occupy the shared budget with bodies that it never finishes. A sender
     /// then uses its own budget, which is enough because its messages are read one at a time.
     pub(super) fn budget(&self, from: PeerId, length: usize) -> io::Result<Budget> {
         self.reading.budget(length).or_else(|error| {
-            let number = self.admission.partner_number(from).ok_or(error)?;
-            let mut budgets = self.partner_budgets.lock().unwrap_or_else(PoisonError::into_inner);
+            let number = self.admission.sender_number(from).ok_or(error)?;
+            let mut budgets = self.sender_budgets.lock().unwrap_or_else(PoisonError::into_inner);
             let own =
                 budgets.entry(number).or_insert_with(|| ReadingBudget::new(MESSAGE_BYTES_MAX));
             own.budget(length)

@@ -56,7 +56,7 @@ async fn received(pieces: Vec<(u64, Vec<u8>)>) -> (Vec<usize>, io::ErrorKind) {
         inbox,
         reading: ReadingBudget::new(1 << 20),
         admission: Arc::new(Claim("member")),
-        partner_budgets: Arc::default(),
+        sender_budgets: Arc::default(),
     };
     let stream = futures::stream::iter(pieces).then(|(pause_ms, bytes)| async move {
         sleep(Duration::from_millis(pause_ms)).await;
@@ -133,7 +133,7 @@ impl Admission for Partners {
         Ok(PeerRole::Other)
     }
 
-    fn partner_number(&self, peer: PeerId) -> Option<usize> {
+    fn sender_number(&self, peer: PeerId) -> Option<usize> {
         self.0.iter().position(|partner| *partner == peer)
     }
 }
@@ -148,7 +148,7 @@ fn with_partners(partners: [PeerId; 2]) -> (Parts, crate::EventReceiver) {
         inbox,
         reading: ReadingBudget::new(2 * MESSAGE_BYTES_MAX),
         admission,
-        partner_budgets: Arc::default(),
+        sender_budgets: Arc::default(),
     };
     (parts, events)
 }

@@ -282,11 +282,12 @@ impl Admission for Authenticator {
         }
     }
 
-    /// Returns the position of the peer's seat among our partners. The swarm reserves memory for
-    /// the messages of each such number.
-    fn partner_number(&self, peer: PeerId) -> Option<usize> {
+    /// Each partner is a sender of its own. The other replicas are too many for that, so those with
+    /// the same index count as one sender. A Byzantine replica then crowds out no other index.
+    fn sender_number(&self, peer: PeerId) -> Option<usize> {
         let node = self.peer_book.node(&peer)?;
-        self.partners.iter().position(|partner| *partner == node)
+        let as_partner = self.partners.iter().position(|partner| *partner == node);
+        as_partner.or(self.partners.len().checked_add(node.replica.0.into()))
     }
 }
 
@@ -330,6 +331,22 @@ mod tests {
             panic!("no member")
         };
         keeper.enter(&member, challenge.speaker);
+    }
+
+    #[test]
+    fn replicas_that_are_no_partners_share_a_number_only_with_their_own_index() {
+        let (network, hash) = network_of(&Shape::new(9, 4, 1, 500).genesis()).unwrap();
+        let at = |shard, replica| NodeId {
+            shard: ShardAddress::new(2, shard).unwrap(),
+            replica: ReplicaIndex(replica),
+        };
+        let others = [at(0, 1), at(1, 0), at(2, 0), at(1, 1), at(1, 2), at(2, 2)];
+        let peers = others.map(|other| (other, PeerId::random()));
+        let net = Both { network: Arc::new(network), hash };
+        let keeper = net.keeper(at(0, 0), at(0, 0), &Arc::new(PeerBook::new(peers)));
+        let numbers = peers.map(|(_, peer)| keeper.sender_number(peer).unwrap());
+        assert_eq!(numbers[4], numbers[5]);
+        assert_eq!(std::collections::BTreeSet::from(numbers).len(), 5);
     }
 
     #[test]
@@ -422,7 +439,7 @@ mod tests {
         assert!(two.judge(&old, &follower).unwrap_err().contains("does not prove"));
         enter(&two, &new, &one.introduce(&new));
         assert_eq!(peer_book.all(), vec![(node(1), new.speaker)]);
-        assert_eq!([old, new].map(|side| two.partner_number(side.speaker)), [None, Some(1)]);
+        assert_eq!([old, new].map(|side| two.sender_number(side.speaker)), [None, Some(1)]);
         assert_eq!(two.judge(&old, &follower), Ok(PeerRole::Other));
     }
 }
