@@ -132,7 +132,8 @@ impl Base<'_> {
     ///
     /// Neither `sent` nor `gas_fees` can make a cut invalid, because objects spend only money that
     /// earlier cuts have credited to them. Refusing a message for lack of room cannot make a cut
-    /// invalid either. The refund takes back only the money that the same cut has just credited.
+    /// invalid either. The refund takes back only the money that the same cut has just credited,
+    /// and no payment of that cut may depend on it.
     pub(crate) fn plan(
         &self,
         value: &CutValue,
@@ -170,6 +171,7 @@ impl Base<'_> {
         let levels = planner.levels(value)?;
         let supply = planner.supply()?;
         let accounts = planner.accounts()?;
+        check_without_refunds(&accounts, &refused)?;
         let change =
             |before: Amount, after: Amount| i128::from(after.0).saturating_sub(before.0.into());
         let gained: i128 = accounts
@@ -267,6 +269,28 @@ impl Base<'_> {
         }
         Ok(slots)
     }
+}
+
+/// Checks that no account would be overdrawn without the refunds in `refused`.
+///
+/// One more message can make room for a later one, by crowding out others. So a payment that a
+/// refund funds could be valid in one report and overdraw its payer in the union, or be valid when
+/// the cut is checked and not when it is executed together with the objects' own messages.
+fn check_without_refunds(
+    accounts: &[(Address, Account)],
+    refused: &[Credit],
+) -> Result<(), CutError> {
+    let mut refunds: BTreeMap<Address, Amount> = BTreeMap::new();
+    for refund in refused {
+        let sum = refunds.entry(refund.payee).or_default();
+        *sum = sum.checked_add(refund.amount).ok_or(CutError::Overflow)?;
+    }
+    let is_overdrawn =
+        |(address, after): &&(Address, Account)| refunds.get(address) > Some(&after.balance);
+    accounts
+        .iter()
+        .find(is_overdrawn)
+        .map_or(Ok(()), |(address, _)| Err(CutError::Negative(*address)))
 }
 
 /// A payment that joins the cut, with its index in the input. The payee and amount are copied,

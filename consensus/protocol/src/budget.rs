@@ -32,10 +32,11 @@ pub const ENTRY_BYTES: u64 = 512;
 /// The bytes charged for an item, in addition to an operation's arguments.
 pub const ITEM_BYTES: u64 = 256;
 
-/// The number of bytes by which entries may overdraw the byte bucket and still get votes. An item
-/// is stored even if an empty bucket keeps it from running. So only withholding votes stops a
-/// Byzantine sequencer from filling the disks.
-pub const OVERDRAFT_BYTES: u64 = 8 << 20;
+/// More bytes than a single item uses.
+const ITEM_BYTES_MAX: u64 = 2 << 20;
+
+/// The largest overdraft at any rate, in bytes.
+const OVERDRAFT_BYTES_MAX: u64 = 8 << 20;
 
 /// The maximum number of bytes that entries may use before a cut includes them. Replicas keep such
 /// entries in memory, so beyond this limit the log waits for a cut.
@@ -191,7 +192,7 @@ impl Budget {
     }
 
     /// Returns whether merely storing the next `entries`, without running any item, would overdraw
-    /// the byte bucket by more than `OVERDRAFT_BYTES` at the time of the last entry. A replica
+    /// the byte bucket by more than [`overdraft_bytes`] at the time of the last entry. A replica
     /// withholds its vote in that case.
     pub fn is_overdrawn_by<'a>(
         mut self,
@@ -206,8 +207,20 @@ impl Budget {
                 budgets,
             );
         }
-        self.taken(budgets).bytes > budgets.bytes_per_second.saturating_add(OVERDRAFT_BYTES)
+        self.taken(budgets).bytes
+            > budgets.bytes_per_second.saturating_add(overdraft_bytes(budgets))
     }
+}
+
+/// Returns the number of bytes by which entries may overdraw the byte bucket and still get votes. An
+/// item is stored even if an empty bucket keeps it from running. So only withholding votes stops a
+/// Byzantine sequencer from filling the disks.
+///
+/// An honest sequencer needs room for one item and for the entries that are on their way. No call
+/// runs until an overdraft is repaid, so a low rate allows little more.
+#[must_use]
+pub fn overdraft_bytes(budgets: &Budgets) -> u64 {
+    scale(budgets.bytes_per_second, 3, 2).saturating_add(ITEM_BYTES_MAX).min(OVERDRAFT_BYTES_MAX)
 }
 
 /// Returns the nanoseconds that a bucket needs to regain `amount` at the rate `per_second`.

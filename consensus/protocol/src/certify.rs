@@ -77,8 +77,6 @@ pub(crate) struct BatchState {
     /// The payments that are in decided cuts, and the epoch of the newest such cut.
     pub(crate) decided: Bitmap,
     pub(crate) decided_at: Epoch,
-    /// The void payments whose records in the store point to this batch.
-    pub(crate) voided: Bitmap,
     /// The payments whose slots a cut has passed. The cut may have included this payment, included
     /// a conflicting one, or voided the slot.
     pub(crate) passed: Bitmap,
@@ -124,7 +122,6 @@ impl BatchState {
             certified: Bitmap::zeros(count),
             decided: Bitmap::zeros(count),
             decided_at: Epoch(0),
-            voided: Bitmap::zeros(count),
             passed: Bitmap::zeros(count),
             applied: BTreeMap::new(),
             applied_here: Bitmap::zeros(count),

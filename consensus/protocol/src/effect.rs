@@ -113,7 +113,7 @@ pub enum Reject {
     /// A cut has skipped the slot without applying any payment there.
     #[error(
         "seq {seq} is void: two payments were signed at it or at an earlier seq; sign the \
-         payment again at the next seq, {next}"
+         payment again with an unused seq, of which {next} is the first"
     )]
     Void {
         /// The payment's seq.

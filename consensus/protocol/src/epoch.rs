@@ -47,7 +47,7 @@ use crate::certify::Certify;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Event, Ignored};
-use crate::fetch::Missing;
+use crate::fetch::{Fetcher, Missing};
 use crate::index::UnindexedCut;
 use crate::links::{Named, is_source};
 use crate::planted::{Bug, planted};
@@ -308,10 +308,16 @@ impl EpochState {
     /// Returns whether a record of `epoch` belongs to the cut in progress. If the record is older,
     /// this sends the decision to its sender. If it is newer, this replica requests the decisions
     /// that it has missed.
-    fn is_current(&mut self, cx: &mut Cx<'_>, from: NodeId, epoch: Epoch) -> bool {
+    fn is_current(
+        &mut self,
+        cx: &mut Cx<'_>,
+        fetcher: &mut Fetcher,
+        from: NodeId,
+        epoch: Epoch,
+    ) -> bool {
         if epoch < self.current() {
             cx.ignore(Ignored::Decided);
-            send_decision(cx, from, epoch);
+            send_decision(cx, fetcher, from, epoch);
         } else if epoch > self.current() {
             cx.ignore(Ignored::Early);
             self.note_claimed_epoch(cx, Epoch(epoch.0.saturating_sub(1)));
@@ -597,9 +603,13 @@ pub(crate) fn schedule(cx: &mut Cx<'_>) {
     cx.arm(next.saturating_sub(cx.now), Timer::Epoch);
 }
 
-/// Sends the decision of `epoch` to a peer that is behind, if the store has it.
-fn send_decision(cx: &mut Cx<'_>, to: NodeId, epoch: Epoch) {
-    if let Some(decision) = stored::decision(cx.reader, epoch) {
+/// Sends the decision of `epoch` to a peer that is behind, if the store has it. That counts as an
+/// answer, because a short vote can cause a long decision.
+fn send_decision(cx: &mut Cx<'_>, fetcher: &mut Fetcher, to: NodeId, epoch: Epoch) {
+    if fetcher.may_answer(cx.now, to)
+        && let Some(decision) = stored::decision(cx.reader, epoch)
+    {
+        fetcher.charge(cx.now, to, &decision);
         cx.send(to, Message::Decision(Box::new(decision)));
     }
 }

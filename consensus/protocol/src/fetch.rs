@@ -153,8 +153,9 @@ impl Fetcher {
             .is_none_or(|until| until.saturating_sub(now) < ANSWER_BURST_US)
     }
 
-    /// Charges `bytes` that were read or sent for an answer to the share of `peer`.
-    pub(crate) fn charge(&mut self, now: u64, peer: NodeId, bytes: usize) {
+    /// Charges the bytes of `data`, which was read or sent for an answer, to the share of `peer`.
+    pub(crate) fn charge(&mut self, now: u64, peer: NodeId, data: &impl borsh::BorshSerialize) {
+        let bytes = borsh::object_length(data).unwrap_or(0);
         let until = self.answered_until.entry(peer).or_default();
         *until = now.max(*until).saturating_add(bytes as u64 / ANSWER_BYTES_PER_US);
     }

@@ -12,7 +12,8 @@ use crate::{index, links, stored};
 use smt_types::credit::{ChainPart, Stretch};
 use smt_types::cut::Decision;
 use smt_types::message::{Ask, Message, Time};
-use smt_types::{Bitmap, Digest, Epoch, ShardAddress};
+use smt_types::vote::Certificate;
+use smt_types::{Bitmap, Digest, Epoch, Excerpt, ShardAddress};
 
 /// The maximum number of headers in one answer.
 const HEADERS_MAX: usize = 16;
@@ -44,9 +45,7 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
             .collect(),
         // Send the hand-overs after the committees that the follower already knows.
         Ask::HandOvers(known) => stored::hand_overs_for(reader, known),
-        Ask::Excerpt(digest, bits) if !bits.is_empty() => {
-            excerpt(reader, digest, bits).into_iter().collect()
-        }
+        Ask::Excerpt(digest, bits) => stored_excerpt(reader, digest, bits).into_iter().collect(),
         Ask::Log(term, position) => {
             let entries =
                 stored::answer_entries(reader, *term, *position, ANSWER_BYTES).into_iter();
@@ -95,15 +94,26 @@ pub fn cut(
         Part::Entry(position, term) => {
             Some(Message::Entry(Box::new(stored::entry(reader, position, term)?), None))
         }
-        Part::Excerpt(digest, bits) => excerpt(reader, &digest, &bits),
+        Part::Excerpt(digest, bits) => stored_excerpt(reader, &digest, &bits),
         Part::Header => Some(Message::Header(Box::new(stored::header(reader, here, epoch)?))),
     };
     Some(parts.into_iter().chain(batches).chain([Part::Header]).skip(skip).filter_map(read))
 }
 
 /// Returns the message with stored payments of a decided cut.
-pub(crate) fn excerpt(reader: &dyn Reader, digest: &Digest, bits: &Bitmap) -> Option<Message> {
-    Some(Message::Excerpt(Box::new(stored::batch(reader, digest)?.0.only(bits)?), None))
+fn stored_excerpt(reader: &dyn Reader, digest: &Digest, bits: &Bitmap) -> Option<Message> {
+    excerpt(stored::batch(reader, digest)?.0, bits, None)
+}
+
+/// Returns the message with the payments `bits` of `source`. Returns `None` if one of them is
+/// missing, or if there are none, because peers refuse an empty excerpt.
+pub(crate) fn excerpt(
+    source: Excerpt,
+    bits: &Bitmap,
+    votes: Option<Certificate>,
+) -> Option<Message> {
+    let excerpt = source.only(bits).filter(|_| !bits.is_empty())?;
+    Some(Message::Excerpt(Box::new(excerpt), votes.map(Box::new)))
 }
 
 /// One message of a cut, or the key by which it can be read from the store.

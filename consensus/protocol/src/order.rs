@@ -62,7 +62,7 @@ use std::sync::Arc;
 const HEADROOM_NS: u64 = 500_000_000;
 
 /// How long work may wait whatever the excuse. Under overload a term lasts this long, and a
-/// hand-over on slow machines can take 2 s, so a shorter time would cost over a tenth of the calls.
+/// new term can take 2 s on slow machines, so a shorter time would cost over a tenth of the calls.
 const WAIT_US_MAX: u64 = 25_000_000;
 
 /// How often a replica checks on waiting operations and entries, in microseconds.

@@ -11,8 +11,7 @@ use crate::epoch::{EpochState, schedule};
 use crate::fetch::{Fetcher, Missing};
 use crate::links::Links;
 use crate::order::Order;
-use crate::ports::Column;
-use crate::stored;
+use crate::{follow, stored};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId, Time};
 use std::collections::BTreeSet;
@@ -159,14 +158,13 @@ impl Parts {
                     cx.send(from, Message::Applied(Box::new(applied)));
                 }
             }
-            // An excerpt without payments proves nothing, so the peer would refuse it.
-            Ask::Excerpt(_, bits) if bits.is_empty() => {}
             Ask::Excerpt(digest, bits) => {
-                // Even a short answer, or none, can take reading and hashing the whole batch.
-                let bytes = cx.reader.get(Column::Batch, &digest.0).map_or(0, |row| row.len());
-                self.fetcher.charge(cx.now, from, bytes);
-                if let Some(excerpt) = self.certify.excerpt(cx, &digest, &bits) {
-                    cx.send(from, excerpt);
+                if let Some((source, votes)) = self.certify.source_of(cx, &digest, &bits) {
+                    // Even a short answer, or none, can take reading and hashing the whole batch.
+                    self.fetcher.charge(cx.now, from, &source);
+                    follow::excerpt(source, &bits, votes)
+                        .into_iter()
+                        .for_each(|it| cx.send(from, it));
                 }
             }
             Ask::Log(term, position) => self.order.answer(cx, from, term, position),
@@ -212,7 +210,7 @@ impl Parts {
         }
         for effect in cx.effects.out.iter().skip(before) {
             if let Effect::Send(_, answer) = effect {
-                self.fetcher.charge(cx.now, from, borsh::object_length(answer).unwrap_or(0));
+                self.fetcher.charge(cx.now, from, answer);
             }
         }
         if cx.effects.out.len() == before {
@@ -235,8 +233,7 @@ impl Parts {
                 // only if the slot was still undecided at the cut that the report builds on. This
                 // replica can check that only if that cut is its newest.
                 let slot = omission.payment.payment.slot();
-                let is_known = omission.report.base == self.epoch.base
-                    && slot.seq >= cx.ledger.cut_seq(&slot.payer);
+                let is_known = omission.report.base == self.epoch.base && !cx.is_passed(&slot);
                 is_known.then_some(omission.report.replica)
             }
             // A gateway has signed a batch in which a payer's signature is invalid.

@@ -115,12 +115,6 @@ pub enum Bug {
     DropLocksWithBatches,
     /// Limits: a batch enters the window even if that is full.
     OverfillWindow,
-    /// Limits: the store keeps whole batches, whatever cuts have taken of them.
-    KeepJunk,
-    /// Progress: the proposer keeps a report that makes the union impossible to execute.
-    KeepUnsoundReports,
-    /// Credits need no header if n − q + 1 reports name them.
-    AttestByFew,
     /// Limits: a cut consumes credits of any amount.
     ConsumeBeyondSupply,
     /// Limits: a replica identifies the credits that a cut consumes by their count alone, ignoring
@@ -151,6 +145,30 @@ pub enum Bug {
     /// A replica stops voting because it lacks an applied record, although it has just pruned that
     /// record or has signed it again since.
     RetireForDeletedRecord,
+    /// Without "one-list": each view's report lists the payments and contested slots anew.
+    RenewList,
+    /// Without "shelf": a report counts only if its batches have a place in the window.
+    ShelveOnlyTheWindow,
+    /// Without "prepared-is-proof": a replica prepares a repeated value only if it has the data.
+    CheckPreparedAgain,
+    /// Without "sound": the proposer keeps a report that makes the union impossible to execute.
+    KeepUnsoundReports,
+    /// Without "void": a slot is void only if all reports of the cut list it.
+    VoidOnlyIfAllList,
+    /// Without "attested": credits need no header if n − q + 1 reports name them.
+    AttestByFew,
+    /// Without "owner": a gateway's queue counts payments as funded whatever the balance is.
+    FundEveryRun,
+    /// Without "thin": the store keeps whole batches, whatever cuts have taken of them.
+    KeepJunk,
+    /// Without "complain": a sequencer that answers pings may let work wait for ever.
+    ExcuseEveryWait,
+    /// Without "tenure": members complain about a new sequencer at once.
+    NoTenure,
+    /// Without "succession": the next sequencer is the next reporter in the order of the seats.
+    RingOfSequencers,
+    /// Without "oldest": a term's first entry follows the shares' ranks like any other.
+    ForgetOldest,
 }
 
 impl Bug {
@@ -197,6 +215,22 @@ impl Bug {
         Bug::CountDroppedEntries,
         Bug::StormOfCuts,
         Bug::LongBackOff,
+    ];
+
+    /// The bugs that each remove one rule from the arguments for progress (protocol.md 4.9, 9.3).
+    pub const RULES: [Bug; 12] = [
+        Bug::RenewList,
+        Bug::ShelveOnlyTheWindow,
+        Bug::CheckPreparedAgain,
+        Bug::KeepUnsoundReports,
+        Bug::VoidOnlyIfAllList,
+        Bug::AttestByFew,
+        Bug::FundEveryRun,
+        Bug::KeepJunk,
+        Bug::ExcuseEveryWait,
+        Bug::NoTenure,
+        Bug::RingOfSequencers,
+        Bug::ForgetOldest,
     ];
 
     /// The bugs that simulations with small limits catch.

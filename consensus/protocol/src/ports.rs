@@ -142,8 +142,7 @@ Certificate = 4,
     /// epoch big endian → the payments of that cut, while their rows in `Payment`, `History` and
     /// `Credited` are not all written.
     Unindexed = 33,
-    /// payment id → (header digest, index, epoch): payments known at a slot that the cut of that
-    /// epoch voided.
+    /// payment id → (slot, epoch): payments known at a slot that the cut of that epoch voided.
     Void = 34,
     /// epoch big endian → the cut's row from `Unindexed`, which moves here once all its index rows
     /// are written, so that pruning can find them.
@@ -187,8 +186,11 @@ Certificate = 4,
     /// header digest → (excerpt, votes): the payments that were fetched for the cut in progress.
     Shelf = 49,
     /// (epoch big endian, header digest) → (gateway, number). These are like the notes in
-    /// `Forgotten`, but for batches of which no payment is kept, so they are pruned sooner.
+    /// `Forgotten`, but for batches of which no cut has taken anything, so they are pruned sooner.
     Unused = 50,
+    /// (epoch big endian, payment id) → a payment in `Void`. Nobody has paid for these rows, so
+    /// they are deleted when their epoch is thinned.
+    VoidPayment = 51,
 }
 }
 
@@ -414,6 +416,9 @@ pub struct Unpaid {
 pub struct Task {
     /// The earliest time at which the task can run, in microseconds since 1970.
     pub time_us: u64,
+    /// When the task became due, in microseconds since 1970, although others may have been ahead of
+    /// it. It is `u64::MAX` for a task that becomes due only when its predecessor has run.
+    pub due_us: u64,
     /// The log item that runs the task.
     pub item: Item,
 }

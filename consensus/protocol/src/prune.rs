@@ -84,7 +84,7 @@ const ROWS_PER_NUMBER: u64 = 8;
 
 /// The columns whose keys begin with an epoch, and whose rows can be deleted without looking
 /// anything else up.
-const BY_EPOCH: [Column; 7] = [
+const BY_EPOCH: [Column; 8] = [
     Column::Report,
     Column::CutVote,
     Column::ViewChange,
@@ -92,6 +92,7 @@ const BY_EPOCH: [Column; 7] = [
     Column::Cut,
     Column::OwnHeader,
     Column::Parts,
+    Column::VoidPayment,
 ];
 
 /// The boundaries before which records are deleted.

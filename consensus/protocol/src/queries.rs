@@ -107,6 +107,12 @@ impl<L: Ledger> Replica<L> {
         self.parts.epoch.decided
     }
 
+    /// Returns whether the cut after [`Replica::decided`] is decided too, but not executed yet.
+    #[must_use]
+    pub fn has_decision(&self) -> bool {
+        self.parts.epoch.decision.is_some()
+    }
+
     /// Returns how many epochs this replica is behind the newest certified header that it has seen.
     #[must_use]
     pub fn behind(&self) -> u64 {

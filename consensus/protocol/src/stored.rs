@@ -26,9 +26,9 @@ use smt_types::report::Report;
 use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::vote::{Applied, Certificate, Vote};
 use smt_types::{
-    Address, BatchHeader, BatchNumber, Bitmap, Canonical, Committee, CutValue, Digest, Epoch,
-    Excerpt, HandOver, OperationId, PaymentId, PublicKey, ReplicaIndex, Seq, ShardAddress,
-    SignedPayment, Slot, Succession, View,
+    Address, BatchHeader, BatchNumber, Canonical, Committee, CutValue, Digest, Epoch, Excerpt,
+    HandOver, OperationId, PaymentId, PublicKey, ReplicaIndex, Seq, ShardAddress, SignedPayment,
+    Slot, Succession, View,
 };
 use std::sync::Arc;
 
@@ -228,8 +228,7 @@ pub type StoredBatch = (Excerpt, Option<Vote>);
 
 /// Returns the write that stores a whole batch as a [`StoredBatch`], without copying it first.
 pub(crate) fn put_batch(digest: &Digest, batch: &Batch, vote: Option<&Vote>) -> Write {
-    let (bits, siblings) = (Bitmap::from_fn(batch.header.count, |_| true), Vec::<Digest>::new());
-    put(Column::Batch, digest.0.to_vec(), &(batch, bits, siblings, vote))
+    put(Column::Batch, digest.0.to_vec(), &(batch.as_excerpt(), vote))
 }
 
 /// Returns the payments that were fetched for the cut in progress, with their votes.
@@ -888,18 +887,32 @@ pub fn payment(reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoc
     get(reader, Column::Payment, &id.0.0)
 }
 
-/// Looks up a payment whose slot a cut has voided. Returns its batch's header digest, its index in
-/// that batch, and the epoch of that cut.
+/// Looks up a payment whose slot a cut has voided. Returns that slot, and the epoch of that cut.
 #[must_use]
-pub fn void(reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
+pub fn void(reader: &dyn Reader, id: &PaymentId) -> Option<(Slot, Epoch)> {
     get(reader, Column::Void, &id.0.0)
+}
+
+/// Returns a void payment itself, with the epoch of its cut. The store has it only until that epoch
+/// is thinned, and only if the cut had room for it.
+#[must_use]
+pub fn void_payment(reader: &dyn Reader, id: &PaymentId) -> Option<(SignedPayment, Epoch)> {
+    let (_, epoch) = void(reader, id)?;
+    Some((get(reader, Column::VoidPayment, &void_key(epoch, id))?, epoch))
+}
+
+/// Returns the key of a void payment in [`Column::Voided`] and [`Column::VoidPayment`].
+pub(crate) fn void_key(epoch: Epoch, id: &PaymentId) -> Vec<u8> {
+    [&epoch_key(epoch)[..], &id.0.0].concat()
 }
 
 /// Returns the writes that record a payment at a void slot: one row by its id, and one by its epoch
 /// for pruning.
-pub(crate) fn put_void(id: &PaymentId, (batch, index): (Digest, u16), epoch: Epoch) -> [Write; 2] {
-    let by_epoch = [&epoch_key(epoch)[..], &id.0.0].concat();
-    [put(Column::Void, id.0.0.to_vec(), &(batch, index, epoch)), put(Column::Voided, by_epoch, &())]
+pub(crate) fn put_void(id: &PaymentId, slot: &Slot, epoch: Epoch) -> [Write; 2] {
+    [
+        put(Column::Void, id.0.0.to_vec(), &(slot, epoch)),
+        put(Column::Voided, void_key(epoch, id), &()),
+    ]
 }
 
 /// Returns the key in [`Column::Outbox`] or [`Column::Inbox`] of the parcel that brings a channel

@@ -114,6 +114,9 @@ pub struct Adversary {
     begins_at: u64,
     /// From this time on, the liars send only `last_sends` more messages.
     dies_at: u64,
+    /// If set, that count begins only with their next message of this kind. A death at a random
+    /// time would seldom fall into the few messages of a protocol step.
+    dies_in: Option<Name>,
     last_sends: usize,
     actions: Actions,
 }
@@ -138,13 +141,16 @@ impl Adversary {
                 filters.push(Filter::always(Move::Drop, kind, u64::MAX));
             }
         }
+        let dies_in = Some(random.pick(topic)).filter(|_| dies && random.chance(300));
+        let dies_in = dies_in.or((dies && random.chance(500)).then_some("Proposal"));
         Adversary {
             filters,
             habits,
             is_mute: may_leave && !powers.deludes && random.chance(500),
             begins_at: now + random.between(300_000, 1_800_000),
             dies_at: if dies { now + random.between(2_000_000, 10_000_000) } else { u64::MAX },
-            last_sends: random.index(40),
+            dies_in,
+            last_sends: random.index(if dies_in.is_some() { 2 * shape.replicas } else { 40 }),
             coalition: Coalition {
                 keys: powers.keys.iter().map(|(seat, keys)| (*seat, StandIn::new(*keys))).collect(),
                 accounts: powers.accounts,
@@ -161,6 +167,7 @@ impl Adversary {
     pub fn describe(&self) -> Vec<String> {
         let (liars, is_mute) = (self.coalition.keys.keys(), self.is_mute);
         let mut lines = vec![format!("liars {liars:?}, mute: {is_mute}")];
+        lines.extend(self.dies_in.map(|kind| format!("dies in a {kind}")));
         lines.extend(self.filters.iter().map(|filter| format!("{filter:?}")));
         lines.extend(self.habits.iter().map(|habit| format!("{habit:?}")));
         lines
@@ -220,7 +227,7 @@ impl Adversary {
     }
 
     fn follow_habits(&mut self, scene: Scene<'_>, cue: Option<Name>) -> Actions {
-        if scene.now < self.begins_at || (scene.now >= self.dies_at && self.last_sends == 0) {
+        if scene.now < self.begins_at || (self.is_dying(scene) && self.last_sends == 0) {
             return Actions::default();
         }
         let mut habits = std::mem::take(&mut self.habits);
@@ -269,6 +276,10 @@ impl Adversary {
         Some(message.to_bytes().len())
     }
 
+    fn is_dying(&self, scene: Scene<'_>) -> bool {
+        scene.now >= self.dies_at && self.dies_in.is_none()
+    }
+
     fn is_liar(&self, scene: Scene<'_>, node: NodeId) -> bool {
         node.shard == scene.replica.me().shard && self.signs_for(node.replica)
     }
@@ -300,7 +311,9 @@ impl Adversary {
                 copies = self.apply(scene, filter, copies);
             }
         }
-        if scene.now >= self.dies_at {
+        let sent = copies.first().filter(|_| scene.now >= self.dies_at);
+        self.dies_in.take_if(|last| sent.is_some_and(|sent| kind(&sent.message) == *last));
+        if self.is_dying(scene) {
             copies.truncate(self.last_sends);
             self.last_sends -= copies.len();
         }

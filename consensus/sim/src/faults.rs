@@ -123,6 +123,8 @@ pub struct Faults {
     pub is_siege: bool,
     /// Whether the liars' replicas accept any signature, so that the adversary can delude them.
     pub deludes: bool,
+    /// Whether an honest sequencer's messages are held up now and then, so that it is suspected.
+    pub hiccups: bool,
     /// Mean time between two clocks that go wrong; 0 for none.
     pub wrong_clock: u64,
     /// A long fault, and its length.
@@ -307,6 +309,7 @@ impl Faults {
             liars,
             deludes: random.chance(if liars > 1 { 600 } else { 100 }),
             prices: seed % 4 == 1,
+            hiccups: seed % 5 == 2,
             delay: (random.between(100, 3_000), random.between(100, 8_000)),
             far: random.between(0, 30_000),
             link_max: random.pick(&[0, 0, 40_000, 0, 150_000, 40_000]),

@@ -31,6 +31,7 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
 use std::rc::Rc;
 use std::sync::Arc;
 
+mod argument;
 mod calls;
 mod corrupt;
 mod drain;
@@ -282,6 +283,7 @@ pub struct World {
     rogue: Option<Rogue>,
     adversaries: BTreeMap<ShardAddress, Adversary>,
     siege: siege::Siege,
+    terms: Vec<argument::Term>,
     nodes: Vec<Node>,
     blocked: BTreeMap<(usize, usize), u32>,
     clients: Vec<Client>,
@@ -397,6 +399,7 @@ impl World {
             rogue,
             adversaries: BTreeMap::new(),
             siege: siege::Siege::default(),
+            terms: Vec::new(),
             restart,
             has_lost_entries: false,
             set_back: None,

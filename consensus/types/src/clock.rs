@@ -162,7 +162,8 @@ pub struct LevelEntry {
     pub sent: u128,
     /// The value received from the sibling since genesis, in base units.
     pub received: u128,
-    /// The newest epoch whose credits have been consumed from the sibling.
+    /// The newest epoch whose credits have been consumed from the sibling, as the cuts' proposers
+    /// have stated it. Nobody verifies it, so nothing may depend on it.
     pub epoch: u64,
 }
 

@@ -64,7 +64,7 @@ pub struct SourceCount {
     pub source: ShardAddress,
     /// The number of credits from the source up to this point.
     pub count: u64,
-    /// The epoch of a header of the source that commits to these credits.
+    /// The epoch of a header of the source that commits to these credits. Peers do not verify it.
     pub epoch: Epoch,
     /// The [chain](crate::credit::Channel::chain) hash over these credits.
     pub chain: Digest,

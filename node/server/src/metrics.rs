@@ -446,8 +446,8 @@ metrics! {
         "Deposit for the next unit of storage; absent without prices, and when all units are sold",
         |s| known(s.storage.and_then(|(_, price)| price).map(float));
     Gauge "smt_log_sequencer":
-        "Index of the replica that puts operations in order; it changes when that replica has \
-         failed",
+        "Index of the replica that puts operations in order; it changes when calls wait for \
+         that replica in vain",
         |s| of_core(s, |core| float(core.log.1));
     Gauge "smt_log_term":
         "Epoch whose cut appointed the sequencer. If it changes often, calls wait too long or \

@@ -240,6 +240,13 @@ impl Node {
         self.search_archive(id, move |past| past.receipt(&id, is_wanted)).await
     }
 
+    /// Fails if a cut has voided the payment's slot, so that it has neither a receipt nor a proof.
+    pub(crate) fn check_not_void(&self, id: &PaymentId) -> Result<(), RpcError> {
+        let text = "the payment's slot is void: it will never be applied";
+        stored::void(&self.committed(), id)
+            .map_or(Ok(()), |_| Err(RpcError::new(ErrorKind::SlotVoid, text)))
+    }
+
     /// Returns the error for a payment that was not found. The error is `pruned` if this node lacks
     /// old epochs, because the payment could be in one of them.
     pub(crate) fn unknown(&self, id: &PaymentId) -> RpcError {

@@ -1,6 +1,7 @@
 //! The wallet against real replicas, where it needs more than a receipt.
 
 use crate::support::net::{LONG, Local, PROGRAM, Process, node, turn};
+use smt_api::{methods, schema};
 use smt_client::send::{Patience, Progress, SendError, Sent};
 use smt_ledger::history::Fate;
 use smt_types::{ShardAddress, SignedPayment};
@@ -62,7 +63,13 @@ fn committee_shows_what_took_a_seq() {
             [
                 Err(SendError::Dead { fate: Fate::Void, .. }),
                 Err(SendError::Dead { fate: Fate::Void, .. }),
-            ] => void += 1,
+            ] => {
+                let client = &net.endpoints[0].client;
+                let receipt =
+                    client.call::<methods::GetReceipt>(&schema::ById { id: ids[0].into() });
+                assert!(receipt.unwrap_err().to_string().contains("void"));
+                void += 1;
+            }
             [Ok(sent), Err(SendError::Dead { fate: Fate::Payment(other), .. })]
             | [Err(SendError::Dead { fate: Fate::Payment(other), .. }), Ok(sent)] => {
                 assert!(ids.contains(&other) && sent.entry.signed.payment.id() == other);

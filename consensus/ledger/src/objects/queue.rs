@@ -521,23 +521,22 @@ pub(super) fn budget(states: &States) -> Budget {
 /// arrival is waiting or a message has expired. It is followed by the first calls of up to `limit`
 /// objects whose turn has come by `until_us`, in the order of their turns.
 pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterator<Item = Task> {
-    let deliver = |Arrival { epoch, time_us, .. }| Task { time_us, item: Item::Deliver { epoch } };
+    let task = |time_us, epoch| Task { time_us, due_us: time_us, item: Item::Deliver { epoch } };
+    let deliver = |Arrival { epoch, time_us, .. }| task(time_us, epoch);
     // Every `Deliver` item removes expired messages. Epoch 0 makes it deliver no cut's arrivals.
-    let expire = |(time_us, _, _)| Task { time_us, item: Item::Deliver { epoch: Epoch(0) } };
+    let expire = |(time_us, _, _)| task(time_us, Epoch(0));
     let delivery = rows(states, ledger_key(b'a', &[])).next().map(deliver);
     let delivery = delivery.or_else(|| expired(states, until_us).next().map(expire));
     // After a restart, the queues stay paused until the first log entry runs. Offer an empty
     // delivery as a task, so that the sequencer makes such an entry.
-    let delivery = delivery.or_else(|| {
-        paused_us(states).map(|_| Task { time_us: 0, item: Item::Deliver { epoch: Epoch(0) } })
-    });
+    let delivery = delivery.or_else(|| paused_us(states).map(|_| task(0, Epoch(0))));
     let turns = rows::<(u64, Address, u64)>(states, ledger_key(b't', &[]))
         .take_while(move |(time_us, ..)| *time_us <= until_us);
-    delivery.into_iter().chain(
-        turns
-            .take(limit)
-            .map(|(time_us, object, call)| Task { time_us, item: Item::Due { object, call } }),
-    )
+    let first_call = move |(time_us, object, call)| {
+        let due_us = turn(states, &object).next.map_or(time_us, |(_, head)| head.time_us);
+        Task { time_us, due_us, item: Item::Due { object, call } }
+    };
+    delivery.into_iter().chain(turns.take(limit).map(first_call))
 }
 
 /// Mutable access to the queues while a log entry runs.

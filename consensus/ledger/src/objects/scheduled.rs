@@ -33,7 +33,11 @@ impl LiveObjects {
     /// Returns the tasks that are ready at `time_us`: the next step of up to `limit` upgrades, the
     /// oldest delivery, and the first call of up to `limit` objects.
     pub(crate) fn tasks(&self, time_us: u64, limit: usize) -> Vec<Task> {
-        let step = |object| Task { time_us: 0, item: Item::Due { object, call: UPGRADE_STEP } };
+        let step = |object| Task {
+            time_us: 0,
+            due_us: u64::MAX,
+            item: Item::Due { object, call: UPGRADE_STEP },
+        };
         self.upgrading()
             .take(limit)
             .map(step)

@@ -41,7 +41,7 @@ fn seqs_ahead(cx: &Cx<'_>, slot: &Slot) -> u64 {
 /// an account. Without an account, no replica can have locked the slot, and voiding the slot would
 /// create an account.
 fn is_open(cx: &Cx<'_>, slot: &Slot) -> bool {
-    slot.seq >= cx.ledger.cut_seq(&slot.payer) && cx.ledger.account(&slot.payer).is_some()
+    !cx.is_passed(slot) && cx.ledger.account(&slot.payer).is_some()
 }
 
 /// Returns whether the very next cut can decide the slot. That requires that this replica has
@@ -105,8 +105,7 @@ impl Certify {
     /// Marks a slot of this shard as contested and, the first time, broadcasts both of its
     /// payments.
     pub(crate) fn note_contested(&mut self, cx: &mut Cx<'_>, slot: Slot) {
-        // A cut has already decided every slot below `cut_seq`.
-        if slot.seq < cx.ledger.cut_seq(&slot.payer)
+        if cx.is_passed(&slot)
             || !cx.me().shard.contains(&slot.payer)
             || !self.contested.insert(slot)
         {

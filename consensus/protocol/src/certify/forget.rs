@@ -3,7 +3,6 @@
 //! A batch is *live* while it is in the *window*, the bounded set of batches in memory whose
 //! payments this replica votes on and applies.
 //!
-//!
 //! A slot is *open* until a cut *passes* it, that is, moves the payer's next seq beyond it. A batch
 //! is normally evicted once cuts have passed all of its slots. Some slots stay open for ever, so
 //! there is also a timeout.
@@ -19,13 +18,11 @@ use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
-use crate::stored;
+use crate::stored::{self, StoredBatch};
 use crate::verify::verified::BatchPayments;
 use smt_types::batch::Batch;
-use smt_types::vote::Vote;
-use smt_types::{
-    BatchNumber, Bitmap, Canonical, Digest, Epoch, Excerpt, PaymentId, SignedPayment, Slot,
-};
+use smt_types::vote::{Certificate, Vote};
+use smt_types::{BatchNumber, Bitmap, Canonical, Digest, Epoch, PaymentId, Slot};
 
 /// The maximum number of epochs for which a batch stays live after its cut, waiting for a quorum of
 /// applied records.
@@ -41,21 +38,19 @@ const ROOM_DIVISOR: usize = 16;
 impl Certify {
     /// Updates each live batch's record of the slots that cuts have passed.
     pub(crate) fn note_passed(&mut self, cx: &Cx<'_>) {
-        let is_passed = |slot: &Slot| slot.seq < cx.ledger.cut_seq(&slot.payer);
         for state in self.batches.values_mut() {
             // If cuts include all of the batch's payments, no payer has to be looked up.
             if state.decided.is_full() {
                 state.passed.join(&state.decided);
             } else {
                 state.passed = Bitmap::from_fn(state.count(), |index| {
-                    state.slots.get(usize::from(index)).is_some_and(is_passed)
+                    state.slots.get(usize::from(index)).is_some_and(|slot| cx.is_passed(slot))
                 });
             }
         }
     }
 
     /// Returns whether a batch may be evicted, leaving aside any wait for applied records.
-    ///
     fn is_evictable(&self, cx: &Cx<'_>, state: &BatchState, has_prepared: bool) -> bool {
         // After the timeout, an open slot keeps its batch live only if this replica has applied a
         // payment at that slot. The next cut will include that payment, so the wait is short. A
@@ -126,12 +121,6 @@ impl Certify {
             load.batches = load.batches.saturating_sub(1);
             load.payments = load.payments.saturating_sub(usize::from(header.count));
         }
-        // Other records point to the payments that cuts have taken or voided, so those must stay.
-        let mut kept = state.decided.clone();
-        kept.join(&state.voided);
-        let notes = if kept.is_empty() { Column::Unused } else { Column::Forgotten };
-        cx.effects.writes.extend(stored::forget(notes, header, decided));
-        thin(cx, digest, &state, &kept);
         self.locks.store(cx, &state);
         // This only loads the slots into the CPU cache.
         self.slots.prefetch_values(&state.slots, SlotState::touch);
@@ -147,6 +136,8 @@ impl Certify {
                 self.reopen(cx, slot, id, header.gateway == cx.me().replica);
             }
         }
+        let vote = state.votes.by(cx.me().replica).map(|part| state.vote_of(digest, part));
+        evict(cx, (state.batch.into(), vote), state.votes, &state.decided, decided);
     }
 
     /// Allows payment `id` to be batched again, after its batch was evicted while its slot was
@@ -261,22 +252,28 @@ impl Certify {
     }
 }
 
-/// Reduces an evicted batch in the store to the payments `kept`, unless they are at least half of
-/// its bytes (rule "thin" in protocol.md). Our vote stays, so that we never vote on it again.
-fn thin(cx: &mut Cx<'_>, digest: Digest, state: &BatchState, kept: &Bitmap) {
-    let bytes = |payment: &SignedPayment| borsh::object_length(payment).unwrap_or(0);
-    let kept_bytes = kept.iter().filter_map(|index| Some(bytes(state.item(index)?.0)));
-    if kept.is_full()
-        || kept_bytes.sum::<usize>() >= state.batch.payments.iter().map(bytes).sum::<usize>() / 2
-        || planted(Bug::KeepJunk)
-    {
+/// Records in the store that a batch has left memory while `decided` is the newest cut. Cuts have
+/// `taken` some of its payments. Only those stay, unless they are at least half of its bytes (rule
+/// "thin" in protocol.md). Our vote stays too, so that we never vote on the batch again.
+pub(super) fn evict(
+    cx: &mut Cx<'_>,
+    (batch, vote): StoredBatch,
+    mut votes: Certificate,
+    taken: &Bitmap,
+    decided: Epoch,
+) {
+    let notes = if taken.is_empty() { Column::Unused } else { Column::Forgotten };
+    cx.effects.writes.extend(stored::forget(notes, &batch.header, decided));
+    let bytes = |bits: &Bitmap| -> usize {
+        bits.iter().filter_map(|index| borsh::object_length(batch.payment(index)?).ok()).sum()
+    };
+    if taken.is_full() || bytes(taken) >= bytes(&batch.bits) / 2 || planted(Bug::KeepJunk) {
         return;
     }
-    if let Some(excerpt) = Excerpt::from(state.batch.clone()).only(kept) {
-        let vote = state.votes.by(cx.me().replica).map(|part| state.vote_of(digest, part));
-        cx.write(stored::put(Column::Batch, digest.0.to_vec(), &(excerpt, vote)));
-        let mut votes = state.votes.clone();
-        votes.reduce_to(&state.decided);
-        cx.write(stored::put(Column::Certificate, digest.0.to_vec(), &votes));
+    if let Some(excerpt) = batch.only(taken) {
+        let key = excerpt.header.digest().0.to_vec();
+        votes.reduce_to(taken);
+        cx.write(stored::put(Column::Batch, key.clone(), &(excerpt, vote)));
+        cx.write(stored::put(Column::Certificate, key, &votes));
     }
 }

@@ -113,8 +113,7 @@ impl Locks {
         while let Some(slot) =
             stored::next_lock(cx.reader, &from).filter(|slot| slot.payer == payer)
         {
-            // `cut_seq` is the payer's next seq as of the newest cut.
-            if slot.seq >= cx.ledger.cut_seq(&payer) {
+            if !cx.is_passed(&slot) {
                 return Some(slot.seq);
             }
             cx.write(stored::delete(Column::Lock, stored::slot_key(&slot)));

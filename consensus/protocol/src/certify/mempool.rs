@@ -10,7 +10,10 @@
 //!
 //! The mempool's capacity adapts to how fast it drains. In all methods, `max` is the configured
 //! upper limit of that capacity.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
+use crate::planted::{Bug, planted};
 use crate::table::Table;
 use crate::timeouts::{RoundTrip, Wait};
 use smallvec::SmallVec;
@@ -53,8 +56,8 @@ struct Run {
 impl Run {
     fn is_funded(self, funds: Funds) -> bool {
         let fees = funds.fee.0.checked_mul(self.count as u64).map(Amount);
-        fees.and_then(|fees| funds.balance.after_paying(Amount(self.sum), fees)).is_some()
-            && (self.count <= 1 || !funds.is_disputed)
+        let rest = fees.and_then(|fees| funds.balance.after_paying(Amount(self.sum), fees));
+        (rest.is_some() || planted(Bug::FundEveryRun)) && (self.count <= 1 || !funds.is_disputed)
     }
 
     /// Returns the run with one more payment, unless that leaves a gap or is not funded.

@@ -7,7 +7,7 @@
 //!   (protocol.md 10.2). Its votes, locks and certificates no longer count, so the payments that
 //!   are in no cut are batched again.
 
-use super::forget::KEEP_FOR_RECEIPTS;
+use super::forget::{KEEP_FOR_RECEIPTS, evict};
 use super::settle::keep_applied;
 use super::{Certify, PendingReceipts};
 use crate::clocks::{Limit, Stamp};
@@ -18,7 +18,7 @@ use crate::ports::Column;
 use crate::stored;
 use crate::timeouts::Wait;
 use smt_types::message::{Ask, Message};
-use smt_types::vote::Applied;
+use smt_types::vote::{Applied, Certificate};
 use smt_types::{BatchHeader, Bitmap, Digest, Epoch, Excerpt};
 
 /// Returns whether a payment of a batch has an incomplete receipt: at least one of the applied
@@ -67,12 +67,12 @@ impl Certify {
             // so that they do not all retry at once.
             cx.id.jitter(&digest, cx.wait_us(Wait::Lock))
         };
-        // `cut_seq` is a payer's next seq as of the newest cut, and `admit` runs the mempool's
-        // usual checks. `Timer::Pending` makes this replica retry a payment once the wait is over.
+        // `admit` runs the mempool's usual checks. `Timer::Pending` makes this replica retry a
+        // payment once the wait is over.
         let mut passed = Bitmap::zeros(header.count);
         for (index, payment) in bits.iter().zip(selected.into_inner()) {
             let (slot, id) = (payment.payment.slot(), payment.payment.id());
-            if slot.seq < cx.ledger.cut_seq(&slot.payer) {
+            if cx.is_passed(&slot) {
                 passed.set(index);
             } else if let Some(pending) = self.mempool.get_mut(&slot) {
                 pending.in_batch = false;
@@ -151,8 +151,8 @@ impl Certify {
         }
     }
 
-    /// Returns requests for the batches that still lack applied records. These
-    /// records have to be fetched, because peers no longer retransmit them.
+    /// Returns requests for the batches that still lack applied records. These records have to be
+    /// fetched, because peers no longer retransmit them.
     pub(crate) fn missing_receipts(&self) -> impl Iterator<Item = Missing> {
         // `None` means that no particular replica is known to have the records.
         self.pending_receipts
@@ -164,11 +164,24 @@ impl Certify {
     /// Forgets the batches whose receipts have had their time. `decided` is the epoch of the newest
     /// cut.
     pub(super) fn expire_pending_receipts(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
-        for (digest, batch) in
-            self.pending_receipts.extract_if(.., |_, batch| batch.until <= decided)
-        {
+        let expired = self.pending_receipts.extract_if(.., |_, batch| batch.until <= decided);
+        for (digest, PendingReceipts { header, .. }) in expired {
             self.unsigned.remove(&digest);
-            cx.effects.writes.extend(stored::forget(Column::Forgotten, &batch.header, decided));
+            // A batch from the shelf has only payments of cuts, but a closed committee's is whole.
+            let is_closed = header.committee != cx.id.committee.digest();
+            let Some((batch, vote)) =
+                is_closed.then(|| stored::batch(cx.reader, &digest)).flatten()
+            else {
+                cx.effects.writes.extend(stored::forget(Column::Forgotten, &header, decided));
+                continue;
+            };
+            let joined = |index| self.index.joined(cx.reader, &batch.payment(index)?.payment.id());
+            let taken = Bitmap::from_fn(header.count, |index| {
+                joined(index).is_some_and(|(through, ..)| through == digest)
+            });
+            let votes = stored::certificate(cx.reader, &digest);
+            let votes = votes.unwrap_or_else(|| Certificate::empty(&header));
+            evict(cx, (batch, vote), votes, &taken, decided);
         }
     }
 }

@@ -7,7 +7,6 @@
 //!
 //! A batch is *live* while it is in memory.
 //!
-//!
 //! A slot is *open* until a cut *passes* it, that is, moves the payer's next seq beyond it.
 //!
 //! Certificates and applied records can arrive before their batch. `Fetcher::hint` then schedules a
@@ -61,8 +60,7 @@ impl Certify {
             Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => {
                 cx.ignore(Ignored::Unfit)
             }
-            // The batch was evicted. The sender may still lack our applied
-            // record.
+            // The batch was evicted. The sender may still lack our applied record.
             Some(_) => {
                 cx.ignore(Ignored::Decided);
                 send_applied(cx, from, &digest);
@@ -89,7 +87,6 @@ impl Certify {
         for vote in certificate.votes() {
             self.merge_vote(cx, vote);
         }
-
         self.recount(cx, digest);
     }
 
@@ -123,7 +120,6 @@ impl Certify {
         let mut certified = count_bits(state, quorum);
         // A payment also counts as certified if it is in a decided cut.
         certified.join(&state.decided);
-
         let fresh = certified.without(&state.certified);
         state.certified.join(&fresh);
         if fresh.is_empty() {
@@ -139,10 +135,7 @@ impl Certify {
     /// the payments are applied.
     fn on_certified(&mut self, cx: &mut Cx<'_>, digest: Digest, fresh: &Bitmap) {
         let Certify { batches, slots, work, .. } = self;
-
-        let Some(state) = batches.get(&digest) else {
-            return;
-        };
+        let Some(state) = batches.get(&digest) else { return };
         // Warm the CPU cache, unless the batch has only just been loaded, which did so already.
         if state.since < cx.now {
             state.prefetch(slots, cx.ledger);

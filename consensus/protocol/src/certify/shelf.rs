@@ -4,16 +4,17 @@
 //! replica that has named them, and puts them on its `Shelf`. The shelf accepts whatever a quorum
 //! has certified, regardless of windows, batch numbers and locks. So nothing that a Byzantine
 //! gateway does can keep a replica from verifying an honest report.
+//!
+//! `planted(..)` is false except in tests that switch on a deliberate bug.
 
 use super::Certify;
-
 use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::fetch::Fetcher;
+use crate::planted::{Bug, planted};
 use crate::ports::{Column, Known};
+use crate::stored;
 use crate::verify::verified::BatchPayments;
-use crate::{follow, stored};
-use smt_types::message::Message;
 use smt_types::report::BatchBits;
 use smt_types::vote::Certificate;
 use smt_types::{BatchHeader, Bitmap, CutValue, Digest, Excerpt, ReplicaIndex};
@@ -159,7 +160,8 @@ impl Certify {
             || (excerpt.bits.is_subset(&certified)
                 && !payments.slots.iter().any(|slot| cx.is_passed(slot))
                 && named_by.iter().flatten().any(|signer| self.shelf.charge(cx, *signer, new)));
-        if new == 0 || !is_accepted {
+        let lacks_room = planted(Bug::ShelveOnlyTheWindow) && !self.batches.contains_key(&digest);
+        if new == 0 || !is_accepted || (lacks_room && !is_decided) {
             cx.ignore(if new == 0 { Ignored::Known } else { Ignored::Unfit });
             return false;
         }
@@ -178,20 +180,25 @@ impl Certify {
         true
     }
 
-    /// Returns the answer to a request for the payments `bits` of a batch, if we have them all.
-    pub(crate) fn excerpt(&self, cx: &Cx<'_>, digest: &Digest, bits: &Bitmap) -> Option<Message> {
-        let (live, shelved) = (self.batches.get(digest), self.shelf.batches.get(digest));
-        let whole = live.map(|state| Excerpt::from(state.batch.clone()));
-        let source = whole.or_else(|| Some(shelved?.excerpt.clone()));
-        let Some(excerpt) = source.and_then(|source| source.only(bits)) else {
-            return follow::excerpt(cx.reader, digest, bits);
-        };
-        let mut votes =
-            self.certificate(digest).unwrap_or_else(|| Certificate::empty(&excerpt.header));
-        if let Some(shelved) = shelved {
-            votes.join(&shelved.votes);
+    /// Returns the copy of a batch from which to serve its payments `bits`, with the known votes.
+    /// A copy from the store needs no votes, because only payments of a decided cut come from there.
+    pub(crate) fn source_of(
+        &self,
+        cx: &Cx<'_>,
+        digest: &Digest,
+        bits: &Bitmap,
+    ) -> Option<(Excerpt, Option<Certificate>)> {
+        match (self.batches.get(digest), self.shelf.batches.get(digest)) {
+            (Some(live), shelved) => {
+                let mut votes = live.votes.clone();
+                shelved.iter().for_each(|shelved| votes.join(&shelved.votes));
+                Some((live.batch.clone().into(), Some(votes)))
+            }
+            (None, Some(Shelved { excerpt, votes, .. })) if bits.is_subset(&excerpt.bits) => {
+                Some((excerpt.clone(), Some(votes.clone())))
+            }
+            (None, _) => Some((stored::batch(cx.reader, digest)?.0, None)),
         }
-        Some(Message::Excerpt(Box::new(excerpt), Some(Box::new(votes))))
     }
 
     /// Empties the shelf after the cut of `value`. The payments that the cut has taken from it are

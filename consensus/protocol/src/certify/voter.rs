@@ -98,7 +98,6 @@ impl Certify {
             BatchOutcome::New => self.on_new_batch(cx, fetcher, received),
             BatchOutcome::Duplicate => self.on_duplicate_batch(cx, received),
             BatchOutcome::Conflicting => self.ignore_batch(cx, digest, received.gateway_vote),
-
             BatchOutcome::Refused(reason) => {
                 // Keep fetching the batch only if it was refused for lack of room.
                 if reason != Ignored::Full {
@@ -283,7 +282,6 @@ impl Certify {
     ) {
         let header = &batch.header;
         self.numbers.entry((header.gateway, header.number)).or_insert(digest);
-
         let load = self.load.entry(header.gateway).or_default();
         load.batches = load.batches.saturating_add(1);
         load.payments = load.payments.saturating_add(usize::from(header.count));
@@ -295,7 +293,7 @@ impl Certify {
             let Some((_, id, slot)) = state.item(index) else { continue };
             // A payment applied through another batch, or in a cut, counts as applied in this one
             // too.
-            let passed = slot.seq < cx.ledger.cut_seq(&slot.payer);
+            let passed = cx.is_passed(&slot);
             // If a cut includes the payment, this is its batch, its index there and the cut's
             // epoch.
             let joined = if passed { self.index.joined(cx.reader, &id) } else { None };
@@ -319,15 +317,7 @@ impl Certify {
             if entry.applied.is_none() && joined.is_some() {
                 (entry.applied, entry.credited) = (Some(id), true);
             }
-            if passed
-                && joined.is_none()
-                && let Some((batch, ..)) = stored::void(cx.reader, &id)
-            {
-                entry.void = true;
-                if batch == digest {
-                    state.voided.set(index);
-                }
-            }
+            entry.void |= passed && joined.is_none() && stored::void(cx.reader, &id).is_some();
             if entry.applied == Some(id) {
                 state.applied_here.set(index);
             }

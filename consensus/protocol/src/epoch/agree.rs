@@ -255,7 +255,7 @@ impl Parts {
     /// Handles a proposal from a peer. Each view keeps its first justified proposal.
     pub(crate) fn on_proposal(&mut self, cx: &mut Cx<'_>, from: NodeId, proposal: Proposal) {
         // If the epoch is not ours, `is_current` also helps whichever side is behind to catch up.
-        if !self.epoch.is_current(cx, from, proposal.epoch) {
+        if !self.epoch.is_current(cx, &mut self.fetcher, from, proposal.epoch) {
             return;
         }
         let keeper = &self.epoch.keeper;
@@ -299,7 +299,8 @@ impl Parts {
         // A proposal without reports repeats a prepared value. A quorum has checked that value and
         // stored its data (rule "prepared-is-proof" in protocol.md).
         let value = if proposal.reports.is_empty() {
-            Some(proposal.value.digest())
+            let lacks_data = || !proposal.value.bits.iter().all(|it| self.certify.confirms(it));
+            (!(planted(Bug::CheckPreparedAgain) && lacks_data())).then(|| proposal.value.digest())
         } else {
             self.validate(cx, view)
         };
@@ -412,7 +413,7 @@ impl Parts {
             }
             return;
         }
-        if !self.epoch.is_current(cx, from, vote.epoch) {
+        if !self.epoch.is_current(cx, &mut self.fetcher, from, vote.epoch) {
             return;
         }
         // Votes for views far ahead of ours are not kept.

@@ -91,7 +91,7 @@ impl Parts {
         }
         // Later views repeat the first list, so that peers can finish fetching it (rule "one-list"
         // in protocol.md).
-        let first = epoch.reports.get(&me);
+        let first = epoch.reports.get(&me).filter(|_| !planted(Bug::RenewList));
         let bits = first.map_or_else(|| certify.unjoined_bits(), |first| first.bits.to_vec());
         let bits = Bounded::new(bits)
             .expect("only batches in the window are listed, and it is no larger than a report");
@@ -182,7 +182,7 @@ impl Parts {
     /// Handles a report from a peer. Keeps each peer's newest report for the next cut, and signs
     /// our own report if enough peers have reported.
     pub(crate) fn on_report(&mut self, cx: &mut Cx<'_>, from: NodeId, report: Report) {
-        let Parts { certify, epoch, .. } = self;
+        let Parts { certify, epoch, fetcher, .. } = self;
         if report.replica == cx.me().replica {
             // A peer has sent our own report back. If the store lacks the report and has not pruned
             // it, the store has lost data, and `lost_record` stops our voting for good.
@@ -199,7 +199,7 @@ impl Parts {
             epoch.early.insert(report.replica, report.clone());
         }
         // If the epoch is not ours, `is_current` also helps whichever side is behind to catch up.
-        if !epoch.is_current(cx, from, report.epoch) {
+        if !epoch.is_current(cx, fetcher, from, report.epoch) {
             return;
         }
         if report.base != epoch.base {
@@ -278,7 +278,7 @@ impl Certify {
                 .fold(applied.bits.without(&state.passed), |open, entry| open.without(&entry.bits));
             open.iter().find_map(|index| {
                 let (payment, id, slot) = state.item(index)?;
-                if slot.seq < cx.ledger.cut_seq(&slot.payer) || lists(digest, index) {
+                if cx.is_passed(&slot) || lists(digest, index) {
                     return None;
                 }
                 // The payment may be listed through another batch.

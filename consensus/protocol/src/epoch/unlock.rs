@@ -17,16 +17,25 @@ use crate::certify::Certify;
 use crate::context::Cx;
 use crate::effect::{Event, Reject, Stage};
 use crate::planted::{Bug, planted};
+use crate::ports::Column;
 use crate::stored;
 use crate::table::Table;
 use smt_types::report::{MAX_CONTESTED, Report};
 use smt_types::{CutValue, PaymentId, Seq, Slot};
 use std::collections::BTreeSet;
 
+/// Nobody pays for a void payment, so the store records only this many ids for each slot.
+const VOID_IDS_MAX: usize = 4;
+
+/// For the same reason, it keeps only this many bytes of the payments that one cut has voided. That
+/// is enough for three lists of 1,024 payments without memos.
+const VOID_BYTES_MAX: usize = 512 << 10;
+
 /// Returns the slots that a cut of `reports` voids, in ascending order. `taken` has the slots of
 /// the cut's payments.
 pub(super) fn voids(cx: &Cx<'_>, reports: &[&Report], taken: &Table<Slot, PaymentId>) -> Vec<Slot> {
     let quorum = if planted(Bug::VoidUnlisted) { 1 } else { cx.id.committee.quorum() };
+    let quorum = if planted(Bug::VoidOnlyIfAllList) { reports.len() } else { quorum };
     let is_void = |slot: &Slot| {
         let follows = |seq| taken.contains_key(&Slot { seq: Seq(seq), ..*slot });
         reports.iter().filter(|report| report.lists(slot)).count() >= quorum
@@ -82,7 +91,7 @@ impl Certify {
             // If the cut has voided the slot, leave the payment out of our new applied records. A
             // cut can undo a payment for another reason only if more replicas are faulty than the
             // committee tolerates. In that case the payment stays in our reports.
-            let void = slot.seq < cx.ledger.cut_seq(&slot.payer);
+            let void = cx.is_passed(slot);
             for (_, digest, index) in
                 entry.positions.iter().filter(|(other, _, _)| void && other == id)
             {
@@ -91,15 +100,16 @@ impl Certify {
                 }
             }
         }
+        let mut room = VOID_BYTES_MAX;
         for slot in value.voids.iter() {
-            self.void(cx, slot, value);
+            self.void(cx, slot, value, &mut room);
         }
     }
 
     /// Marks a slot as voided by the cut of `value`, and lets its payer continue with the next seq.
     /// Each payment at the slot is dropped from the mempool or recorded as void, and waiting
-    /// clients are notified.
-    fn void(&mut self, cx: &mut Cx<'_>, slot: &Slot, value: &CutValue) {
+    /// clients are notified. `room` is the number of bytes that are left for storing such payments.
+    fn void(&mut self, cx: &mut Cx<'_>, slot: &Slot, value: &CutValue, room: &mut usize) {
         let next = cx.ledger.account(&slot.payer).unwrap_or_default().next_seq;
         self.give_up(cx, slot, Reject::Void { seq: slot.seq, next });
         self.queue_for_apply(slot.payer);
@@ -109,17 +119,22 @@ impl Certify {
         let Some(entry) = self.slots.get_mut(slot) else { return };
         entry.void = true;
         // A position is (payment id, batch, index), and a payment can be in several batches.
-        let mut positions = entry.positions.clone();
-        positions.dedup_by_key(|(id, _, _)| *id);
-        let mut gateways = BTreeSet::new();
-        for (id, digest, index) in positions {
+        let (mut positions, mut ids) = (entry.positions.clone(), BTreeSet::new());
+        positions.retain(|(id, _, _)| ids.insert(*id));
+        for (count, (id, digest, index)) in positions.into_iter().enumerate() {
             let Some(state) = self.batches.get_mut(&digest) else { continue };
             // This is the newest epoch whose cut has decided one of the batch's slots.
             state.decided_at = state.decided_at.max(value.epoch);
-            // Nobody pays for a void payment, so store only one of each gateway.
-            if gateways.insert(state.batch.header.gateway) {
-                state.voided.set(index);
-                cx.effects.writes.extend(stored::put_void(&id, (digest, index), value.epoch));
+            if let Some((payment, ..)) = state.item(index).filter(|_| count < VOID_IDS_MAX) {
+                cx.effects.writes.extend(stored::put_void(&id, slot, value.epoch));
+                if let Some(left) = room.checked_sub(borsh::object_length(payment).unwrap_or(0)) {
+                    *room = left;
+                    cx.write(stored::put(
+                        Column::VoidPayment,
+                        stored::void_key(value.epoch, &id),
+                        payment,
+                    ));
+                }
             }
             let payments = vec![(id, index)];
             cx.event(Event::Stages {

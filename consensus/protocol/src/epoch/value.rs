@@ -180,7 +180,7 @@ impl EpochState {
         links: &Links,
         reports: &mut Vec<&Report>,
     ) -> Option<CutValue> {
-        // The longest go first, but suspicions stay, because a hand-over needs a quorum of them.
+        // The longest go first, but suspicions stay, because a new term needs a quorum of them.
         reports.sort_by_cached_key(|report| (!report.doubt, report.to_bytes().len()));
         while reports.len() >= cx.id.committee.quorum() {
             let mut value = self.value_of(cx, held.certify, &held.order.log, reports)?;

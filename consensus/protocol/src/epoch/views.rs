@@ -207,7 +207,7 @@ impl Parts {
             return;
         }
         // If the epoch is not ours, `is_current` also helps whichever side is behind to catch up.
-        if !self.epoch.is_current(cx, from, change.epoch) {
+        if !self.epoch.is_current(cx, &mut self.fetcher, from, change.epoch) {
             return;
         }
         if let Some(value) = value {

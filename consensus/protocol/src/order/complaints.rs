@@ -19,16 +19,13 @@ use crate::epoch::EpochState;
 use crate::planted::{Bug, planted};
 use crate::timeouts::Wait;
 use smt_types::ReplicaIndex;
+use smt_types::clock::MAX_DRIFT_US;
 use smt_types::evidence::TWO_ENTRIES;
 use smt_types::message::{Message, NodeId, Standing};
 use std::collections::BTreeMap;
 
 /// How long a new sequencer is safe from complaints, unless there is evidence against it.
 const TENURE_US: u64 = 5_000_000;
-
-/// The cap on how long a predecessor's use of the budget postpones the tenure. It covers a stamp
-/// that is 5 s ahead, and the overdraft at a public network's rates.
-const DEBT_US_MAX: u64 = 7_500_000;
 
 /// How long work may wait without an excuse.
 const WAIT_US: u64 = 3_000_000;
@@ -73,10 +70,12 @@ impl Term {
     pub(super) fn begin(cx: &Cx<'_>) -> Term {
         let (budget, budgets) = (cx.ledger.budget(), cx.ledger.budgets());
         let debt_us = budget.taken(&budgets).time_ns(&budgets).saturating_sub(HEADROOM_NS) / 1_000;
-        let refilled_at = budget.time_us.saturating_add(debt_us);
-        let starts_at = refilled_at.clamp(cx.now, cx.now.saturating_add(DEBT_US_MAX));
+        // The overdraft caps the debt. The log's time has no cap after a quorum's clocks were ahead.
+        let charged_at = budget.time_us.min(cx.now.saturating_add(MAX_DRIFT_US));
+        let starts_at = charged_at.saturating_add(debt_us).max(cx.now);
         let tenure_ends_at = starts_at.saturating_add(TENURE_US);
-        Term { owes_oldest: true, starts_at, tenure_ends_at, ..Term::default() }
+        let owes_oldest = !planted(Bug::ForgetOldest);
+        Term { owes_oldest, starts_at, tenure_ends_at, ..Term::default() }
     }
 }
 
@@ -126,7 +125,7 @@ impl Order {
         }
         let since = self.waiting_in_term_since(cx);
         let has_failed = since.is_some_and(|at| self.ignores_pings(cx, at) || self.is_late(cx, at));
-        let is_past_tenure = cx.now >= self.term.tenure_ends_at;
+        let is_past_tenure = cx.now >= self.term.tenure_ends_at || planted(Bug::NoTenure);
         self.update_complaints(cx, (has_failed && is_past_tenure) || self.has_equivocated(cx));
     }
 
@@ -152,6 +151,7 @@ impl Order {
     fn is_late(&self, cx: &Cx<'_>, since: u64) -> bool {
         let deadline = since.max(self.term.excused_to).saturating_add(WAIT_US);
         self.caught_up_at(cx) >= deadline.min(since.saturating_add(WAIT_US_MAX))
+            && !planted(Bug::ExcuseEveryWait)
     }
 
     /// Pings a sequencer that is quiet although work has been waiting `since` that time. Returns

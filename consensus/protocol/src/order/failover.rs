@@ -71,6 +71,10 @@ fn appoint(cut: &mut LogHead, reporters: impl Iterator<Item = ReplicaIndex>) {
     for (seat, recency) in (0..).map(ReplicaIndex).zip(&mut cut.recency) {
         *recency = if seat == cut.sequencer { u8::MAX } else { recency.saturating_sub(1) };
     }
-    let next = reporters.min_by_key(|seat| cut.recency.get(usize::from(seat.0)));
+    let next = if planted(Bug::RingOfSequencers) {
+        reporters.min_by_key(|seat| *seat <= cut.sequencer)
+    } else {
+        reporters.min_by_key(|seat| cut.recency.get(usize::from(seat.0)))
+    };
     cut.sequencer = next.unwrap_or(cut.sequencer);
 }

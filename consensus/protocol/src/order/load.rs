@@ -23,6 +23,11 @@ use std::collections::BTreeSet;
 /// ledger.
 pub(super) const TASKS_MAX: usize = 256;
 
+/// A line's wait starts anew whenever one of its tasks has run, but no later than this many
+/// microseconds after its next task became due. Otherwise a Byzantine sequencer could let a queue
+/// grow without bound, by serving it just often enough.
+const QUEUED_US_MAX: u64 = 10_000_000;
+
 impl Order {
     /// Charges the shares for an entry that has run, and updates how long the remaining work has
     /// waited. `used` has the cost of each item of the entry.
@@ -33,8 +38,6 @@ impl Order {
             let (line, time_ns) = ((share, work_of(item)), cost.time_ns(&budgets));
             if has_run {
                 ran_ns = ran_ns.saturating_add(time_ns);
-                // A line's tasks run in order, so this was its oldest, and its wait starts anew.
-                self.tasks.remove(&line);
             }
             // A confirmation is a replica's empty operation for a linearizable read. It runs no
             // program, so for its share it counts as run once it is in an entry.
@@ -45,7 +48,7 @@ impl Order {
                 charges.push(Charge { line, time_ns, has_run });
             }
         }
-        self.refresh_tasks(cx);
+        self.refresh_tasks(cx, &charges);
         self.excuse(cx, ran_ns / 1_000);
         let lines = self.tasks.keys().chain(charges.iter().map(|charge| &charge.line));
         let callers = self.mempool.waiting(entry_time(cx)).map(|(_, share, _)| share);
@@ -64,19 +67,25 @@ impl Order {
     pub(super) fn track_tasks(&mut self, cx: &Cx<'_>) {
         let seen = Some((cx.ledger.epoch(), cx.is_voting()));
         if std::mem::replace(&mut self.tasks_checked_for, seen) != seen {
-            self.refresh_tasks(cx);
+            self.refresh_tasks(cx, &[]);
         }
     }
 
-    /// Reads the due tasks from the ledger, and starts timing the waits of new lines.
-    fn refresh_tasks(&mut self, cx: &Cx<'_>) {
+    /// Reads the due tasks from the ledger, and starts timing the waits of new lines and of those
+    /// that have run a task among `charges`.
+    fn refresh_tasks(&mut self, cx: &Cx<'_>, charges: &[Charge]) {
         let before = std::mem::take(&mut self.tasks);
         if !cx.is_voting() {
             return;
         }
+        let served: BTreeSet<Line> =
+            charges.iter().filter(|charge| charge.has_run).map(|charge| charge.line).collect();
         for task in cx.ledger.tasks(agreed_us(cx), TASKS_MAX) {
             let line = line_of(cx, &task.item);
-            let since = before.get(&line).map_or(cx.now, |(since, _)| *since);
+            let mut since = before.get(&line).map_or(cx.now, |(since, _)| *since);
+            if served.contains(&line) {
+                since = since.max(cx.now.min(task.due_us.saturating_add(QUEUED_US_MAX)));
+            }
             self.tasks.insert(line, (since, task.item));
         }
     }

@@ -171,7 +171,7 @@ impl Habit {
         if matches!(deed, Deed::Invent(_)) && random.chance(350) {
             filters.push(Filter::always(Move::Equivocate, cue, 1 << random.index(replicas)));
         }
-        let cues = [cue, cue, "Vote", "Report", "Proposal", "HeaderSignature"];
+        let cues = [cue, cue, "Vote", "Report", "Proposal", "ViewChange", "HeaderSignature"];
         let (pause_ms, burst) = random.pick(&[
             (80, 1),
             (80, 1),

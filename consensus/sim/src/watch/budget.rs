@@ -4,7 +4,7 @@
 use crate::hold;
 use crate::shape::Shape;
 use crate::watch::Check;
-use smt_consensus::budget::{Budget, OVERDRAFT_BYTES};
+use smt_consensus::budget::{Budget, overdraft_bytes};
 use smt_ledger::objects::{LiveObjects, MAX_REGISTRY_FUEL};
 use smt_types::{Budgets as Rates, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -70,8 +70,10 @@ impl Budgets {
         }
         let (all, since) = (&agreed[..=rates.number as usize], rates.number.min(*number) as usize);
         let fuel = ("fuel", now.total.fuel - before.total.fuel, MAX_REGISTRY_FUEL);
-        let overdraft = if self.forged_in.contains(&shard) { OVERDRAFT_BYTES } else { 0 };
-        let bytes = ("bytes", now.total.bytes - before.total.bytes, CALL_BYTES + overdraft);
+        let overdraft =
+            all.iter().map(overdraft_bytes).max().filter(|_| self.forged_in.contains(&shard));
+        let bytes =
+            ("bytes", now.total.bytes - before.total.bytes, CALL_BYTES + overdraft.unwrap_or(0));
         for (bucket, (what, used, call)) in [fuel, bytes].into_iter().enumerate() {
             let rate =
                 |rates: &Rates| u128::from([rates.fuel_per_second, rates.bytes_per_second][bucket]);

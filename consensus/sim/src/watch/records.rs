@@ -1,8 +1,8 @@
 //! Invariant 5: nothing signed leaves before its record is durable, and after any crash the same
 //! slot is answered with the same bytes. Slots: vote (committee, gateway, number), applied (header,
-//! bits), report (epoch, view), cut vote (epoch, view, phase), view change (epoch, view), header
-//! (epoch), batch (committee, number), log vote (term, position, phase), log entry (term,
-//! position).
+//! bits), report (epoch, view), a report's list (epoch), cut vote (epoch, view, phase), view change
+//! (epoch, view), header (epoch), batch (committee, number), log vote (term, position, phase), log
+//! entry (term, position).
 
 use crate::hold;
 use crate::store::Store;
@@ -13,7 +13,7 @@ use smt_types::cut::Phase;
 use smt_types::log::LogVote;
 use smt_types::message::{Message, NodeId};
 use smt_types::vote::{Applied, Vote};
-use smt_types::{BatchNumber, Bitmap, Canonical, Digest, Epoch, ReplicaIndex, View};
+use smt_types::{BatchNumber, Bitmap, Canonical, Digest, Domain, Epoch, ReplicaIndex, View, hash};
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,6 +21,7 @@ enum Slot {
     Vote(Digest, ReplicaIndex, BatchNumber),
     Applied(Digest, Bitmap),
     Report(Epoch, View),
+    List(Epoch),
     CutVote(Epoch, View, Phase),
     ViewChange(Epoch, View),
     Header(Epoch),
@@ -127,6 +128,8 @@ impl Records {
                     report.epoch,
                     report.view
                 );
+                let list = (&report.bits, &report.contested, &report.runs);
+                self.once(from, Slot::List(report.epoch), hash::hash_of(Domain::Report, &list))?;
                 self.once(from, Slot::Report(report.epoch, report.view), report.digest())
             }
             Message::CutVote(vote) if vote.replica == me => {

@@ -5,7 +5,7 @@ use crate::hold;
 use crate::watch::{Check, Watch};
 use smt_types::cut::Proposal;
 use smt_types::message::NodeId;
-use smt_types::report::Report;
+use smt_types::report::{MAX_CONTESTED, Report};
 use smt_types::{CutValue, Epoch, PaymentId, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -57,7 +57,8 @@ impl Watch {
     }
 
     /// A proposal leaves: each slot it voids is applied in none of its reports, and is either
-    /// listed by a quorum or lies in a stated run behind such a slot.
+    /// listed by a quorum or lies in a stated run behind such a slot. It voids each next slot of a
+    /// payer that a quorum lists and no report has applied.
     pub(super) fn unlocks(&self, from: NodeId, proposal: &Proposal) -> Check {
         if proposal.reports.is_empty() {
             return Ok(());
@@ -77,6 +78,17 @@ impl Watch {
                 stated >= Some(run.len() as u16 - 1),
                 "{from} voids {run:?}, with a run of {stated:?}"
             );
+        }
+        // The model knows the next seqs only until the cut is agreed.
+        let is_open = self.model.epoch(from.shard) < proposal.epoch;
+        let has_room = proposal.value.voids.len() < MAX_CONTESTED;
+        let listed = proposal.reports.iter().flat_map(|report| report.contested.iter());
+        for slot in listed.collect::<BTreeSet<_>>().into_iter().filter(|_| is_open && has_room) {
+            let is_due = slot.seq.0 == self.model.account(&slot.payer).next
+                && proposal.reports.iter().filter(|report| report.lists(slot)).count() >= quorum
+                && proposal.reports.iter().all(|report| self.applied_at(report, slot).is_empty());
+            let is_void = proposal.value.voids.contains(slot);
+            hold!(NAME, is_void || !is_due, "{from} leaves {slot:?} open, which a quorum lists");
         }
         for slot in proposal.value.voids.iter() {
             for report in proposal.reports.iter() {

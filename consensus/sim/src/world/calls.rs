@@ -49,10 +49,7 @@ impl World {
         if self.calling.chance(150) {
             let shard = self.callers[caller].shard;
             let replica = ReplicaIndex(self.calling.index(self.shape.replicas) as u8);
-            let to = self.index_of(NodeId { shard, replica });
-            self.tokens.push(Call::Confirmation(self.heard.get(&shard).copied().unwrap_or(0)));
-            let token = self.tokens.len() as u64;
-            self.step(to, Input::Confirm(token))?;
+            self.confirm(self.index_of(NodeId { shard, replica }))?;
         }
         let every = if self.callers[caller].is_counting() {
             self.faults.call_every
@@ -62,6 +59,13 @@ impl World {
         let wait = self.calling.wait(self.client_pause(every));
         self.at(wait, Event::Call { caller });
         Ok(())
+    }
+
+    /// A client asks a replica for a confirmed read.
+    pub(super) fn confirm(&mut self, node: usize) -> Result<(), Broken> {
+        let floor = self.heard.get(&self.nodes[node].id.shard).copied().unwrap_or(0);
+        self.tokens.push(Call::Confirmation(floor));
+        self.step(node, Input::Confirm(self.tokens.len() as u64))
     }
 
     /// A publisher waits for its storage.

@@ -211,6 +211,7 @@ impl World {
     pub(super) fn leave(&mut self, node: usize, effect: Effect) -> Result<(), Broken> {
         let id = self.nodes[node].id;
         let follows = self.nodes[node].me.is_follower();
+        self.keeps_terms(node, &effect)?;
         match effect {
             Effect::Send(to, ask @ Message::Ask(_)) if follows => {
                 self.ask_member(node, to, &Rc::new(ask))

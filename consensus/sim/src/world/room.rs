@@ -20,6 +20,9 @@ const MEMBER_BYTES: usize = 512;
 /// The rows that a payment, a credit or a void slot causes outside its batch.
 const SLOT_BYTES: usize = 2 << 10;
 
+/// The void payments that a replica stores in a second, until it thins their epoch.
+const VOID_BYTES: usize = 512 << 10;
+
 /// The rows of one second's cuts and headers, for each member.
 const SECOND_BYTES: usize = 4 << 10;
 
@@ -29,7 +32,7 @@ const FIXED_BYTES: usize = 256 << 10;
 impl World {
     /// Junk stays on a disk, so it is enough to measure the disks in the attack's last moment.
     pub(super) fn keeps_room(&mut self, is_last: bool) -> Result<(), Broken> {
-        for node in self.machines(|node| node.id.shard.index() == 0 && self.is_honest(node)) {
+        for node in self.machines(|node| self.is_besieged(node)) {
             self.keeps_memory(node)?;
             if is_last {
                 self.keeps_disk(&self.nodes[node])?;
@@ -92,13 +95,14 @@ impl World {
     }
 
     fn keeps_disk(&self, Node { id, store, .. }: &Node) -> Result<(), Broken> {
-        let (mut batches, mut rest) = (0, 0);
+        let (mut batches, mut void, mut rest) = (0, 0, 0);
         for (column, key, value) in store.rows() {
             let bytes = key.len() + value.len();
             match column {
                 // The bound on memory covers these.
                 Column::Shelf => {}
                 Column::Batch if store.get(Column::Live, key).is_some() => {}
+                Column::VoidPayment => void += bytes,
                 Column::Batch => batches += bytes.saturating_sub(BATCH_BYTES),
                 // Invariant 26 holds the log to its budget.
                 Column::Entry | Column::LogVote | Column::Outcome => {}
@@ -114,11 +118,8 @@ impl World {
         let seconds = self.seconds() as usize + 2;
         let by_member = seconds * SECOND_BYTES + store.len(Column::Batch) * MEMBER_BYTES;
         for (what, held, max) in [
-            (
-                "batches that have left memory",
-                batches,
-                members * paid + model.voids.len() * SLOT_BYTES,
-            ),
+            ("batches that have left memory", batches, members * paid),
+            ("void payments", void, seconds * VOID_BYTES),
             ("other rows", rest, FIXED_BYTES + members * by_member + slots * SLOT_BYTES),
         ] {
             hold!(DISK, held <= max, "{id} stores {held} bytes of {what}, and {max} are paid for");

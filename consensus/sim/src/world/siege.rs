@@ -11,21 +11,33 @@ use crate::shape::Owner;
 use smt_consensus::stored;
 use smt_ledger::objects::{built_in, gas_memo};
 use smt_types::operation::CALL_US;
-use smt_types::{Limits, Operation, Payer, SignedOperation};
+use smt_types::{Limits, Operation, Payer, SignedOperation, Slot};
 
 const CUTS: &str = "37 cuts go on under attack";
 const HEADERS: &str = "37 headers go on under attack";
 const PAYMENTS: &str = "37 payments go on under attack";
 const CALLS: &str = "37 calls go on under attack";
+const SLOTS: &str = "37 contested slots are decided under attack";
 
 /// The longest wait for a cut or for its certified header, in seconds for each faulty member.
 const CUT_S: u64 = 10;
 
-/// The same for a payment to reach its payee through cuts, and for the answer to a call.
+/// The same for a payment to reach its payee through cuts, for the answer to a call, and for the
+/// decision of a slot that all honest replicas list as contested.
 const PROBE_S: u64 = 20;
 
 /// How much longer a call may wait while the sequencer serves hostile calls from the pool.
 const EXCUSE_S: u64 = 60;
+
+/// How long a hiccup holds the sequencer's messages up, in microseconds. Its peers give up on their
+/// pings in that time, unless their links take more than some 40 ms.
+const HICCUP_US: u64 = 800_000;
+
+/// The shortest time from one hiccup to the next, in microseconds. It keeps the network timely.
+const HICCUP_PAUSE_US: u64 = 2_500_000;
+
+/// A client whose call has waited this many microseconds also asks for confirmed reads.
+pub(super) const IMPATIENCE_US: u64 = 1_500_000;
 
 /// The owners of the attacked shard that send probes. Each other shard has one.
 pub(super) const PROBERS: usize = 2;
@@ -42,10 +54,10 @@ pub(super) fn limits(faults: &Faults, random: &mut Random) -> Limits {
 }
 
 /// A request that an honest client repeats at one honest gateway until it is done.
-struct Probe<T> {
-    request: T,
+pub(super) struct Probe<T> {
+    pub(super) request: T,
     gateway: usize,
-    since: u64,
+    pub(super) since: u64,
 }
 
 /// What the oracles of a siege remember.
@@ -54,13 +66,17 @@ pub(super) struct Siege {
     /// Each machine's newest cut and header, and since when it has had them.
     newest: BTreeMap<(usize, &'static str), (Epoch, u64)>,
     payments: BTreeMap<Address, Probe<SignedPayment>>,
-    call: Option<Probe<SignedOperation>>,
+    pub(super) call: Option<Probe<SignedOperation>>,
     /// How many operations had run when that call was made.
     ran_before: usize,
     /// Whether the adversary has offered calls to the pools of honest replicas.
     pub(super) has_pooled: bool,
     /// The gateways whose queues were clogged at the last look.
     pub(super) clogged: BTreeSet<usize>,
+    /// Since when all honest replicas have listed each contested slot.
+    contested: BTreeMap<Slot, u64>,
+    /// When the last hiccup began.
+    hiccup_at: u64,
     /// When the last message on each link arrives.
     arrivals: BTreeMap<(usize, usize), u64>,
 }
@@ -89,7 +105,11 @@ impl World {
         if self.faults.deaths && self.lasting.chance(100) {
             self.deaths();
         }
+        if self.faults.hiccups && self.now >= self.siege.hiccup_at + HICCUP_PAUSE_US {
+            self.hiccup();
+        }
         let mut waits = self.waits_for_cuts();
+        waits.extend(self.waits_for_slots());
         waits.extend(self.probe_payments()?);
         waits.extend(self.probe_calls()?);
         if self.is_overrun() {
@@ -112,6 +132,43 @@ impl World {
         let is_over = self.now >= self.end && waits.iter().all(|(.., since)| *since >= self.end);
         self.keeps_room(is_over)?;
         Ok(is_over)
+    }
+
+    /// Holds up the messages of the attacked shard's sequencer, if that is honest.
+    fn hiccup(&mut self) {
+        self.siege.hiccup_at = self.now;
+        let is_sequencer = |node: &Node| {
+            node.replica.as_ref().is_some_and(|it| it.log_head().sequencer == node.id.replica)
+        };
+        for from in self.machines(|node| self.is_besieged(node) && is_sequencer(node)) {
+            self.count("hiccup");
+            for to in 0..self.nodes.len() {
+                let last = self.siege.arrivals.entry((from, to)).or_default();
+                *last = (self.now + HICCUP_US).max(*last);
+            }
+        }
+    }
+
+    /// Whether this is an honest replica of the attacked shard.
+    pub(super) fn is_besieged(&self, node: &Node) -> bool {
+        self.faults.is_siege && node.id.shard.index() == 0 && self.is_honest(node)
+    }
+
+    fn waits_for_slots(&mut self) -> Vec<Wait> {
+        let honest = self.machines(|node| self.is_besieged(node));
+        let newest_report = |node: &usize| {
+            let Node { store, replica, .. } = &self.nodes[*node];
+            stored::reports(store, replica.as_ref()?.decided()).pop()
+        };
+        let reports: Vec<_> =
+            honest.iter().map(newest_report).collect::<Option<_>>().unwrap_or_default();
+        let listed = reports.first().into_iter().flat_map(|report| report.contested.iter());
+        let before = std::mem::take(&mut self.siege.contested);
+        self.siege.contested = listed
+            .filter(|slot| reports.iter().all(|report| report.lists(slot)))
+            .map(|slot| (*slot, before.get(slot).copied().unwrap_or(self.now)))
+            .collect();
+        self.siege.contested.values().map(|since| (SLOTS, honest[0], *since)).collect()
     }
 
     fn waits_for_cuts(&mut self) -> Vec<Wait> {
@@ -203,6 +260,9 @@ impl World {
             self.probe(shard, crate::keys::sign_operation(call))
         };
         self.operate(probe.gateway, calls::Call::Stray, probe.request.clone())?;
+        if self.now >= probe.since + IMPATIENCE_US {
+            self.confirm(probe.gateway)?;
+        }
         let wait = (CALLS, probe.gateway, probe.since);
         self.siege.call = Some(probe);
         Ok(Some(wait))

@@ -113,6 +113,10 @@ impl World {
             message => message,
         };
         let is_liar = self.watch.liars.contains(&from) || self.watch.rogue == Some(from.shard);
+        let repeated = match &heard {
+            Message::Proposal(it) if it.reports.is_empty() && !is_liar => Some((it.epoch, it.view)),
+            _ => None,
+        };
         match self.nodes[to].machine.gate.message(from, heard) {
             Ok(verified) => {
                 self.note(|w| {
@@ -124,7 +128,7 @@ impl World {
                 {
                     *self.counts.accepted.entry(kind).or_default() += 1;
                 }
-                Ok(())
+                repeated.filter(|_| is_accepted).map_or(Ok(()), |view| self.has_prepared(to, view))
             }
             Err(Refused::Unknown(_)) => {
                 self.note(|w| {

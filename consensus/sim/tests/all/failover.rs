@@ -46,7 +46,11 @@ struct Net {
 
 impl Net {
     fn new(size: usize) -> Net {
-        let limits = Limits { prices: PRICED.prices, ..Limits::PUBLIC };
+        Net::with_limits(size, Limits::PUBLIC)
+    }
+
+    fn with_limits(size: usize, limits: Limits) -> Net {
+        let limits = Limits { prices: PRICED.prices, ..limits };
         let mut net = Net {
             lab: Lab::of(&shape_with(0, size, limits)),
             club: Address::default(),

@@ -64,12 +64,23 @@ fn a_dead_sequencer_is_replaced_by_the_next_cut() {
 /// `scripts/sim --planted` then prints the new seed.
 fn seeds(bug: Bug, end: u64) -> impl Iterator<Item = u64> {
     let known = match bug {
+        Bug::VoidOnlyIfAllList => 21,
+        Bug::NoTenure => 22,
+        Bug::FundEveryRun => 40,
+        Bug::KeepJunk => 123,
+        Bug::ShelveOnlyTheWindow => 134,
+        Bug::ExcuseEveryWait => 151,
+        Bug::ForgetOldest => 207,
+        Bug::RingOfSequencers => 2_262,
+        Bug::AttestByFew => 4_425,
+        Bug::KeepUnsoundReports => 41_948,
         Bug::IgnoreOperationSeq => 1,
         Bug::SignWithWrongClock => 2,
         Bug::NegativeIntermediates => 3,
         Bug::IgnoreLock | Bug::IgnoreRates => 5,
         Bug::CountDroppedEntries => 7,
         Bug::ConsumeBeyondSupply | Bug::ForgetLateBits | Bug::IgnorePrepared => 10,
+        Bug::CheckPreparedAgain => 10,
         Bug::AskOneOnly => 15,
         Bug::KeepLockedBatches => 66,
         Bug::PrepareWithoutProof => 120,
@@ -230,6 +241,46 @@ fn seeds_with_small_limits_catch_every_planted_bug_of_limits() {
         let Some((seed, name, what)) = caught else {
             panic!("{bug:?} is not caught by invariant {invariant}")
         };
+        println!("{bug:?}: {}: {name}: {what}", options.command(seed));
+        let control = simulate(seed, options).verdict;
+        assert!(!matches!(control, Verdict::Failed(..)), "without {bug:?}: {control:?}");
+    }
+}
+
+/// Whether a siege can need the rule that `bug` removes. This saves time for the rules that only
+/// one siege in a thousand needs.
+fn may_need_rule(bug: Bug, seed: u64) -> bool {
+    let world = World::new(seed, Options { trace: true, ..Options::siege() });
+    let (faults, habits) = (world.faults(), world.log());
+    let has = |words: &[&str]| habits.iter().any(|it| words.iter().all(|word| it.contains(word)));
+    match bug {
+        Bug::AttestByFew => faults.level > 0 && faults.liars > 1 && faults.deludes,
+        Bug::RingOfSequencers => faults.hiccups,
+        Bug::KeepUnsoundReports => has(&["Invent(\"Report\")", "Some(\"ViewChange\")"]),
+        _ => true,
+    }
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn the_adversary_notices_the_removal_of_every_rule() {
+    if are_left_out() {
+        return;
+    }
+    for bug in Bug::RULES {
+        // On a timely network, a replica hardly ever lacks the data of a prepared value.
+        let options = match bug {
+            Bug::CheckPreparedAgain => Options { small: true, ..Options::default() },
+            _ => Options::siege(),
+        };
+        plant(Some(bug));
+        let mut promising = seeds(bug, 200_000).filter(|seed| may_need_rule(bug, *seed));
+        let caught = promising.find_map(|seed| match simulate(seed, options).verdict {
+            Verdict::Failed(name, what) => Some((seed, name, what)),
+            _ => None,
+        });
+        plant(None);
+        let Some((seed, name, what)) = caught else { panic!("{bug:?} is not caught") };
         println!("{bug:?}: {}: {name}: {what}", options.command(seed));
         let control = simulate(seed, options).verdict;
         assert!(!matches!(control, Verdict::Failed(..)), "without {bug:?}: {control:?}");

@@ -31,6 +31,14 @@ impl From<Batch> for Excerpt {
     }
 }
 
+impl Batch {
+    /// Returns a value that is encoded like `Excerpt::from(self)`, without copying the payments.
+    #[must_use]
+    pub fn as_excerpt(&self) -> impl BorshSerialize {
+        (self, Bitmap::from_fn(self.header.count, |_| true), Vec::<Digest>::new())
+    }
+}
+
 impl Excerpt {
     /// Returns the batch, if the excerpt has all its payments.
     #[must_use]

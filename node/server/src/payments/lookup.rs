@@ -38,8 +38,8 @@ enum Known {
     /// The payment is in a decided cut. The values are its batch's digest, its index in the batch,
     /// and the cut's epoch.
     Joined((Digest, u16, Epoch)),
-    /// A cut has voided the payment's slot. The values are as in `Joined`.
-    Void((Digest, u16, Epoch)),
+    /// A cut has voided the payment's slot. The second value is the cut's epoch.
+    Void(Box<SignedPayment>, Epoch),
     /// The payment is in the mempool or in a live batch. In the second case, the pair has the
     /// batch's digest and the payment's index in it.
     Live(Box<SignedPayment>, Option<(Digest, u16)>, Stage),
@@ -242,10 +242,14 @@ impl Lookup {
         params: schema::ById,
     ) -> Result<schema::SeqProof, RpcError> {
         let id: PaymentId = params.id.into();
-        let asked = self.node.ask(move |replica, disk| {
-            replica.joined(disk, &id).or_else(|| stored::void(disk, &id))
-        });
-        let Some((batch, index, taken)) = asked.await? else {
+        let asked = self
+            .node
+            .ask(move |replica, disk| (replica.joined(disk, &id), stored::void(disk, &id)));
+        let (joined, void) = asked.await?;
+        if let Some((slot, epoch)) = void {
+            return self.prove_slot(slot, epoch).await;
+        }
+        let Some((batch, index, taken)) = joined else {
             // No cut in the store has decided the slot. Look the payment up to choose the right
             // error: unknown, pruned, or not decided yet.
             if self
@@ -369,7 +373,11 @@ impl Lookup {
         let reader = self.node.committed();
         let stored = ids.iter().filter_map(|id| {
             let joined = stored::payment(&reader, id).map(Known::Joined);
-            Some((*id, joined.or_else(|| stored::void(&reader, id).map(Known::Void))?))
+            let void = || {
+                stored::void_payment(&reader, id)
+                    .map(|(signed, epoch)| Known::Void(signed.into(), epoch))
+            };
+            Some((*id, joined.or_else(void)?))
         });
         // `reading` keeps a long series of store reads from blocking other tasks.
         let mut known: BTreeMap<PaymentId, Known> = node::reading(ids.len(), || stored.collect());
@@ -439,10 +447,8 @@ impl Lookup {
                 // The stage is `rejected`, `void` or `expired`, depending on the reason.
                 (signed.as_ref().clone(), None, end_stage(reject), None)
             }
-            Known::Void((digest, index, epoch)) => {
-                let signed =
-                    batches.get(&self.node.committed(), digest)?.batch.payment(*index)?.clone();
-                (signed, Some((*digest, *index)), Stage::Void, Some(*epoch))
+            Known::Void(signed, epoch) => {
+                (signed.as_ref().clone(), None, Stage::Void, Some(*epoch))
             }
             Known::Joined((digest, index, epoch)) => {
                 let batch = &batches.get(&self.node.committed(), digest)?.batch;

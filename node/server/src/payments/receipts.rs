@@ -217,6 +217,7 @@ impl Receipts {
         {
             return Ok(ReceiptReply { receipt: HexBytes(receipt.to_bytes()) });
         }
+        self.node.check_not_void(&id)?;
         let receipts = self.build_or_fetch(&[Wanted { id, slot: None }]).await;
         let receipt = receipts.into_iter().next().unwrap_or_else(|| Err(self.node.unknown(&id)))?;
         Ok(ReceiptReply {

@@ -238,7 +238,7 @@ impl Gateway {
             if stage == Stage::Void {
                 let text = format!(
                     "seq {} is void: two payments were signed with it or with an earlier seq; \
-                     sign the payment again with the next seq",
+                     sign the payment again with an unused seq",
                     slot.seq
                 );
                 return Err(RpcError::new(ErrorKind::SlotVoid, text));

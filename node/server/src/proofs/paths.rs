@@ -145,12 +145,7 @@ impl Paths {
         params: schema::ById,
     ) -> Result<schema::PaymentProof, RpcError> {
         let id: PaymentId = params.id.into();
-        if stored::void(&self.node.committed(), &id).is_some() {
-            return Err(RpcError::new(
-                ErrorKind::SlotVoid,
-                "the payment's slot is void: it will never be applied",
-            ));
-        }
+        self.node.check_not_void(&id)?;
         let not_yet = |text: &str| RpcError::new(ErrorKind::NotYet, text);
         let top = self.store.top()?;
         let (file, place, proven) =

@@ -84,10 +84,10 @@ impl Logged {
     fn log_seats(&mut self, status: &Status) {
         let (node, inputs) = (status.node.id(), status.health_inputs());
         // Report no silent seats while this node or the committee is new, because the seats have
-        // not had time to sign yet.
+        // not had time to sign yet. A member that has just fetched a state is new too.
         let silence_max_us = signing::silence_max_us(&status.node);
         let is_new = inputs.pulse.uptime_us <= silence_max_us
-            || inputs.signing() == 0 && inputs.behind.is_none();
+            || inputs.signing() == 0 && (inputs.behind.is_none() || !inputs.follows);
         for signing::Signing { seat, signs, .. } in inputs.seats.into_iter().filter(|_| !is_new) {
             if signs && self.silent_seats.remove(&seat) {
                 info!(%node, %seat, "a seat signs again");

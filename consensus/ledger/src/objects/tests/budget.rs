@@ -2,7 +2,7 @@
 
 use super::*;
 use smt_attacks::{START, Source};
-use smt_consensus::budget::OVERDRAFT_BYTES;
+use smt_consensus::budget::overdraft_bytes;
 use smt_types::Limits;
 
 const LIMITS: Limits =
@@ -60,10 +60,10 @@ fn items_that_do_nothing_count_and_too_many_get_no_vote() {
     assert!(world.live.budget().total.bytes - before.total.bytes > 4 * 450 * 8_000);
     assert!(
         world.live.budget().taken(&LIMITS.budgets()).bytes
-            > LIMITS.bytes_per_second + OVERDRAFT_BYTES
+            > LIMITS.bytes_per_second + overdraft_bytes(&LIMITS.budgets())
     );
     assert_eq!(
-        [3, 4].map(|count| before.is_overdrawn_by(entries[..count].iter(), &LIMITS.budgets())),
+        [1, 2].map(|count| before.is_overdrawn_by(entries[..count].iter(), &LIMITS.budgets())),
         [false, true]
     );
     assert_eq!(world.items((1..=4).map(|call| Item::Due { object, call }).collect()), []);

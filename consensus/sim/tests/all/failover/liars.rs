@@ -1,6 +1,7 @@
 //! One liar of four, for which the test speaks.
 
 use super::*;
+use smt_consensus::Ledger as _;
 use smt_sim::keys::StandIn;
 use smt_types::log::{Entry, EntryHeader, Item, SignedEntryHeader};
 use smt_types::message::MAX_OPERATIONS;
@@ -85,6 +86,49 @@ fn a_sequencer_that_leaves_out_a_task_is_replaced() {
     assert!((3 * SECOND..6 * SECOND).contains(&wait_us), "{wait_us} µs");
 }
 
+/// Purchases of gas arrive with every cut. Every 2.5 s the liar lists either the delivery of one
+/// cut or one purchase, and all other tasks at once.
+#[test]
+fn a_sequencer_that_lets_a_queue_grow_is_replaced() {
+    for delays_deliveries in [true, false] {
+        let mut net = Net::new(4);
+        net.live(2 * SECOND);
+        net.lab.stop(0);
+        let (mut end, mut ticks) = (net.lab.replica(1).log_head().end, 0);
+        let wait_us = net.until(|net| {
+            let pong = Standing { term: Epoch(0), complains: false, asks: false };
+            (1..4).for_each(|to| net.lab.hand(0, to, Message::Standing(pong)));
+            if ticks % 5 == 0 {
+                net.buy(PAYERS + 1 + ticks / 5, gas_memo(&net.club), 200);
+            }
+            ticks += 1;
+            let tasks = net.lab.replica(1).ledger().tasks(net.lab.now, 16);
+            let is_delayed =
+                |item: &Item| matches!(item, Item::Deliver { .. }) == delays_deliveries;
+            let items = tasks.into_iter().map(|task| task.item);
+            let items = Vec::from_iter(items.filter(|item| ticks % 25 == 0 || !is_delayed(item)));
+            if !items.is_empty() {
+                end = list(net, end, items, net.lab.now);
+            }
+            net.live(95_000);
+            net.hand_overs() > 0
+        });
+        assert!(wait_us > 13 * SECOND, "{wait_us} µs");
+    }
+}
+
+/// At a sixteenth of the public rate, the largest overdraft would take 32 s to repay.
+#[test]
+fn a_low_budget_allows_a_small_overdraft() {
+    let mut net = Net::with_limits(4, Limits { bytes_per_second: 256 << 10, ..Limits::PUBLIC });
+    let arguments = Bounded::truncated(vec![0; 60_000]);
+    let expired = Operation { expires_us: 1, arguments, ..net.call(1, club::REST).operation };
+    let long = Item::Operation(keys::sign_operation(expired));
+    let wait_us = censor(&mut net, 0, |_| vec![long.clone(); 13]);
+    assert!(wait_us < 15 * SECOND, "{wait_us} µs");
+    assert_eq!(net.hand_overs(), 1);
+}
+
 /// The liar's stamps keep the overdrawn budget from refilling for longer than a tenure.
 #[test]
 fn a_predecessors_debt_does_not_spoil_the_next_term() {
@@ -126,8 +170,9 @@ fn sign_as_member(operation: Operation) -> SignedOperation {
 /// Returns enough confirmations of replica 3 to fill a portion.
 fn confirmations(net: &mut Net) -> Vec<SignedOperation> {
     let (object, arguments) = Default::default();
-    let empty = Operation { object, arguments, seq: Seq(0), ..net.call(0, 0).operation };
-    (0..PORTION).map(|lane| sign_as_member(Operation { lane, ..empty.clone() })).collect()
+    let payer = Payer::Object;
+    let empty = Operation { object, arguments, lane: 0, payer, ..net.call(0, 0).operation };
+    (0..PORTION).map(|seq| sign_as_member(Operation { seq: Seq(seq), ..empty.clone() })).collect()
 }
 
 #[test]
@@ -144,12 +189,14 @@ fn a_liar_displaces_no_call_that_an_honest_member_has_sent() {
 }
 
 #[test]
-fn a_members_key_makes_only_empty_operations_free() {
+fn a_members_key_makes_only_empty_operations_of_one_lane_free() {
     let mut net = Net::new(4);
     let unpaid = net.call(0, club::BURN).operation;
-    let (object, arguments) = (Address::default(), Bounded::truncated(vec![0; 60_000]));
-    let long = Operation { object, arguments, ..unpaid.clone() };
-    pass_on(&mut net, 3, 1, &[unpaid, long].map(sign_as_member));
+    let empty = confirmations(&mut net).remove(0).operation;
+    let long = Operation { arguments: Bounded::truncated(vec![0; 60_000]), ..empty.clone() };
+    let other_lane = Operation { lane: 1, ..empty.clone() };
+    let other_payer = Operation { payer: Payer::Caller, ..empty };
+    pass_on(&mut net, 3, 1, &[unpaid, long, other_lane, other_payer].map(sign_as_member));
     assert_eq!(net.lab.replica(1).pooled(), 0);
 }
 

@@ -5,11 +5,14 @@ use super::liars::{next_proposal, report_after, signed};
 use super::*;
 use smt_consensus::Column;
 use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant, plant_with_assertions};
+use smt_consensus::ports::Known;
 use smt_sim::lab::Mail;
+use smt_sim::random::Random;
+use smt_sim::shape::shape_with;
 use smt_types::cut::Proposal;
 use smt_types::report::{MAX_CONTESTED, Report, SourceCount};
 use smt_types::vote::Vote;
-use smt_types::{Batch, Bitmap, Excerpt, SignedPayment};
+use smt_types::{Address, Batch, Bitmap, Excerpt, Limits, SignedPayment};
 
 pub(super) const LIAR: usize = 3;
 
@@ -108,6 +111,10 @@ fn a_preparer_serves_the_value_after_a_restart() {
 
 #[test]
 fn a_prepared_value_is_decided_without_its_data() {
+    needs_rule(Bug::CheckPreparedAgain, is_decided_without_its_data);
+}
+
+fn is_decided_without_its_data() -> bool {
     let (mut lab, payer, payee) = Lab::triad();
     lab.submit(0, &pay(&payer, 0, payee.address, 5));
     let is_commit = |mail: &Mail| matches!(&mail.message, Message::CutVote(vote) if vote.phase == Phase::Commit);
@@ -115,9 +122,9 @@ fn a_prepared_value_is_decided_without_its_data() {
     lab.stop(1);
     lab.mail.clear();
     lab.live(3 * SECOND, |mail| !matches!(mail.message, Message::Batch(..) | Message::Excerpt(..)));
-    assert_eq!([0, 2].map(|node| next_seq(&lab, node, 0)), [1, 0]);
+    let without_data = [0, 2].map(|node| next_seq(&lab, node, 0));
     lab.live(SECOND, |_| true);
-    assert_eq!(next_seq(&lab, 2, 0), 1);
+    (without_data, next_seq(&lab, 2, 0)) == ([1, 0], 1)
 }
 
 #[test]
@@ -179,6 +186,33 @@ fn an_unsound_report_displaces_no_honest_one() {
         lab.live(400_000, |_| true);
         epoch(&lab, 0) == 2
     });
+}
+
+/// Step 3 of the argument. Few messages find room, so the ledger refunds many in the same cut.
+#[test]
+fn any_union_of_sound_reports_can_be_executed() {
+    let limits = Limits { arrivals_max: 8, ..Limits::DEVELOPMENT };
+    let (mut lab, mut random) = (Lab::of(&shape_with(0, 4, limits)), Random::new(1));
+    let empty = next_proposal(&mut lab).value;
+    let objects = [1, 2, 3].map(|n| Address::of_object([n; 32]));
+    let is_sound = |runs: [&[SignedPayment]; 2]| {
+        let payments = Vec::from_iter(runs.into_iter().flatten().map(Known::from));
+        lab.replica(0).ledger().check_cut(&empty, &payments, &[]).is_ok()
+    };
+    let mut unions = 0;
+    for round in 0..5_000 {
+        let [one, other] = [(round % 2, 1), (1 - round % 2, 10)].map(|(owner, count)| {
+            let owner = lab.owner(0, owner);
+            let half = lab.balance(0, &owner.address) / 2;
+            let draw = |seq| pay(&owner, seq, random.pick(&objects), random.pick(&[1, 1, 1, half]));
+            Vec::from_iter((0..count).map(draw))
+        });
+        for other in (6..=10).map(|count| &other[..count]).filter(|other| is_sound([other, &[]])) {
+            assert!(is_sound([&one, other]), "round {round}: {} payments", other.len());
+            unions += 1;
+        }
+    }
+    assert!(unions > 1_000, "{unions}");
 }
 
 #[test]

@@ -1,7 +1,10 @@
 //! After a long fault a shard is soon at its usual pace: no slower, and no faster.
 
+use super::liars::signed;
 use super::*;
 use smt_sim::lab::Mail;
+use smt_types::report::Report;
+use smt_types::{Reconfiguration, Rules};
 
 #[test]
 fn no_back_off_outlasts_a_bad_link() {
@@ -97,25 +100,27 @@ fn a_lasting_suspicion_brings_few_early_cuts() {
     assert!((65..=95).contains(&epoch(&lab, 0)), "{} cuts in 60 s", epoch(&lab, 0));
 }
 
-/// Replica 3 replays an outage, and so sends only old reports. When replicas 1 and 2 suspect the
-/// sequencer, the log rests until the next cut, whose proposer must not wait for a third suspicion.
+/// Replicas 1 and 2 approve new rules, and so wait for a third approval before they propose. They
+/// must not expect it from replica 3 while that replays an outage and sends only old reports.
 #[test]
 fn no_proposer_waits_for_a_replica_that_is_far_behind() {
-    for seconds in 20..24 {
+    let cuts_in_ten_seconds = |lag: u64| {
         let mut lab = Lab::with(0, 4);
         lab.live(3 * SECOND, |_| true);
         let old = stored::report(&lab.places[3].store, Epoch(1), View(0)).expect("it has reported");
         lab.stop(3);
-        lab.live(seconds * SECOND, |_| true);
-        (0..3).for_each(|to| lab.hand(3, to, Message::Report(Box::new(old.clone()))));
-        lab.operate(1, 1, &call(&lab, 0, 0));
-        lab.live(400_000, |mail| mail.message.kind() != "entry");
-        // Only if replica 3 is the proposer may the cut take a second view.
-        let next = Epoch(epoch(&lab, 0) + 1);
-        let is_absent = lab.replica(0).committee().proposer(next, View(0)) == ReplicaIndex(3);
-        lab.live(if is_absent { SECOND } else { 200_000 }, |_| true);
-        assert!(is_answered(&lab, 1), "after {seconds} s");
-    }
+        lab.live(20 * SECOND, |_| true);
+        (1..3).for_each(|node| lab.approve(node, &[Reconfiguration::Rules(Rules::NEWEST)]));
+        let before = epoch(&lab, 0);
+        for _ in 0..20 {
+            let report = signed(Report { epoch: Epoch(epoch(&lab, 0) - lag), ..old.clone() });
+            (0..3).for_each(|to| lab.hand(3, to, report.clone()));
+            lab.live(SECOND / 2, |_| true);
+        }
+        epoch(&lab, 0) - before
+    };
+    let (far_behind, close_behind) = (cuts_in_ten_seconds(15), cuts_in_ten_seconds(0));
+    assert!(far_behind >= 9 && close_behind < 9, "{far_behind} and {close_behind} cuts");
 }
 
 #[test]

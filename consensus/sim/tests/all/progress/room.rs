@@ -2,6 +2,7 @@
 //! for.
 
 use super::cuts::{LIAR, certify, needs_rule, payment, votes_on, with_liar};
+use super::liars::{next_proposal, report_after, signed};
 use super::*;
 use smt_consensus::Column;
 use smt_consensus::planted::Bug;
@@ -11,8 +12,9 @@ use smt_sim::keys::sign_payment;
 use smt_sim::random::Random;
 use smt_types::batch::BatchPath;
 use smt_types::message::NodeId;
+use smt_types::payment::call_memo;
 use smt_types::report::MAX_CONTESTED;
-use smt_types::{Batch, Bitmap, Excerpt, Payment, SignedPayment};
+use smt_types::{Address, Batch, Bitmap, Excerpt, Payment, SignedPayment};
 
 /// The liar's batch of one real payment, and 200 kB of payments that cannot be applied.
 fn padded(lab: &Lab, number: u64, real: SignedPayment) -> Batch {
@@ -56,6 +58,59 @@ fn a_real_payment_keeps_no_junk_on_disk() {
     });
 }
 
+/// Deletes what a replica that retains all payments deletes within a day.
+fn thin_all(lab: &mut Lab, node: usize) {
+    let horizon = Horizon { whole: lab.replica(node).decided(), ..Horizon::default() };
+    let (mut pruner, store) = (Pruner::new(lab.shape.shards[0]), &mut lab.places[node].store);
+    for _ in 0..100 {
+        let writes = pruner.next(store, &horizon);
+        store.write(&writes);
+    }
+}
+
+#[test]
+fn a_change_of_seat_keeps_no_junk_on_disk() {
+    let mut lab = with_liar();
+    let batches = Vec::from_iter((0..4).map(|n| padded(&lab, n, payment(&lab, 0, n, 1))));
+    let votes = Vec::from_iter(batches.iter().map(|batch| votes_on(&mut lab, batch, &[0, 1, 2])));
+    certify(&mut lab, &batches[0], &votes[0], 0);
+    let change = lab.places[LIAR].machine.change_to(40);
+    (0..3).for_each(|node| lab.approve(node, std::slice::from_ref(&change)));
+    lab.live(30 * SECOND, |_| true);
+    assert!(lab.replica(0).committee().since() > Epoch(0));
+    assert!(stored_bytes(&lab, 0) < 5_000, "{} bytes", stored_bytes(&lab, 0));
+
+    thin_all(&mut lab, 0);
+    let stored = |n: usize| stored::batch(&lab.places[0].store, &batches[n].header.digest());
+    assert_eq!(stored(0).unwrap().0.payment(0), Some(&batches[0].payments[0]));
+    assert!(stored(1).is_none());
+}
+
+/// A client sends each gateway another list of long payments with the same seqs.
+#[test]
+fn void_payments_take_little_disk_and_not_for_long() {
+    let mut lab = Lab::with(0, 4);
+    let long = |lab: &Lab, gateway: usize, seq| {
+        let (payee, memo) = (Address::of_object([1; 32]), call_memo(0, &[7; 1_000]).unwrap());
+        let short = payment(lab, 0, seq, 1).payment;
+        sign_payment(Payment { payee, memo, nonce: gateway as u64, ..short })
+    };
+    for (gateway, seq) in (0..4).flat_map(|gateway| (0..300).rev().map(move |seq| (gateway, seq))) {
+        lab.submit(gateway, &long(&lab, gateway, seq));
+    }
+    lab.live(3 * SECOND, |_| true);
+    let [first, last] = [0, 299].map(|seq| long(&lab, 1, seq));
+    let bytes = |lab: &Lab| lab.places[0].store.rows().map(|(.., row)| row.len()).sum::<usize>();
+    assert!(bytes(&lab) < 800_000, "{} bytes", bytes(&lab));
+    let stored = stored::void_payment(&lab.places[0].store, &first.payment.id());
+    assert_eq!(stored, Some((first, Epoch(1))));
+
+    thin_all(&mut lab, 0);
+    assert!(bytes(&lab) < 200_000, "{} bytes", bytes(&lab));
+    let void = stored::void(&lab.places[0].store, &last.payment.id());
+    assert_eq!(void, Some((last.payment.slot(), Epoch(1))), "its wallet can still get a proof");
+}
+
 #[test]
 fn copies_of_a_payment_are_pruned_without_costing_a_vote() {
     let mut lab = with_liar();
@@ -68,13 +123,8 @@ fn copies_of_a_payment_are_pruned_without_costing_a_vote() {
     assert_eq!(stored::decision(&lab.places[0].store, Epoch(1)).unwrap().value.bits.len(), 1);
 
     // All payments are retained, so only the paid batch and the gateway's newest one stay.
-    let horizon = Horizon { whole: lab.replica(0).decided(), ..Horizon::default() };
-    let (mut pruner, store) = (Pruner::new(lab.shape.shards[0]), &mut lab.places[0].store);
-    for _ in 0..100 {
-        let writes = pruner.next(store, &horizon);
-        store.write(&writes);
-    }
-    assert_eq!(store.len(Column::Batch), 2);
+    thin_all(&mut lab, 0);
+    assert_eq!(lab.places[0].store.len(Column::Batch), 2);
 
     applied.into_iter().for_each(|mail| lab.hand(LIAR, 0, mail.message));
     copies.iter().zip(&votes).for_each(|(batch, votes)| certify(&mut lab, batch, votes, 0));
@@ -100,6 +150,20 @@ fn a_flood_of_requests_uses_up_only_its_sender_s_answers() {
     lab.mail.clear();
     lab.hand(2, 0, Message::Ask(Ask::Excerpt(batch.header.digest(), Bitmap::zeros(200))));
     assert!(lab.mail.is_empty(), "an empty excerpt would be malformed");
+}
+
+#[test]
+fn old_reports_get_no_more_decisions_than_requests_do() {
+    let mut lab = with_liar();
+    let report = signed(report_after(&next_proposal(&mut lab), LIAR));
+    lab.live(2 * SECOND, |_| true);
+    let is_answered = |lab: &mut Lab| {
+        lab.mail.clear();
+        lab.hand(LIAR, 0, report.clone());
+        !lab.mail.is_empty()
+    };
+    assert!(is_answered(&mut lab));
+    assert!((0..200_000).any(|_| !is_answered(&mut lab)));
 }
 
 #[test]
