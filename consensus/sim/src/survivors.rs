@@ -419,9 +419,13 @@ impl Run {
     fn open(&self, since: u64) -> Option<String> {
         let owners = &self.lab.shape.owners;
         for (number, list) in &self.signed {
-            for node in self.up(owners[*number].shard.index() as usize) {
-                let seq = self.lab.replica(node).ledger().cut_seq(&owners[*number].address);
-                if seq != Seq(list.len() as u64) {
+            let (owner, end) = (&owners[*number], Seq(list.len() as u64));
+            // A liar can overstate the run behind a contested slot (rule "void-run").
+            let may_skip = self.liar.is_some()
+                && self.rivals.iter().any(|(_, rival)| rival.payment.slot().payer == owner.address);
+            for node in self.up(owner.shard.index() as usize) {
+                let seq = self.lab.replica(node).ledger().cut_seq(&owner.address);
+                if seq < end || (seq > end && !may_skip) {
                     return Some(format!(
                         "replica {node} has account {number} at seq {} of {}",
                         seq.0,
