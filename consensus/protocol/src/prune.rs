@@ -150,7 +150,8 @@ fn first_position(reader: &dyn Reader, epoch: Epoch) -> u64 {
 }
 
 /// Finds the records that are older than a horizon, and returns the writes that delete them. It
-/// reads only committed records, so it may run concurrently with the replica.
+/// reads only committed records, so it may run concurrently with the replica if its caller
+/// observes [`Pruner::is_current`].
 #[derive(Debug)]
 pub struct Pruner {
     here: ShardAddress,
@@ -167,6 +168,8 @@ pub struct Pruner {
     /// The old headers that were kept because each is the newest proof of some channel's state.
     /// Such a header is deleted once a later header proves the state of that channel.
     spared: BTreeSet<(ShardAddress, Epoch)>,
+    /// The batches that the newest slice deletes, each with the key of its last note.
+    batches: Vec<(Vec<u8>, Digest)>,
 }
 
 /// A key and its value.
@@ -187,12 +190,29 @@ impl Pruner {
             resume_at,
             consumed: BTreeMap::new(),
             spared: BTreeSet::new(),
+            batches: Vec::new(),
         }
+    }
+
+    /// Returns whether the newest slice may still be committed. A cut can take payments from a batch
+    /// of any age, and the slice would then delete them together with our new applied record.
+    ///
+    /// No other commit may come between this check and that of the slice. If the check fails, the
+    /// caller must drop the slice and call [`Pruner::start_again`].
+    #[must_use]
+    pub fn is_current(&self, reader: &dyn Reader) -> bool {
+        self.batches.iter().all(|(note, digest)| is_last_note(reader, note, digest))
+    }
+
+    /// Returns to the oldest records.
+    pub fn start_again(&mut self) {
+        *self = Pruner::new(self.here);
     }
 
     /// Returns the next slice of deletions. The caller must commit them atomically, before the next
     /// call. The result is empty when nothing older than `horizon` is left.
     pub fn next(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
+        self.batches.clear();
         if stored::pruned(reader) < horizon.epoch {
             // Wait until the old cuts' pending index rows are written, because writing them needs
             // the cuts' batches.
@@ -343,6 +363,7 @@ impl Pruner {
                     writes.push(Write { column: notes, key: later, value: Some(value) });
                 } else {
                     writes.extend(delete_batch(reader, &digest));
+                    self.batches.push((key.clone(), digest));
                     if let Some(since) = since {
                         writes.push(stored::delete(
                             Column::Number,

@@ -208,7 +208,8 @@ impl Writer {
     }
 
     /// Writes `set` atomically, and syncs the log if `durability` requires it. An empty set with
-    /// `Synced` only syncs the earlier commits. `dir` is used only in errors.
+    /// `Synced` only syncs the earlier commits. `dir` is used only in errors. Returns `false` and
+    /// does nothing if `condition` is false once the earlier commits have ended.
     ///
     /// A failure is permanent, because the kernel may drop the data of a failed sync and still let
     /// the next sync succeed.
@@ -218,7 +219,8 @@ impl Writer {
         dir: &Path,
         set: WriteSet,
         durability: Durability,
-    ) -> Result<(), StoreError> {
+        condition: impl FnOnce() -> bool,
+    ) -> Result<bool, StoreError> {
         if set.bytes > MAX_WRITE_SET_BYTES {
             return Err(StoreError::TooLarge { got: set.bytes, max: MAX_WRITE_SET_BYTES });
         }
@@ -232,9 +234,12 @@ impl Writer {
         if let Some(cause) = &state.failure {
             return Err(StoreError::Failed { dir: dir.to_path_buf(), cause: cause.clone() });
         }
+        if !condition() {
+            return Ok(false);
+        }
         let synced = durability == Durability::Synced;
         if set.is_empty() && !synced {
-            return Ok(());
+            return Ok(true);
         }
         let began = Instant::now();
         let (written, result) = if set.is_empty() {
@@ -262,7 +267,7 @@ impl Writer {
         } else {
             self.buffered_commits.fetch_add(1, Ordering::Relaxed);
         }
-        Ok(())
+        Ok(true)
     }
 
     pub(super) fn is_failed(&self) -> bool {

@@ -61,13 +61,28 @@ impl Disk {
         if self.pending.is_empty() && matches!(durability, Durability::Buffered) {
             return Ok(());
         }
-        // The pending writes need not be kept for a retry, because after a failed commit the store
-        // accepts no further commits.
+        let set = self.take_pending();
+        self.store.commit(set, durability)
+    }
+
+    /// Commits all pushed writes as [`Store::commit_if`] does. They are dropped if `condition` is
+    /// false for the committed records, or if one of its reads fails.
+    ///
+    /// # Errors
+    /// As [`Disk::commit`].
+    pub fn commit_if(&mut self, condition: impl FnOnce(&Disk) -> bool) -> Result<bool, StoreError> {
+        let set = self.take_pending();
+        self.store.commit_if(set, || condition(self) && self.failed.borrow().is_none())
+    }
+
+    /// Removes the uncommitted writes. They need not be kept for a retry, because after a failed
+    /// commit the store accepts no further commits.
+    fn take_pending(&mut self) -> WriteSet {
         let pending = std::mem::take(&mut self.pending);
         let writes = pending.iter().flat_map(|(column, by_key)| {
             by_key.iter().map(|(key, value)| (*column, key.as_slice(), value.as_deref()))
         });
-        self.store.commit(WriteSet::of(writes), durability)
+        WriteSet::of(writes)
     }
 
     /// Keeps a read error for `failure`, unless an earlier error is already waiting.

@@ -306,7 +306,20 @@ impl Store {
     /// still works); [`StoreError::Write`] for the first failed write or sync,
     /// [`StoreError::Failed`] afterwards.
     pub fn commit(&self, set: WriteSet, durability: Durability) -> Result<(), StoreError> {
-        self.writer.commit(&self.db, &self.dir, set, durability)
+        self.writer.commit(&self.db, &self.dir, set, durability, || true).map(drop)
+    }
+
+    /// Commits `set` without a sync if `condition` holds, and returns whether it did. All other
+    /// commits wait meanwhile, so what `condition` has read is still true when `set` is written.
+    ///
+    /// # Errors
+    /// As [`Store::commit`].
+    pub fn commit_if(
+        &self,
+        set: WriteSet,
+        condition: impl FnOnce() -> bool,
+    ) -> Result<bool, StoreError> {
+        self.writer.commit(&self.db, &self.dir, set, Durability::Buffered, condition)
     }
 
     /// Commits any number of writes in order, as a series of write sets of a few megabytes each.

@@ -82,6 +82,28 @@ fn what_is_committed_is_read_back_in_order() {
 }
 
 #[test]
+fn no_commit_comes_between_a_condition_and_its_commit() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = open(dir.path()).unwrap();
+    let put = |value: &str| {
+        let mut set = WriteSet::new();
+        set.put(Column::History, b"key", value);
+        set
+    };
+    let read = || store.get(Column::History, b"key").unwrap();
+    assert!(!store.commit_if(put("refused"), || false).unwrap());
+    std::thread::scope(|scope| {
+        let is_missing = || {
+            scope.spawn(|| store.commit(put("later"), Durability::Buffered).unwrap());
+            std::thread::sleep(std::time::Duration::from_millis(100));
+            read().is_none()
+        };
+        assert!(store.commit_if(put("earlier"), is_missing).unwrap());
+    });
+    assert_eq!(read().unwrap(), b"later");
+}
+
+#[test]
 fn stores_of_one_context_are_apart_and_outlive_their_handles() {
     let (home, context) = (tempfile::tempdir().unwrap(), context());
     for round in 0..3u8 {

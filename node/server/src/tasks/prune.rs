@@ -12,7 +12,7 @@ use smt_consensus::prune::{Horizon, Pruner, Retention, Written};
 use smt_consensus::stored;
 use smt_replica::{ReplicaHandle, archiver};
 use smt_store::disk::Disk;
-use smt_store::{Durability, Reclaimer, StoreError};
+use smt_store::{Reclaimer, StoreError};
 use smt_types::{Epoch, ShardAddress};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -129,7 +129,8 @@ fn spare_needed_epochs(
 }
 
 /// Deletes the next slice of the rows before `horizon`, in one commit. Returns the number of rows,
-/// which is 0 if nothing is left to delete.
+/// which is 0 if nothing is left to delete. If a cut has overtaken the slice, a later call deletes
+/// its rows instead.
 ///
 /// # Errors
 /// [`StoreError`]. Nothing is deleted then.
@@ -142,6 +143,8 @@ pub fn slice(disk: &mut Disk, pruner: &mut Pruner, horizon: &Horizon) -> Result<
     }
     let rows = writes.len();
     disk.push(writes);
-    disk.commit(Durability::Buffered)?;
+    if !disk.commit_if(|disk| pruner.is_current(disk))? {
+        pruner.start_again();
+    }
     Ok(rows)
 }

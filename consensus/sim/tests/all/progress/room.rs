@@ -4,10 +4,10 @@
 use super::cuts::{LIAR, certify, needs_rule, payment, votes_on, with_liar};
 use super::liars::{next_proposal, report_after, signed};
 use super::*;
-use smt_consensus::Column;
 use smt_consensus::planted::Bug;
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::replica::Voting;
+use smt_consensus::{Column, Write};
 use smt_sim::keys::sign_payment;
 use smt_sim::random::Random;
 use smt_types::batch::BatchPath;
@@ -87,6 +87,47 @@ fn a_change_of_seat_keeps_no_junk_on_disk() {
 }
 
 /// A client sends each gateway another list of long payments with the same seqs.
+/// The liar lets a batch grow old at replica 2 before the others certify it. The cut then comes
+/// while the pruner of that replica is between reading and writing.
+#[test]
+fn a_slice_of_the_pruner_is_dropped_if_a_cut_has_taken_from_its_batch() {
+    let mut lab = with_liar();
+    // Replica 2 cannot vote for this payment yet, so it holds no lock that would bring it back.
+    let batch = forge::batch(&lab, LIAR, 0, vec![payment(&lab, 0, 1, 1)]);
+    votes_on(&mut lab, &batch, &[2]);
+    // A gateway's newest batch is never pruned.
+    let newest = forge::batch(&lab, LIAR, 1, vec![payment(&lab, 1, 9, 1)]);
+    votes_on(&mut lab, &newest, &[2]);
+    lab.live(20 * SECOND, |_| true);
+    lab.submit(0, &payment(&lab, 0, 0, 1));
+    lab.live(3 * SECOND, |_| true);
+    let (shard, decided) = (lab.places[2].id.shard, lab.replica(2).decided());
+    let store = &mut lab.places[2].store;
+    let (horizon, mut pruner) = (Horizon::new(&*store, shard, decided, 3), Pruner::new(shard));
+    let deletes_batches = |slice: &[Write]| slice.iter().any(|it| it.column == Column::Batch);
+    loop {
+        let slice = pruner.next(&*store, &horizon);
+        assert!(!slice.is_empty(), "the old batch is not pruned");
+        if deletes_batches(&slice) {
+            break;
+        }
+        store.write(&slice);
+    }
+    assert!(pruner.is_current(&*store));
+
+    let votes = votes_on(&mut lab, &batch, &[0, 1]);
+    certify(&mut lab, &batch, &votes, 0);
+    lab.live(2 * SECOND, |_| true);
+    let (store, digest) = (&mut lab.places[2].store, batch.header.digest());
+    assert!(!pruner.is_current(&*store));
+    pruner.start_again();
+    while let slice @ [_, ..] = pruner.next(&*store, &horizon).as_slice() {
+        store.write(slice);
+    }
+    assert!(stored::has_batch(&*store, &digest));
+    assert!(stored::applied_by(&*store, &digest, ReplicaIndex(2)).is_some());
+}
+
 #[test]
 fn void_payments_take_little_disk_and_not_for_long() {
     let mut lab = Lab::with(0, 4);
