@@ -9,26 +9,27 @@
 //! - A batch is *forgotten* when it is evicted from memory. That writes a *note*, by which pruning
 //!   later finds the batch.
 //! - A gateway's *watermark* is the highest of its batch numbers that has been pruned.
-//! - A *fetched state* is a state that this replica has adopted from peers. It leaves a *gap*: the
-//!   epochs that this store has skipped.
 
-use crate::planted::{Bug, planted};
+mod kept;
+mod log;
+
+pub use kept::*;
+pub use log::*;
+
 use crate::ports::{Column, Reader, Write};
 use smt_types::batch::Batch;
 use smt_types::credit::{Credit, Parcel, Stretch};
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal, ViewChange};
 use smt_types::evidence::{Evidence, SignedHeader};
 use smt_types::header::CertifiedHeader;
-use smt_types::log::{Entry, Item, LogCertificate, LogVote};
 use smt_types::message::{MAX_MESSAGE_BYTES, Message};
-use smt_types::operation::{Notes, Outcome};
 use smt_types::report::Report;
 use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::vote::{Applied, Certificate, Vote};
 use smt_types::{
     Address, BatchHeader, BatchNumber, Canonical, Committee, CutValue, Digest, Epoch, Excerpt,
-    HandOver, OperationId, PaymentId, PublicKey, ReplicaIndex, Seq, ShardAddress, SignedPayment,
-    Slot, Succession, View,
+    HandOver, PaymentId, PublicKey, ReplicaIndex, Seq, ShardAddress, SignedPayment, Slot,
+    Succession, View,
 };
 use std::sync::Arc;
 
@@ -510,294 +511,6 @@ pub fn proposal(reader: &dyn Reader) -> Option<Proposal> {
 #[must_use]
 pub fn decision(reader: &dyn Reader, epoch: Epoch) -> Option<Decision> {
     if epoch < pruned(reader) { None } else { get(reader, Column::Cut, &epoch_key(epoch)) }
-}
-
-/// Returns all entries of a term from a position on.
-pub fn entries_from(
-    reader: &dyn Reader,
-    term: Epoch,
-    position: u64,
-) -> impl Iterator<Item = Entry> {
-    let rows = rows(reader, Column::Entry, &[], &position.to_be_bytes());
-    let rows = rows.filter(move |(key, _)| number_of(key) == Some(term.0));
-    rows.filter_map(|(_, value)| Entry::from_bytes(&value, MAX_MESSAGE_BYTES).ok())
-}
-
-/// The maximum number of log entries in one answer to a peer. A limit on bytes is not enough,
-/// because even a short entry has signatures that the peer must verify.
-const ANSWER_ENTRIES: usize = 512;
-
-/// Returns the entries with which to answer a peer's request for the log: consecutive entries of
-/// `term` from `position` on, until their size reaches `bytes`.
-///
-/// The store can also hold abandoned entries of other terms at these positions. They are not read,
-/// so they neither fill the answer nor cost time.
-#[must_use]
-pub fn answer_entries(reader: &dyn Reader, term: Epoch, position: u64, bytes: usize) -> Vec<Entry> {
-    let (mut found, mut length) = (Vec::new(), 0usize);
-    for position in (position..=u64::MAX).take(ANSWER_ENTRIES) {
-        // This is a deliberate bug, which only a test of the simulator switches on: it counts the
-        // entries of earlier terms towards the limit.
-        if planted(Bug::CountDroppedEntries) {
-            let prefix = position.to_be_bytes();
-            let dropped = rows(reader, Column::Entry, &prefix, &[])
-                .filter(|(key, _)| number_of(key) < Some(term.0));
-            length = dropped.fold(length, |length, (_, value)| length.saturating_add(value.len()));
-        }
-        let Some(value) =
-            (length < bytes).then(|| reader.get(Column::Entry, &log_key(position, term))).flatten()
-        else {
-            break;
-        };
-        length = length.saturating_add(value.len());
-        found.extend(Entry::from_bytes(&value, MAX_MESSAGE_BYTES).ok());
-    }
-    found
-}
-
-/// Returns the entry at a position of a term.
-#[must_use]
-pub fn entry(reader: &dyn Reader, position: u64, term: Epoch) -> Option<Entry> {
-    get(reader, Column::Entry, &log_key(position, term))
-}
-
-/// Returns this replica's votes for the entry at a position of a term, by phase.
-#[must_use]
-pub fn log_votes(reader: &dyn Reader, term: Epoch, position: u64) -> Vec<LogVote> {
-    let key = log_key(position, term);
-    scan(reader, Column::LogVote, &key, &key, 2)
-}
-
-/// Returns the newest quorum of prepare votes for a log entry that one of our votes relies on.
-#[must_use]
-pub fn log_proof(reader: &dyn Reader) -> Option<LogCertificate> {
-    get(reader, Column::LogVote, &[])
-}
-
-/// Returns the ordinal and the outcome of an operation that has run.
-#[must_use]
-pub fn outcome(reader: &dyn Reader, id: &OperationId) -> Option<(u64, Outcome)> {
-    get(reader, Column::Outcome, &id.0.0)
-}
-
-/// Returns the details that are kept about an operation besides its outcome, such as its events.
-/// These `Notes` are unrelated to the notes of forgotten batches.
-#[must_use]
-pub fn notes(reader: &dyn Reader, id: &OperationId) -> Notes {
-    get(reader, Column::Outcome, &notes_key(id)).unwrap_or_default()
-}
-
-/// Returns the key of an operation's notes in [`Column::Outcome`]. It sorts right after the key of
-/// its outcome.
-pub(crate) fn notes_key(id: &OperationId) -> Vec<u8> {
-    [&id.0.0[..], &[1]].concat()
-}
-
-/// Finds the cut that added `position` to the log. Returns its epoch, and the last position, first
-/// position and term of its new entries.
-#[must_use]
-pub fn log_cut(reader: &dyn Reader, position: u64) -> Option<(Epoch, u64, u64, Epoch)> {
-    // A cut's row has its last position as the key, so the first row at or after `position` is the
-    // only candidate.
-    let (key, value) = reader.range(Column::LogCut, &[], &position.to_be_bytes(), 1).pop()?;
-    let (epoch, first, term) = <(Epoch, u64, Epoch)>::from_bytes(&value, 24).ok()?;
-    (first <= position).then_some((epoch, number_of(&key)?, first, term))
-}
-
-/// Returns the new entries of the cut of `epoch`, in order. Each is read when it is needed.
-pub fn entries_of(reader: &dyn Reader, epoch: Epoch) -> impl Iterator<Item = Entry> {
-    entry_keys(reader, epoch).filter_map(|(position, term)| entry(reader, position, term))
-}
-
-/// Returns the position and the term of each new entry of the cut of `epoch`.
-pub(crate) fn entry_keys(
-    reader: &dyn Reader,
-    epoch: Epoch,
-) -> impl Iterator<Item = (u64, Epoch)> + use<> {
-    let cut = decision(reader, epoch)
-        .and_then(|decision| log_cut(reader, decision.value.log.end.position));
-    // If the cut has added no entries, its log ends with an entry of an earlier cut.
-    let own = cut.filter(|(found, ..)| *found == epoch);
-    own.into_iter()
-        .flat_map(|(_, last, first, term)| (first..=last).map(move |position| (position, term)))
-}
-
-/// Returns the id, ordinal and outcome of each operation that has run in an entry, in order.
-pub fn outcomes(reader: &dyn Reader, entry: &Entry) -> Vec<(OperationId, u64, Outcome)> {
-    let ran = |(ordinal, item)| {
-        outcome_at(reader, ordinal, item).map(|(id, outcome)| (id, ordinal, outcome))
-    };
-    entry.numbered().filter_map(ran).collect()
-}
-
-/// Returns the writes that delete an entry from `Column::ObjectLog`, the index of operations by
-/// object. The entry has a row there for each object that it has called, directly or through
-/// another object.
-pub(crate) fn delete_object_log(reader: &dyn Reader, entry: &Entry) -> impl Iterator<Item = Write> {
-    let nested = outcomes(reader, entry).into_iter().flat_map(|(id, ..)| notes(reader, &id).calls);
-    let objects: std::collections::BTreeSet<_> =
-        entry.items.iter().filter_map(Item::object).chain(nested.map(|call| call.object)).collect();
-    objects.into_iter().map(|object| {
-        delete(Column::ObjectLog, object_log_key(&object, entry.signed.header.position))
-    })
-}
-
-/// Returns the ordinals of the operations in the entry at `position` that have called an object,
-/// directly or through another one.
-#[must_use]
-pub fn object_log(reader: &dyn Reader, object: &Address, position: u64) -> Vec<u64> {
-    get(reader, Column::ObjectLog, &object_log_key(object, position)).unwrap_or_default()
-}
-
-/// Returns the id and outcome of an item if it has run at `ordinal`. Being listed there is not
-/// enough: an operation that was not the next of its lane is skipped, and runs at a later ordinal
-/// or never.
-#[must_use]
-pub fn outcome_at(
-    reader: &dyn Reader,
-    ordinal: u64,
-    item: &Item,
-) -> Option<(OperationId, Outcome)> {
-    let id = item.id(ordinal)?;
-    outcome(reader, &id).filter(|(ran, _)| *ran == ordinal).map(|(_, outcome)| (id, outcome))
-}
-
-/// Key in [`Column::Kept`] of the first epoch that is not deleted.
-const PRUNED: &[u8] = b"pruned";
-
-/// The key in [`Column::Kept`] of the first epoch that is kept in full, rather than only its
-/// payments.
-const THINNED: &[u8] = b"thinned";
-
-/// The prefix of the rows in [`Column::Kept`] that record gaps. The epoch of the fetched state
-/// follows it.
-const GAP: &[u8] = b"gap";
-
-/// Key in [`Column::Kept`] of the position of the log in the newest fetched state.
-const FETCHED: &[u8] = b"fetched";
-
-/// Key in [`Column::Kept`] of the epoch after the newest cut that was indexed without account
-/// histories.
-const HISTORIES: &[u8] = b"histories";
-
-/// Returns the epoch since which account histories are complete. Some earlier cuts were indexed
-/// without account histories, so earlier rows can be missing.
-#[must_use]
-pub fn histories_since(reader: &dyn Reader) -> Epoch {
-    get(reader, Column::Kept, HISTORIES).unwrap_or_default()
-}
-
-/// Returns the write that records that the cut of `epoch` gets no rows of account histories.
-pub(crate) fn put_without_histories(epoch: Epoch) -> Write {
-    put(Column::Kept, HISTORIES.to_vec(), &Epoch(epoch.0.saturating_add(1)))
-}
-
-/// Returns the first epoch that is not deleted. Any record of earlier ones may be missing.
-#[must_use]
-pub fn pruned(reader: &dyn Reader) -> Epoch {
-    get(reader, Column::Kept, PRUNED).unwrap_or_default()
-}
-
-/// Returns the first epoch that is kept in full. Earlier epochs have at most their payments,
-/// batches and cuts, but no votes, reports or headers.
-#[must_use]
-pub fn thinned(reader: &dyn Reader) -> Epoch {
-    let thinned: Epoch = get(reader, Column::Kept, THINNED).unwrap_or_default();
-    thinned.max(pruned(reader))
-}
-
-/// Returns the write that records that only payments are kept of the epochs before `epoch`.
-pub(crate) fn put_thinned(epoch: Epoch) -> Write {
-    put(Column::Kept, THINNED.to_vec(), &epoch)
-}
-
-/// Returns the write that records that the epochs before `epoch` are being deleted.
-pub(crate) fn put_pruned(epoch: Epoch) -> Write {
-    put(Column::Kept, PRUNED.to_vec(), &epoch)
-}
-
-/// Returns the gaps in this store, each as the epoch of the last cut before it and the epoch of the
-/// fetched state.
-pub fn gaps(reader: &dyn Reader) -> impl Iterator<Item = (Epoch, Epoch)> {
-    let gap = |(key, value): (Vec<u8>, Vec<u8>)| {
-        let fetched = Epoch(u64::from_be_bytes(*key.last_chunk::<8>()?));
-        Some((Epoch::from_bytes(&value, 8).ok()?, fetched))
-    };
-    rows(reader, Column::Kept, GAP, GAP).filter_map(gap)
-}
-
-/// Returns the log's last position in the newest fetched state, or 0 if there is none. Up to that
-/// position, the stored entries may have gaps.
-#[must_use]
-pub fn fetched_position(reader: &dyn Reader) -> u64 {
-    get(reader, Column::Kept, FETCHED).unwrap_or_default()
-}
-
-/// Returns the write that stores the position that `fetched_position` reads.
-pub(crate) fn put_fetched_position(position: u64) -> Write {
-    put(Column::Kept, FETCHED.to_vec(), &position)
-}
-
-/// Returns the write that records a gap: a fetched state of epoch `fetched` replaces the state of
-/// epoch `before`.
-pub(crate) fn put_gap(before: Epoch, fetched: Epoch) -> Write {
-    put(Column::Kept, [GAP, &epoch_key(fetched)].concat(), &before)
-}
-
-/// Returns the epoch since which this store has all payments. Earlier epochs have been pruned or
-/// skipped.
-#[must_use]
-pub fn first_kept(reader: &dyn Reader) -> Epoch {
-    let fetched = gaps(reader).last().map(|(_, fetched)| Epoch(fetched.0.saturating_add(1)));
-    pruned(reader).max(fetched.unwrap_or_default())
-}
-
-/// Returns a time such that this store has the outcomes of all operations in entries with later
-/// stamps. The time is in microseconds, and is `None` if no such time is known.
-#[must_use]
-pub(crate) fn outcomes_since_us(reader: &dyn Reader) -> Option<u64> {
-    let first = first_kept(reader);
-    if first == Epoch(0) {
-        return Some(0);
-    }
-    // Add a margin, because the entries of earlier cuts may be stamped later than this cut.
-    let cut = decision(reader, first.max(thinned(reader)))?;
-    Some(cut.value.dense.time_us.saturating_add(2 * smt_types::clock::MAX_DRIFT_US))
-}
-
-/// Returns whether the cut of `epoch` came with a fetched state, so that this store never had its
-/// batches.
-#[must_use]
-pub fn is_fetched(reader: &dyn Reader, epoch: Epoch) -> bool {
-    gaps(reader).any(|(_, fetched)| fetched == epoch)
-}
-
-/// Returns whether pruning explains why one of our records for the cut of `epoch` is missing. If it
-/// does, a peer that still holds the record is no sign that our store has lost data.
-///
-/// This cannot hide a real loss. A store that was lost or restored from a backup has either not
-/// pruned that epoch yet, or has skipped it by fetching a state.
-#[must_use]
-pub(crate) fn was_deleted(reader: &dyn Reader, epoch: Epoch) -> bool {
-    epoch < thinned(reader) && !is_in_gap(reader, epoch)
-}
-
-/// Returns whether pruning explains why one of our applied records is missing. `open_epoch` is the
-/// record's field of that name: the first epoch for which we had not reported when we signed it.
-#[must_use]
-pub(crate) fn was_applied_deleted(reader: &dyn Reader, open_epoch: Epoch) -> bool {
-    // Suppose that our newest cut was e when we signed the record. Its batch can be pruned together
-    // with cut e. `open_epoch` is e + 1, or e + 2 if we had already reported for the next cut. So e
-    // is at least `open_epoch` − 2.
-    Epoch(open_epoch.0.saturating_sub(2)) < thinned(reader) && !is_in_gap(reader, open_epoch)
-}
-
-/// Returns whether `epoch` lies in a gap, so that the replica cannot have signed a record for that
-/// epoch while it used this store.
-fn is_in_gap(reader: &dyn Reader, epoch: Epoch) -> bool {
-    // A record that was signed just before the gap may name an epoch up to two after the store's
-    // newest cut.
-    gaps(reader).any(|(before, fetched)| epoch.0 > before.0.saturating_add(2) && epoch <= fetched)
 }
 
 /// Returns the header that this replica has computed for an epoch.

@@ -1,0 +1,146 @@
+//! The marks that say which epochs the store has kept, pruned or skipped.
+//!
+//! A *fetched state* is a state that this replica has adopted from peers. It leaves a *gap*: the
+//! epochs that this store has skipped.
+
+use super::{decision, epoch_key, get, put, rows};
+use crate::ports::{Column, Reader, Write};
+use smt_types::{Canonical, Epoch};
+
+/// Key in [`Column::Kept`] of the first epoch that is not deleted.
+const PRUNED: &[u8] = b"pruned";
+
+/// The key in [`Column::Kept`] of the first epoch that is kept in full, rather than only its
+/// payments.
+const THINNED: &[u8] = b"thinned";
+
+/// The prefix of the rows in [`Column::Kept`] that record gaps. The epoch of the fetched state
+/// follows it.
+const GAP: &[u8] = b"gap";
+
+/// Key in [`Column::Kept`] of the position of the log in the newest fetched state.
+const FETCHED: &[u8] = b"fetched";
+
+/// Key in [`Column::Kept`] of the epoch after the newest cut that was indexed without account
+/// histories.
+const HISTORIES: &[u8] = b"histories";
+
+/// Returns the epoch since which account histories are complete. Some earlier cuts were indexed
+/// without account histories, so earlier rows can be missing.
+#[must_use]
+pub fn histories_since(reader: &dyn Reader) -> Epoch {
+    get(reader, Column::Kept, HISTORIES).unwrap_or_default()
+}
+
+/// Returns the write that records that the cut of `epoch` gets no rows of account histories.
+pub(crate) fn put_without_histories(epoch: Epoch) -> Write {
+    put(Column::Kept, HISTORIES.to_vec(), &Epoch(epoch.0.saturating_add(1)))
+}
+
+/// Returns the first epoch that is not deleted. Any record of earlier ones may be missing.
+#[must_use]
+pub fn pruned(reader: &dyn Reader) -> Epoch {
+    get(reader, Column::Kept, PRUNED).unwrap_or_default()
+}
+
+/// Returns the first epoch that is kept in full. Earlier epochs have at most their payments,
+/// batches and cuts, but no votes, reports or headers.
+#[must_use]
+pub fn thinned(reader: &dyn Reader) -> Epoch {
+    let thinned: Epoch = get(reader, Column::Kept, THINNED).unwrap_or_default();
+    thinned.max(pruned(reader))
+}
+
+/// Returns the write that records that only payments are kept of the epochs before `epoch`.
+pub(crate) fn put_thinned(epoch: Epoch) -> Write {
+    put(Column::Kept, THINNED.to_vec(), &epoch)
+}
+
+/// Returns the write that records that the epochs before `epoch` are being deleted.
+pub(crate) fn put_pruned(epoch: Epoch) -> Write {
+    put(Column::Kept, PRUNED.to_vec(), &epoch)
+}
+
+/// Returns the gaps in this store, each as the epoch of the last cut before it and the epoch of the
+/// fetched state.
+pub fn gaps(reader: &dyn Reader) -> impl Iterator<Item = (Epoch, Epoch)> {
+    let gap = |(key, value): (Vec<u8>, Vec<u8>)| {
+        let fetched = Epoch(u64::from_be_bytes(*key.last_chunk::<8>()?));
+        Some((Epoch::from_bytes(&value, 8).ok()?, fetched))
+    };
+    rows(reader, Column::Kept, GAP, GAP).filter_map(gap)
+}
+
+/// Returns the log's last position in the newest fetched state, or 0 if there is none. Up to that
+/// position, the stored entries may have gaps.
+#[must_use]
+pub fn fetched_position(reader: &dyn Reader) -> u64 {
+    get(reader, Column::Kept, FETCHED).unwrap_or_default()
+}
+
+/// Returns the write that stores the position that `fetched_position` reads.
+pub(crate) fn put_fetched_position(position: u64) -> Write {
+    put(Column::Kept, FETCHED.to_vec(), &position)
+}
+
+/// Returns the write that records a gap: a fetched state of epoch `fetched` replaces the state of
+/// epoch `before`.
+pub(crate) fn put_gap(before: Epoch, fetched: Epoch) -> Write {
+    put(Column::Kept, [GAP, &epoch_key(fetched)].concat(), &before)
+}
+
+/// Returns the epoch since which this store has all payments. Earlier epochs have been pruned or
+/// skipped.
+#[must_use]
+pub fn first_kept(reader: &dyn Reader) -> Epoch {
+    let fetched = gaps(reader).last().map(|(_, fetched)| Epoch(fetched.0.saturating_add(1)));
+    pruned(reader).max(fetched.unwrap_or_default())
+}
+
+/// Returns a time such that this store has the outcomes of all operations in entries with later
+/// stamps. The time is in microseconds, and is `None` if no such time is known.
+#[must_use]
+pub(crate) fn outcomes_since_us(reader: &dyn Reader) -> Option<u64> {
+    let first = first_kept(reader);
+    if first == Epoch(0) {
+        return Some(0);
+    }
+    // Add a margin, because the entries of earlier cuts may be stamped later than this cut.
+    let cut = decision(reader, first.max(thinned(reader)))?;
+    Some(cut.value.dense.time_us.saturating_add(2 * smt_types::clock::MAX_DRIFT_US))
+}
+
+/// Returns whether the cut of `epoch` came with a fetched state, so that this store never had its
+/// batches.
+#[must_use]
+pub fn is_fetched(reader: &dyn Reader, epoch: Epoch) -> bool {
+    gaps(reader).any(|(_, fetched)| fetched == epoch)
+}
+
+/// Returns whether pruning explains why one of our records for the cut of `epoch` is missing. If it
+/// does, a peer that still holds the record is no sign that our store has lost data.
+///
+/// This cannot hide a real loss. A store that was lost or restored from a backup has either not
+/// pruned that epoch yet, or has skipped it by fetching a state.
+#[must_use]
+pub(crate) fn was_deleted(reader: &dyn Reader, epoch: Epoch) -> bool {
+    epoch < thinned(reader) && !is_in_gap(reader, epoch)
+}
+
+/// Returns whether pruning explains why one of our applied records is missing. `open_epoch` is the
+/// record's field of that name: the first epoch for which we had not reported when we signed it.
+#[must_use]
+pub(crate) fn was_applied_deleted(reader: &dyn Reader, open_epoch: Epoch) -> bool {
+    // Suppose that our newest cut was e when we signed the record. Its batch can be pruned together
+    // with cut e. `open_epoch` is e + 1, or e + 2 if we had already reported for the next cut. So e
+    // is at least `open_epoch` − 2.
+    Epoch(open_epoch.0.saturating_sub(2)) < thinned(reader) && !is_in_gap(reader, open_epoch)
+}
+
+/// Returns whether `epoch` lies in a gap, so that the replica cannot have signed a record for that
+/// epoch while it used this store.
+fn is_in_gap(reader: &dyn Reader, epoch: Epoch) -> bool {
+    // A record that was signed just before the gap may name an epoch up to two after the store's
+    // newest cut.
+    gaps(reader).any(|(before, fetched)| epoch.0 > before.0.saturating_add(2) && epoch <= fetched)
+}
