@@ -32,8 +32,8 @@ pub const ENTRY_BYTES: u64 = 512;
 /// The bytes charged for an item, in addition to an operation's arguments.
 pub const ITEM_BYTES: u64 = 256;
 
-/// More bytes than a single item uses.
-const ITEM_BYTES_MAX: u64 = 2 << 20;
+/// More bytes than a single item uses. The ledger asserts this of its largest call.
+pub const ITEM_BYTES_MAX: u64 = 2 << 20;
 
 /// The largest overdraft at any rate, in bytes.
 const OVERDRAFT_BYTES_MAX: u64 = 8 << 20;

@@ -149,6 +149,14 @@ pub(crate) struct RightToVote {
 }
 
 impl RightToVote {
+    /// Returns whether no condition keeps the replica from signing.
+    pub(crate) fn allows_signing(&self) -> bool {
+        self.voting == Voting::Yes
+            && self.clock.allows_signing()
+            && !self.is_fetching_state
+            && !self.is_left_out
+    }
+
     /// Stops voting for as long as this process runs. Returns `false` if voting had been stopped
     /// already.
     pub(crate) fn step_back(&mut self, reason: &str) -> bool {
@@ -405,11 +413,7 @@ impl Cx<'_> {
 
     /// Returns whether this replica may sign anything at all.
     pub(crate) fn is_voting(&self) -> bool {
-        let right = &self.right;
-        right.voting == Voting::Yes
-            && right.clock.allows_signing()
-            && !right.is_fetching_state
-            && !right.is_left_out
+        self.right.allows_signing()
     }
 
     /// Returns why clients should use another replica rather than wait for this one, or `None` if

@@ -67,6 +67,15 @@ pub enum Stage {
     Void,
 }
 
+/// Tells a payer why its `seq` is void, and what to do.
+#[must_use]
+pub fn explain_void(seq: Seq) -> String {
+    format!(
+        "seq {seq} is void: two payments were signed at it or at an earlier seq; sign the payment \
+         again with an unused seq"
+    )
+}
+
 /// Why a payment is refused or given up.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
@@ -111,10 +120,7 @@ pub enum Reject {
         other: PaymentId,
     },
     /// A cut has skipped the slot without applying any payment there.
-    #[error(
-        "seq {seq} is void: two payments were signed at it or at an earlier seq; sign the \
-         payment again with an unused seq, of which {next} is the first"
-    )]
+    #[error("{}, of which {next} is the first", explain_void(*seq))]
     Void {
         /// The payment's seq.
         seq: Seq,

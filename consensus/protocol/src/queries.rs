@@ -77,6 +77,13 @@ impl<L: Ledger> Replica<L> {
         &self.right.voting
     }
 
+    /// Returns whether this replica signs at this moment. Unlike [`Replica::voting`], this also
+    /// considers its clock, a state sync and a change of its seat.
+    #[must_use]
+    pub fn is_voting(&self) -> bool {
+        self.right.allows_signing()
+    }
+
     /// Returns how this replica's wall clock compares with those of its committee.
     #[must_use]
     pub fn clock(&self) -> ClockStatus {

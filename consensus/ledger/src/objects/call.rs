@@ -22,8 +22,11 @@ use super::state::{
     Bytes, Changes, FIRST_KEY_BYTE, MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry, States, after_all,
     before_own, nearest,
 };
+use smt_consensus::budget::{ITEM_BYTES, ITEM_BYTES_MAX};
 use smt_consensus::planted::{Bug, planted};
-use smt_types::operation::{Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, Notes, Outcome};
+use smt_types::operation::{
+    Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, MAX_OPERATION_BYTES, Notes, Outcome,
+};
 use smt_types::{Address, Amount, Digest, Seq};
 use std::cmp::Ordering;
 use std::fmt::Debug;
@@ -56,6 +59,12 @@ const SKIP_FUEL: u64 = 16;
 
 /// The maximum fuel that a call may have, regardless of how much its caller allows.
 pub const MAX_FUEL: u64 = 10_000_000;
+
+// If one call could exceed the overdraft, members would refuse an honest sequencer's entry.
+const _: () = assert!(
+    MAX_FUEL / STORED_BYTE_FUEL + (MAX_OPERATION_BYTES + MAX_ANSWER_BYTES) as u64 + ITEM_BYTES
+        < ITEM_BYTES_MAX
+);
 
 /// The kind of refusal that a query gets if the method asks for its caller and the client has not
 /// logged in.

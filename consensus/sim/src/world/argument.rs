@@ -4,7 +4,6 @@
 
 use super::siege::IMPATIENCE_US;
 use super::*;
-use smt_consensus::replica::Voting;
 use smt_consensus::stored;
 use smt_types::cut::{Phase, Proposal};
 use smt_types::evidence::TWO_ENTRIES;
@@ -39,13 +38,10 @@ impl World {
         let host @ Node { id, store, replica: Some(replica), .. } = &self.nodes[node] else {
             return Ok(());
         };
-        let may_sign = *replica.voting() == Voting::Yes
-            && replica.clock().is_confirmed
-            && replica.announced().is_none();
         let has_moved_on = replica.decided() >= epoch
             || replica.has_decision()
             || stored::view_changes(store, epoch).iter().any(|change| change.view > view);
-        let is_due = self.is_honest(host) && may_sign && !has_moved_on;
+        let is_due = self.is_honest(host) && replica.is_voting() && !has_moved_on;
         let has_voted = stored::cut_vote(store, epoch, view, Phase::Prepare).is_some();
         hold!(
             PREPARED,

@@ -16,6 +16,7 @@ use smt_api::schema::{self, Counters, RefusedCount, Submitted, WaitFor};
 use smt_api::stage::{Stage, rank};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::Reject;
+use smt_consensus::effect::explain_void;
 use smt_consensus::verify::Submission;
 use smt_replica::peers::forwarded::Submit;
 use smt_replica::watches::{Failure, Progress, Reached, SubmitError};
@@ -236,12 +237,7 @@ impl Gateway {
         let each = ids_and_slots.iter().zip(reached).map(|((id, slot), reached)| {
             let Reached { stage, epoch, .. } = reached?;
             if stage == Stage::Void {
-                let text = format!(
-                    "seq {} is void: two payments were signed with it or with an earlier seq; \
-                     sign the payment again with an unused seq",
-                    slot.seq
-                );
-                return Err(RpcError::new(ErrorKind::SlotVoid, text));
+                return Err(RpcError::new(ErrorKind::SlotVoid, explain_void(slot.seq)));
             }
             let mut reply = Submitted {
                 id: (*id).into(),
