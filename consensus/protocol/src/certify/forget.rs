@@ -182,9 +182,9 @@ impl Certify {
         }
         self.shelf.restore(cx);
         // Our batch numbers continue after the highest that was ever used, even by an evicted
-        // batch.
+        // batch. After the last possible number, `open_batch` makes no further batch.
         let newest = cx.newest_number(me);
-        self.next_number = newest.and_then(BatchNumber::next).unwrap_or_default();
+        self.next_number = newest.map_or(BatchNumber(0), |number| number.next().unwrap_or(number));
         // Advance the clocks past the stamp of our newest batch, so that our next stamp is higher.
         // The loop above has not done so if that batch was evicted. The newest cut's stamp may be
         // lower too, if the batch's payments entered cuts through other batches.
