@@ -1,6 +1,9 @@
 //! The wallet against real replicas, where it needs more than a receipt.
 
-use crate::support::net::{LONG, Local, PROGRAM, Process, node, turn};
+use crate::support::net::{LONG, LONG_MS, Local, PROGRAM, Process, eventually, node, turn};
+use smt_api::error::ErrorKind;
+use smt_api::schema::WaitFor;
+use smt_api::stage::Stage;
 use smt_api::{methods, schema};
 use smt_client::send::{Patience, Progress, SendError, Sent};
 use smt_ledger::history::Fate;
@@ -90,6 +93,48 @@ fn committee_shows_what_took_a_seq() {
         Wallet::new(net.endpoints[0].client.url()).submit(&late),
         Err(SendError::Unshown { is_passed: true, .. } | SendError::Dead { .. })
     ));
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn a_void_payment_stays_void_after_a_restart_and_at_another_shard() {
+    let mut local = Local::start(3, 4, 300);
+    let net = local.net.clone();
+    let [home, other] = [0, 1].map(|at| net.shards()[at]);
+    let [alice, bob] = net.pair(home);
+    // The other three seats must all vote for a payment, so any disagreement voids the seq.
+    local.stop(node(home, 3));
+    let race = |seq| {
+        let both = [5, 6].map(|amount| net.sign(&alice, seq, &bob, amount));
+        let start = Barrier::new(2);
+        let is_void = |at: u8| {
+            start.wait();
+            let answer =
+                net.at(node(home, at)).submit(&both[usize::from(at)], WaitFor::Final, LONG_MS);
+            answer.is_err_and(|error| error.kind() == Some(ErrorKind::SlotVoid))
+        };
+        let are_void = std::thread::scope(|scope| {
+            let second = scope.spawn(|| is_void(1));
+            [is_void(0), second.join().unwrap()]
+        });
+        (are_void == [true; 2]).then_some(both)
+    };
+    let [payment, _] = (0..400).find_map(race).expect("some seq is void");
+    let id = payment.payment.id();
+    for seat in 0..3 {
+        net.at(node(home, seat)).wait_epoch(net.at(node(home, 0)).info().unwrap().epoch.0 + 2);
+    }
+    (0..3).for_each(|seat| local.stop(node(home, seat)));
+    (0..3).for_each(|seat| local.resume(node(home, seat)));
+    local.wait_ready();
+    for endpoint in [node(home, 0), node(other, 0)].map(|node| net.at(node)) {
+        let found = eventually("the payment is found", LONG, || endpoint.transaction(id));
+        assert_eq!(found.stage, Stage::Void, "{}", endpoint.node);
+        let again = endpoint.submit(&payment, WaitFor::Final, LONG_MS).unwrap_err();
+        assert_eq!(again.kind(), Some(ErrorKind::SlotVoid), "{}: {again}", endpoint.node);
+        let shown = Wallet::new(endpoint.client.url()).submit(&payment);
+        assert!(matches!(shown, Err(SendError::Dead { fate: Fate::Void, .. })), "{shown:?}");
+    }
 }
 
 #[test]

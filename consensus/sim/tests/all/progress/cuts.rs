@@ -5,7 +5,7 @@ use super::liars::{next_proposal, report_after, signed};
 use super::*;
 use smt_consensus::Column;
 use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant, plant_with_assertions};
-use smt_consensus::ports::Known;
+use smt_consensus::ports::{Known, Write};
 use smt_sim::lab::Mail;
 use smt_sim::random::Random;
 use smt_sim::shape::shape_with;
@@ -107,6 +107,27 @@ fn a_preparer_serves_the_value_after_a_restart() {
     lab.restart(2);
     lab.hand(0, 2, Message::Ask(Ask::Excerpt(named.header, named.bits)));
     assert!(lab.mail.iter().any(|mail| matches!(mail.message, Message::Excerpt(_, Some(_)))));
+}
+
+/// A state sync skips the cut that would have cleared the shelf, and leaves its rows in the store.
+#[test]
+fn a_shelf_that_has_outlived_its_cut_pays_nothing_twice_and_is_cleared() {
+    let mut lab = with_liar();
+    certify_behind_a_twin(&mut lab);
+    next_proposal(&mut lab);
+    lab.live(300_000, |mail| !matches!(mail.message, Message::CutVote(_)));
+    let row = |(key, value)| Write { column: Column::Shelf, key, value: Some(value) };
+    let shelf =
+        Vec::from_iter(stored::rows(&lab.places[2].store, Column::Shelf, &[], &[]).map(row));
+    lab.live(5 * SECOND, |_| true);
+    lab.stop(2);
+    lab.places[2].store.write(&shelf);
+    lab.start(2);
+    assert_eq!(lab.replica(2).shelved(), 2);
+    lab.live(3 * SECOND, |_| true);
+    assert_eq!([0, 1].map(|owner| next_seq(&lab, 2, owner)), [1, 1]);
+    assert_eq!((lab.replica(2).shelved(), lab.places[2].store.len(Column::Shelf)), (0, 0));
+    assert_works(&mut lab, &[0, 1]);
 }
 
 #[test]
