@@ -3,6 +3,7 @@
 
 use crate::closings;
 use crate::progress::liars::is_answered_despite_quick_liars;
+use crate::progress::recovery::is_calm_behind_an_expired_operation;
 use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_ledger::objects::built_in;
 use smt_sim::callers::{COUNT, add};
@@ -76,17 +77,17 @@ fn seeds(bug: Bug, end: u64) -> impl Iterator<Item = u64> {
         Bug::NoTenure => 22,
         Bug::FundEveryRun => 40,
         Bug::CountDroppedEntries => 41,
-        Bug::KeepLockedBatches => 66,
+        Bug::CountCreditsOnly => 69,
         Bug::PrepareWithoutProof => 80,
         Bug::KeepJunk => 123,
         Bug::ShelveOnlyTheWindow => 134,
         Bug::ExcuseEveryWait => 151,
         Bug::LongBackOff => 179,
-        Bug::DropLocksWithBatches => 199,
+        Bug::DropLocksWithBatches => 196,
         Bug::ForgetOldest => 207,
+        Bug::KeepLockedBatches => 223,
         Bug::MovingClockLimit => 435,
         Bug::OverfillWindow => 493,
-        Bug::StormOfCuts => 1_309,
         Bug::RingOfSequencers => 2_262,
         Bug::AttestByFew => 4_425,
         Bug::KeepUnsoundReports => 41_948,
@@ -166,6 +167,26 @@ fn every_planted_bug_is_caught() {
     assert!(missed.is_empty(), "not caught: {missed:?}");
 }
 
+/// Checks that one of `seeds` fails with `bug`, by an invariant whose name begins with `invariant`,
+/// and that the same seed passes without the bug.
+fn assert_caught(
+    bug: Bug,
+    options: Options,
+    invariant: &str,
+    mut seeds: impl Iterator<Item = u64>,
+) {
+    plant(Some(bug));
+    let caught = seeds.find_map(|seed| match simulate(seed, options).verdict {
+        Verdict::Failed(name, what) if name.starts_with(invariant) => Some((seed, name, what)),
+        _ => None,
+    });
+    plant(None);
+    let Some((seed, name, what)) = caught else { panic!("{bug:?} is not caught {invariant}") };
+    println!("{bug:?}: {}: {name}: {what}", options.command(seed));
+    let control = simulate(seed, options).verdict;
+    assert!(!matches!(control, Verdict::Failed(..)), "without {bug:?}: {control:?}");
+}
+
 /// Whether a run has the faults that a bug of progress needs. Trying these seeds alone saves
 /// minutes; `smt-sim --planted` tries all.
 fn is_promising(bug: Bug, faults: &Faults) -> bool {
@@ -174,9 +195,6 @@ fn is_promising(bug: Bug, faults: &Faults) -> bool {
         Bug::SignWithWrongClock => faults.wrong_clock > 0,
         Bug::CountDroppedEntries => {
             faults.answer_bytes == 1 && faults.call_every > 0 && faults.crash > 0
-        }
-        Bug::StormOfCuts => {
-            matches!(faults.outage, Some((Outage::Quorum, _))) && faults.link_max == 0
         }
         _ => matches!(faults.outage, Some((Outage::Kinds(_), _))) && faults.deaths,
     }
@@ -189,28 +207,25 @@ fn seeds_catch_every_planted_bug_of_progress() {
         return;
     }
     for bug in Bug::PROGRESS {
-        if bug == Bug::FirstQuorumDecides {
+        let schedule: Option<fn() -> bool> = match bug {
             // The liars have to outrun an honest report in every cut, which no known seed does.
+            Bug::FirstQuorumDecides => Some(is_answered_despite_quick_liars),
+            // The tenure keeps false suspicions too far apart for a seed to see a storm.
+            Bug::StormOfCuts => Some(is_calm_behind_an_expired_operation),
+            _ => None,
+        };
+        if let Some(holds) = schedule {
             plant(Some(bug));
-            assert!(!is_answered_despite_quick_liars(), "{bug:?} is not caught");
+            assert!(!holds(), "{bug:?} is not caught");
             continue;
         }
         let needs_liars =
             [Bug::JoinUncheckedStamp, Bug::MovingClockLimit, Bug::PrepareWithoutProof];
         let options =
             if needs_liars.contains(&bug) { Options::siege() } else { Options::default() };
-        let mut promising =
+        let promising =
             seeds(bug, 2_000).filter(|seed| is_promising(bug, World::new(*seed, options).faults()));
-        plant(Some(bug));
-        let caught = promising.find_map(|seed| match simulate(seed, options).verdict {
-            Verdict::Failed(name, what) => Some((seed, name, what)),
-            _ => None,
-        });
-        plant(None);
-        let Some((seed, name, what)) = caught else { panic!("{bug:?} is not caught") };
-        println!("{bug:?}: {}: {name}: {what}", options.command(seed));
-        let control = simulate(seed, options).verdict;
-        assert!(!matches!(control, Verdict::Failed(..)), "without {bug:?}: {control:?}");
+        assert_caught(bug, options, "", promising);
     }
 }
 
@@ -232,18 +247,7 @@ fn seeds_with_small_limits_catch_every_planted_bug_of_limits() {
             Bug::ConsumeBeyondSupply => "30 ",
             _ => "2 ",
         };
-        plant(Some(bug));
-        let caught = seeds(bug, end).find_map(|seed| match simulate(seed, options).verdict {
-            Verdict::Failed(name, what) if name.starts_with(invariant) => Some((seed, name, what)),
-            _ => None,
-        });
-        plant(None);
-        let Some((seed, name, what)) = caught else {
-            panic!("{bug:?} is not caught by invariant {invariant}")
-        };
-        println!("{bug:?}: {}: {name}: {what}", options.command(seed));
-        let control = simulate(seed, options).verdict;
-        assert!(!matches!(control, Verdict::Failed(..)), "without {bug:?}: {control:?}");
+        assert_caught(bug, options, invariant, seeds(bug, end));
     }
 }
 
@@ -273,17 +277,8 @@ fn the_adversary_notices_the_removal_of_every_rule() {
             Bug::CheckPreparedAgain => Options { small: true, ..Options::default() },
             _ => Options::siege(),
         };
-        plant(Some(bug));
-        let mut promising = seeds(bug, 200_000).filter(|seed| may_need_rule(bug, *seed));
-        let caught = promising.find_map(|seed| match simulate(seed, options).verdict {
-            Verdict::Failed(name, what) => Some((seed, name, what)),
-            _ => None,
-        });
-        plant(None);
-        let Some((seed, name, what)) = caught else { panic!("{bug:?} is not caught") };
-        println!("{bug:?}: {}: {name}: {what}", options.command(seed));
-        let control = simulate(seed, options).verdict;
-        assert!(!matches!(control, Verdict::Failed(..)), "without {bug:?}: {control:?}");
+        let promising = seeds(bug, 200_000).filter(|seed| may_need_rule(bug, *seed));
+        assert_caught(bug, options, "", promising);
     }
 }
 

@@ -6,7 +6,7 @@ mod cuts;
 mod distance;
 pub(crate) mod liars;
 mod locks;
-mod recovery;
+pub(crate) mod recovery;
 mod room;
 mod sources;
 
