@@ -4,7 +4,7 @@
 use crate::hold;
 use crate::shape::Shape;
 use crate::watch::Check;
-use smt_consensus::budget::{Budget, overdraft_bytes};
+use smt_consensus::budget::{Budget, Cost, overdraft_bytes};
 use smt_ledger::objects::{LiveObjects, MAX_REGISTRY_FUEL};
 use smt_types::{Budgets as Rates, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,6 +41,11 @@ impl Budgets {
     /// A replica is the first to store so many bytes for an operation.
     pub(super) fn stores(&mut self, shard: ShardAddress, bytes: usize) {
         *self.stored.entry(shard).or_default() += bytes as u64;
+    }
+
+    /// What a shard has used since genesis, as far as the watch has seen.
+    pub(crate) fn used(&self, shard: ShardAddress) -> Cost {
+        self.seen.get(&shard).map(|(budget, ..)| budget.total).unwrap_or_default()
     }
 
     /// A cut announces new budgets.

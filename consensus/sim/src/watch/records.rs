@@ -163,9 +163,12 @@ impl Records {
                 let stored = stored
                     .and_then(|bytes| StoredHeader::from_bytes(bytes, usize::MAX).ok())
                     .and_then(|s| s.signed);
+                // A header that never gets its quorum can stay in memory after its row is pruned.
+                // No restart executes that cut again, so the replica cannot sign another header.
+                let is_pruned = || epoch < stored::thinned(store);
                 hold!(
                     NAME,
-                    stored.as_ref() == Some(&**signed),
+                    stored.map_or_else(is_pruned, |stored| stored == **signed),
                     "{from} sends a header signature of {epoch} that a crash would lose"
                 );
                 self.once(from, Slot::Header(epoch), signed.header.digest())

@@ -8,6 +8,7 @@
 use super::*;
 use crate::lab::pay;
 use crate::shape::Owner;
+use smt_consensus::budget::Cost;
 use smt_consensus::stored;
 use smt_ledger::objects::{built_in, gas_memo};
 use smt_types::operation::CALL_US;
@@ -28,6 +29,9 @@ const PROBE_S: u64 = 20;
 
 /// How much longer a call may wait while the sequencer serves hostile calls from the pool.
 const EXCUSE_S: u64 = 60;
+
+/// How long each lying sequencer may delay a call while paid work keeps the shard busy, in seconds.
+const BUSY_S: u64 = 25;
 
 /// How long a hiccup holds the sequencer's messages up, in microseconds. Its peers give up on their
 /// pings in that time, unless their links take more than some 40 ms.
@@ -69,6 +73,8 @@ pub(super) struct Siege {
     pub(super) call: Option<Probe<SignedOperation>>,
     /// How many operations had run when that call was made.
     ran_before: usize,
+    /// How much of its budget the shard had used by then.
+    used_before: Cost,
     /// Whether the adversary has offered calls to the pools of honest replicas.
     pub(super) has_pooled: bool,
     /// The gateways whose queues were clogged at the last look.
@@ -116,11 +122,12 @@ impl World {
             return Ok(self.now >= self.end);
         }
         let faulty = self.shape.network.committees[0].liars().max(1) as u64;
-        let is_busy = self.siege.has_pooled && self.watch.ordered.count() > self.siege.ran_before;
+        let has_run = self.watch.ordered.count() > self.siege.ran_before;
         for &(name, node, since) in &waits {
             let allowed = match name {
                 CUTS | HEADERS => CUT_S * faulty,
-                CALLS if is_busy => PROBE_S * faulty + EXCUSE_S,
+                CALLS if has_run && self.siege.has_pooled => PROBE_S * faulty + EXCUSE_S,
+                CALLS if has_run && self.is_busy(since) => (BUSY_S + CUT_S) * faulty,
                 _ => PROBE_S * faulty,
             };
             let (id, waited) = (self.nodes[node].id, (self.now - since) / 1_000_000);
@@ -132,6 +139,14 @@ impl World {
         let is_over = self.now >= self.end && waits.iter().all(|(.., since)| *since >= self.end);
         self.keeps_room(is_over)?;
         Ok(is_over)
+    }
+
+    /// Whether the attacked shard has used a sixteenth of its budget `since` the probing call was
+    /// made. A lying sequencer can bring that about with paid calls that no pool has seen.
+    fn is_busy(&self, since: u64) -> bool {
+        let (now, before) = (self.watch.budgets.used(self.shape.shards[0]), self.siege.used_before);
+        let used = Cost { fuel: now.fuel - before.fuel, bytes: now.bytes - before.bytes };
+        used.time_ns(&self.shape.genesis.limits.budgets()) / 1_000 >= (self.now - since) / 16
     }
 
     /// Holds up the messages of the attacked shard's sequencer, if that is honest.
@@ -257,6 +272,7 @@ impl World {
             let call = callers::add(key, built_in(shard), 0, callers::COUNT, 1).operation;
             let call = Operation { lane: self.now, expires_us: self.now + CALL_US, payer, ..call };
             self.siege.ran_before = self.watch.ordered.count();
+            self.siege.used_before = self.watch.budgets.used(shard);
             self.probe(shard, crate::keys::sign_operation(call))
         };
         self.operate(probe.gateway, calls::Call::Stray, probe.request.clone())?;

@@ -36,6 +36,17 @@ fn calls_go_on_after_a_sequencer_has_signed_two_entries() {
     assert_eq!(outcome.counts.handed_over, 1, "the sequencer is replaced");
 }
 
+/// A gateway that had used the last batch number began at 0 again after a restart (1896). A lying
+/// sequencer kept its shard busy with calls that no pool had seen (3004807). A header was pruned
+/// while it still lacked its quorum (3006104).
+#[test]
+fn sieges_that_failed_once_are_withstood() {
+    for (seed, seconds) in [(1_896, 8), (3_004_807, 8), (3_006_104, 30)] {
+        let options = Options { seconds, ..Options::siege() };
+        assert_eq!(simulate(seed, options).verdict, Verdict::Passed, "{}", options.command(seed));
+    }
+}
+
 #[test]
 fn thirty_sieges_are_withstood() {
     withstand(30);
