@@ -86,7 +86,6 @@ fn a_change_of_seat_keeps_no_junk_on_disk() {
     assert!(stored(1).is_none());
 }
 
-/// A client sends each gateway another list of long payments with the same seqs.
 /// The liar lets a batch grow old at replica 2 before the others certify it. The cut then comes
 /// while the pruner of that replica is between reading and writing.
 #[test]
@@ -128,6 +127,7 @@ fn a_slice_of_the_pruner_is_dropped_if_a_cut_has_taken_from_its_batch() {
     assert!(stored::applied_by(&*store, &digest, ReplicaIndex(2)).is_some());
 }
 
+/// A client sends each gateway another list of long payments with the same seqs.
 #[test]
 fn void_payments_take_little_disk_and_not_for_long() {
     let mut lab = Lab::with(0, 4);
