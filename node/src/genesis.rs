@@ -51,8 +51,8 @@ enum Action {
     /// Build a network's genesis and address book from its description and the operators' files.
     ///
     /// The same files give the same genesis hash on every machine, so each operator should build it
-    /// and compare. The seats are spread as evenly as possible, and the output says who could stop
-    /// or fork a shard alone.
+    /// and compare. Each operator gets the same seats in all shards, unless the description asks
+    /// for mixed committees. The output says how few of them could stop the network or create money.
     Build(build::BuildCommand),
     /// Export the store of a stopped node, so that a new genesis can continue its network.
     ///

@@ -132,7 +132,7 @@ pub(crate) struct Order {
 impl Order {
     pub(crate) fn new(id: &Identity, now: u64) -> Order {
         Order {
-            log: Log::new(&id.committee, id.node.replica, LogHead::default()),
+            log: Log::new(&id.committee, id.node.replica, LogHead::first(&id.committee)),
             entries: BTreeMap::new(),
             backlog: Backlog::default(),
             mempool: Mempool::default(),
@@ -159,7 +159,7 @@ impl Order {
         // The log does not begin at position 0 if this network continues an earlier one.
         let start = LogHead {
             end: smt_types::LogPoint { position: cx.ledger.ran(), ..Default::default() },
-            ..LogHead::default()
+            ..LogHead::first(&cx.id.committee)
         };
         let cut = stored::decision(cx.reader, decided).map_or(start, |decision| decision.value.log);
         self.log = Log::new(&cx.id.committee, cx.me().replica, cut);

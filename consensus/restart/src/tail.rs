@@ -7,7 +7,7 @@
 //! are not trusted, so votes and entries are verified here.
 
 use crate::base::{Base, Sources};
-use smt_types::log::{Entry, Item};
+use smt_types::log::{Entry, Item, LogHead};
 use smt_types::{
     Bitmap, Committee, Digest, Epoch, Excerpt, Payment, ReplicaIndex, SignedOperation,
 };
@@ -63,10 +63,10 @@ impl Sources<'_> {
     /// other entry can have become final in their place. All final entries are fixed. The list ends
     /// before any entry that depends on a cut after the base state.
     pub(crate) fn fixed_entries(&self, base: &Base<'_>) -> Vec<&Entry> {
-        // `head` names the sequencer and the term after the base state's cut.
-        let head =
-            base.export.decision.as_ref().map(|decision| decision.value.log).unwrap_or_default();
         let committee = self.succession.at(Epoch(base.last.epoch.0.saturating_add(1)));
+        // `head` names the sequencer and the term after the base state's cut.
+        let decided = base.export.decision.as_ref().map(|decision| decision.value.log);
+        let head = decided.unwrap_or_else(|| LogHead::first(committee));
         let is_authorised = |signed: &SignedOperation| {
             self.checker.check(
                 &signed.operation.caller,

@@ -75,6 +75,17 @@ pub struct LogHead {
     pub recency: [u8; MAX_REPLICAS],
 }
 
+impl LogHead {
+    /// Returns the head of an empty log before the first cut. The first sequencer depends on the
+    /// shard, so that the operator of one seat does not order the operations of all shards.
+    #[must_use]
+    pub fn first(committee: &Committee) -> LogHead {
+        let seat = u64::from(committee.shard().index()).checked_rem(committee.size() as u64);
+        let sequencer = ReplicaIndex(seat.and_then(|seat| seat.try_into().ok()).unwrap_or(0));
+        LogHead { sequencer, ..LogHead::default() }
+    }
+}
+
 /// Returns the *ordinal* of an item, which identifies it in the whole log: its entry's position ·
 /// 1,024 + its index in the entry.
 #[must_use]

@@ -40,6 +40,8 @@ pub struct Description {
     pub level: u8,
     /// Replicas per shard.
     pub replicas: u8,
+    /// Whether a seat may have different operators in different shards.
+    pub mixed_committees: bool,
     /// The length of an epoch, in milliseconds.
     pub epoch_ms: u32,
     /// The content and the path of each operator's file, ordered by the operator's name.
@@ -89,6 +91,8 @@ struct File {
     kind: String,
     shards: u16,
     replicas: Option<u8>,
+    #[serde(default)]
+    mixed_committees: bool,
     epoch_ms: Option<u32>,
     #[serde(default)]
     closed: bool,
@@ -236,6 +240,7 @@ impl File {
             kind,
             level,
             replicas,
+            mixed_committees: self.mixed_committees,
             epoch_ms,
             operators: Vec::new(),
             verifying_keys: None,

@@ -14,6 +14,7 @@ use crate::{NetworkError, network_of, seating};
 use smt_ledger::Contents;
 use smt_restart::{LastCut, RestartError};
 use smt_types::hash::{self, Domain};
+use smt_types::message::NodeId;
 use smt_types::{Amount, Bounded, Genesis, NetworkId, NetworkKind, Purpose, Rules, ShardAddress};
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -48,17 +49,22 @@ pub enum FoundingError {
     },
     /// The operators offer too few replicas.
     #[error(
-        "the network has {seats} seats, but its operators offer only {offered} replicas. Each \
-         shard needs {replicas}: add operators, or ask for more --seats"
+        "the operators' replicas cannot fill committees of {replicas}. Add operators, use fewer \
+         shards, or have each operator offer --seats {each}"
     )]
     TooFew {
-        /// The total number of seats in all shards.
-        seats: usize,
-        /// The total number of replicas that the operators offer.
-        offered: usize,
         /// The number of seats per shard.
         replicas: u8,
+        /// A number of replicas that is enough if each operator offers it.
+        each: usize,
     },
+    /// An operator would get no seat. The text says why, and how to mend that.
+    #[error(
+        "{0}. An operator without a seat can run a follower. `mixed_committees = true` lets a seat \
+         have other operators in other shards, but makes all money only as safe as the weakest \
+         committee"
+    )]
+    Unseated(String),
     /// The genesis is invalid.
     #[error(transparent)]
     Genesis(#[from] NetworkError),
@@ -84,20 +90,11 @@ pub fn found_after(
     description: &Description,
     old: Option<&LastCut>,
 ) -> Result<Founded, FoundingError> {
-    let Description { level, replicas, operators, .. } = description;
+    let Description { level, operators, .. } = description;
     check_distinct(operators)?;
-    let offered: Vec<usize> =
-        operators.iter().map(|(operator, _)| operator.offers().len()).collect();
-    // For each seat, `deal` picks an operator and one of that operator's replicas, both by index.
-    let dealt =
-        seating::deal(*level, *replicas, &offered).ok_or_else(|| FoundingError::TooFew {
-            seats: ShardAddress::all(*level).count().saturating_mul(usize::from(*replicas)),
-            offered: offered.iter().sum(),
-            replicas: *replicas,
-        })?;
     let (mut places, mut holders) = (BTreeMap::new(), BTreeMap::new());
     let mut committees: BTreeMap<ShardAddress, Vec<_>> = BTreeMap::new();
-    for (node, (operator, index)) in dealt {
+    for (node, (operator, index)) in deal_seats(description)? {
         let (operator, _) = operators.get(operator).expect("seats are dealt to these operators");
         let Offer { host, peer, keys } =
             operator.offers().get(index).expect("seats are dealt to offered replicas");
@@ -129,6 +126,34 @@ pub fn found_after(
         book: AddressBook { genesis_hash, development: false, places, holders },
         starts,
     })
+}
+
+/// Picks an operator and one of that operator's replicas for each seat, both by index.
+fn deal_seats(
+    description: &Description,
+) -> Result<BTreeMap<NodeId, (usize, usize)>, FoundingError> {
+    let Description { level, replicas, mixed_committees, ref operators, .. } = *description;
+    let offered: Vec<usize> = operators.iter().map(|(it, _)| it.offers().len()).collect();
+    let (shards, count) = (ShardAddress::all(level).count(), operators.len());
+    let mut problems = Vec::new();
+    if count > replicas.into() {
+        problems.push(format!(
+            "{count} operators cannot share {replicas} seats, so list fewer or raise `replicas`"
+        ));
+    }
+    if let Some((short, _)) = operators.iter().find(|(it, _)| it.offers().len() < shards) {
+        problems.push(format!(
+            "{} cannot run a replica in each of the {shards} shards, so ask for --seats {shards} \
+             or use fewer shards",
+            short.name()
+        ));
+    }
+    if !mixed_committees && !problems.is_empty() {
+        return Err(FoundingError::Unseated(problems.join("; and ")));
+    }
+    let each = usize::from(replicas).div_ceil(count.max(1)).saturating_mul(shards);
+    seating::deal(level, replicas, &offered, mixed_committees)
+        .ok_or(FoundingError::TooFew { replicas, each })
 }
 
 /// Copies the description's remaining settings into a genesis that so far has only committees and

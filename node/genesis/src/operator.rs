@@ -25,11 +25,12 @@ use zeroize::Zeroizing;
 /// Version of the format.
 const VERSION: u32 = 1;
 
-/// The maximum number of replicas in one file, which is enough for 27 shards of 27 seats.
-pub const SEATS_MAX: usize = 27 * 27;
+/// The maximum number of replicas in one file, which is enough for all seats of the largest
+/// network.
+pub const SEATS_MAX: usize = smt_types::genesis::MAX_SEATS;
 
-/// The maximum size of an operator file, in bytes.
-const BYTES_MAX: usize = 1 << 20;
+/// The maximum size of an operator file, in bytes. A replica takes less than 1 KiB.
+const BYTES_MAX: usize = SEATS_MAX << 10;
 
 /// A replica that an operator offers to run.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,10 @@
-//! Assigns the node operators' replicas to seats when a network is founded. The replicas are spread
-//! over the shards, so that each operator holds as few seats of one committee as possible.
+//! Assigns the node operators' replicas to seats when a network is founded.
 //!
-//! This module also finds the operators who still hold enough seats to stop or fork a shard alone:
+//! Seat i normally belongs to the same operator in every shard (the rule "same-seat"). So the whole
+//! network is as safe as one committee, and each operator's replicas together verify all of it.
+//! With *mixed committees*, more operators can take part, but any one committee can create money.
+//!
+//! This module also finds the fewest operators who hold enough seats to stop or fork a shard:
 //!
 //! | replicas | seats that one operator may safely hold | seats that stop it | seats that fork it |
 //! | --- | --- | --- | --- |
@@ -11,13 +14,14 @@
 //! | 9 | 2 | 3 | 5 |
 //! | 27 | 8 | 9 | 11 |
 //!
-//! Such an operator is reported, but the network is not refused. Refusing it would make triads
-//! impossible, because any single seat of a triad could fork its shard.
+//! If one operator is enough, that is reported, but the network is not refused. Refusing it would
+//! make triads impossible, because any single seat of a triad could fork its shard.
 
 use crate::Name;
 use smt_types::committee::quorum;
 use smt_types::message::NodeId;
 use smt_types::{ReplicaIndex, ShardAddress};
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 /// Assigns a replica to each seat of 3^`level` shards with `replicas` seats each. `offered` holds
@@ -25,46 +29,46 @@ use std::collections::BTreeMap;
 /// `(operator's index, index among that operator's replicas)`. Returns `None` if too few replicas
 /// are offered.
 ///
-/// First, the operators take turns contributing one replica each, until there are enough for all
-/// seats. This keeps the largest operator's total as small as possible. Then each operator's
-/// replicas are assigned to the shards round-robin, so the operator's seat counts in any two
-/// committees differ by at most one. Hence no other assignment gives the largest operator a smaller
-/// share of a committee.
+/// The operators take turns until all seats are filled. In a turn, an operator contributes one
+/// replica for every shard, or a single replica if `is_mixed`. Each operator's replicas are then
+/// assigned to the shards round-robin, so its seat counts in any two committees differ by at most
+/// one. Hence no other assignment of that kind gives the largest operator a smaller share.
 #[must_use]
 pub fn deal(
     level: u8,
     replicas: u8,
     offered: &[usize],
+    is_mixed: bool,
 ) -> Option<BTreeMap<NodeId, (usize, usize)>> {
-    // List the seats in rows, each with one seat of every shard. Within a row, rotate the replica
-    // index from shard to shard: replica 0 is the first sequencer, and one operator should not get
-    // that role everywhere.
-    let row = |row: u8| {
-        let places = (0..replicas).cycle().skip(row.into());
-        ShardAddress::all(level)
-            .zip(places)
-            .map(|(shard, place)| NodeId { shard, replica: ReplicaIndex(place) })
+    let in_all_shards = |seat: u8| {
+        ShardAddress::all(level).map(move |shard| NodeId { shard, replica: ReplicaIndex(seat) })
     };
-    let seats: Vec<NodeId> = (0..replicas).flat_map(row).collect();
-    let turn = |index: usize| {
-        offered
-            .iter()
-            .enumerate()
-            .filter(move |(_, count)| index < **count)
-            .map(move |(operator, _)| (operator, index))
+    let seats: Vec<NodeId> = (0..replicas).flat_map(in_all_shards).collect();
+    let step = if is_mixed { 1 } else { ShardAddress::all(level).count() };
+    let turn = |first: usize| {
+        let end = first.saturating_add(step);
+        let able = offered.iter().enumerate().filter(move |(_, count)| end <= **count);
+        able.flat_map(move |(operator, _)| (first..end).map(move |index| (operator, index)))
     };
     let mut taken: Vec<(usize, usize)> =
-        (0..seats.len()).flat_map(turn).take(seats.len()).collect();
+        (0..seats.len()).step_by(step).flat_map(turn).take(seats.len()).collect();
     taken.sort_unstable();
     (taken.len() == seats.len()).then(|| seats.into_iter().zip(taken).collect())
 }
 
-/// What an operator could do to a shard on their own.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// Returns whether some seat has different operators in two shards. `seats` gives the operator of
+/// every seat.
+pub fn is_mixed<'a>(seats: impl IntoIterator<Item = (NodeId, &'a Name)>) -> bool {
+    let mut first = BTreeMap::new();
+    seats.into_iter().any(|(node, name)| *first.entry(node.replica).or_insert(name) != name)
+}
+
+/// What some operators together could do to a shard.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Power {
-    /// The operator can halt the shard, because the remaining seats do not form a quorum.
+    /// They can halt the shard, because the remaining seats do not form a quorum.
     Stop,
-    /// The operator can fork the shard, because two quorums can overlap in that operator's seats
+    /// They can fork the shard and so create money, because two quorums can overlap in their seats
     /// alone.
     Fork,
 }
@@ -80,29 +84,27 @@ impl Power {
     }
 }
 
-/// Returns, for each power and operator, the shards in which the operator has that power. `seats`
-/// gives the operator of every seat.
-#[must_use]
-pub fn powers<'a>(
+/// Returns a smallest group of operators who together have `power` over some shard. `seats` gives
+/// the operator of every seat.
+pub fn fewest<'a>(
     seats: impl IntoIterator<Item = (NodeId, &'a Name)>,
-) -> BTreeMap<(Power, &'a Name), Vec<ShardAddress>> {
-    let mut committees: BTreeMap<ShardAddress, Vec<&Name>> = BTreeMap::new();
+    power: Power,
+) -> Vec<&'a Name> {
+    let mut committees: BTreeMap<ShardAddress, BTreeMap<&Name, usize>> = BTreeMap::new();
     for (node, name) in seats {
-        committees.entry(node.shard).or_default().push(name);
+        let share = committees.entry(node.shard).or_default().entry(name).or_default();
+        *share = share.saturating_add(1);
     }
-    let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for (shard, mut names) in committees {
-        names.sort_unstable();
-        for share in names.chunk_by(PartialEq::eq) {
-            let held = [Power::Stop, Power::Fork]
-                .into_iter()
-                .filter(|power| share.len() >= power.seats(names.len()));
-            for key in held.zip(share.iter().copied().cycle()) {
-                found.entry(key).or_default().push(shard);
-            }
-        }
-    }
-    found
+    let group = |shares: BTreeMap<&'a Name, usize>| {
+        let needed = power.seats(shares.values().sum());
+        let mut shares = Vec::from_iter(shares);
+        shares.sort_by_key(|(_, share)| Reverse(*share));
+        let seats = shares.into_iter().flat_map(|(name, share)| std::iter::repeat_n(name, share));
+        let mut names: Vec<&Name> = seats.take(needed).collect();
+        names.dedup();
+        names
+    };
+    committees.into_values().map(group).min_by_key(Vec::len).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -111,37 +113,45 @@ mod tests {
     use super::*;
     use std::collections::BTreeSet;
 
-    /// Power, operator and number of shards.
-    fn powers_of(level: u8, replicas: u8, offered: &[usize]) -> Vec<(Power, String, usize)> {
-        let names: Vec<Name> =
-            (0..offered.len()).map(|index| index.to_string().parse().unwrap()).collect();
-        let seats = deal(level, replicas, offered).unwrap();
-        let found = powers(seats.iter().map(|(node, (operator, _))| (*node, &names[*operator])));
-        found
-            .into_iter()
-            .map(|((power, name), shards)| (power, name.to_string(), shards.len()))
-            .collect()
+    fn names(count: usize) -> Vec<Name> {
+        (0..count).map(|index| index.to_string().parse().unwrap()).collect()
+    }
+
+    /// The fewest operators who can stop a shard, and who can fork one.
+    fn groups(level: u8, replicas: u8, offered: &[usize], is_mixed: bool) -> [String; 2] {
+        let (names, seats) = (names(offered.len()), deal(level, replicas, offered, is_mixed));
+        [Power::Stop, Power::Fork].map(|power| {
+            let seats = seats.iter().flatten().map(|(node, (at, _))| (*node, &names[*at]));
+            fewest(seats, power).iter().map(ToString::to_string).collect::<Vec<_>>().join("+")
+        })
     }
 
     #[test]
     fn no_seating_has_a_smaller_largest_share() {
-        for (level, replicas) in [(0, 3), (1, 3), (0, 4), (1, 4), (0, 9), (1, 9), (2, 3)] {
+        let shapes = [(0, 3), (1, 3), (0, 4), (1, 4), (0, 9), (1, 9), (2, 3)];
+        for ((level, replicas), mixes) in
+            shapes.into_iter().flat_map(|it| [(it, false), (it, true)])
+        {
             let shards = 3usize.pow(level.into());
-            let total = shards * usize::from(replicas);
+            let (total, names) = (shards * usize::from(replicas), names(4));
             for number in 0..6usize.pow(4) {
                 let offered = [1, 6, 36, 216].map(|digit| [0, 1, 2, 4, 7, 30][number / digit % 6]);
-                let Some(seats) = deal(level, replicas, &offered) else {
-                    assert!(offered.iter().sum::<usize>() < total, "{offered:?}");
+                let usable =
+                    offered.map(|count| if mixes { count } else { count - count % shards });
+                let Some(seats) = deal(level, replicas, &offered, mixes) else {
+                    assert!(usable.iter().sum::<usize>() < total, "{offered:?}");
                     continue;
                 };
                 assert_eq!(seats.values().collect::<BTreeSet<_>>().len(), total, "{offered:?}");
                 assert!(seats.values().all(|(operator, index)| *index < offered[*operator]));
+                let holders = seats.iter().map(|(node, (at, _))| (*node, &names[*at]));
+                assert!(mixes || !is_mixed(holders), "{offered:?}");
                 let mut shares: BTreeMap<_, usize> = BTreeMap::new();
                 seats.iter().for_each(|(node, (operator, _))| {
                     *shares.entry((node.shard, *operator)).or_default() += 1
                 });
                 let suffices = |share: &usize| {
-                    offered.iter().map(|n| (share * shards).min(*n)).sum::<usize>() >= total
+                    usable.iter().map(|n| (share * shards).min(*n)).sum::<usize>() >= total
                 };
                 assert_eq!(shares.into_values().max(), (1..=total).find(suffices), "{offered:?}");
             }
@@ -152,21 +162,11 @@ mod tests {
     fn powers_are_those_of_the_fault_model() {
         let seats = [3, 4, 9, 27].map(|size| (Power::Stop.seats(size), Power::Fork.seats(size)));
         assert_eq!(seats, [(2, 1), (2, 2), (3, 5), (9, 11)]);
-        let power = |power, name: &str, shards| (power, name.to_owned(), shards);
-        assert_eq!(
-            powers_of(1, 3, &[3, 3, 3]),
-            ["0", "1", "2"].map(|name| power(Power::Fork, name, 3))
-        );
-        assert_eq!(powers_of(1, 4, &[3, 3, 3, 3]), []);
-        assert_eq!(
-            powers_of(0, 4, &[1, 2, 1]),
-            [power(Power::Stop, "1", 1), power(Power::Fork, "1", 1)]
-        );
-        assert_eq!(powers_of(1, 9, &[27, 6, 6, 6, 3]), []);
-        assert_eq!(powers_of(1, 9, &[27, 6, 6, 6, 2]), [power(Power::Stop, "0", 1)]);
-        assert_eq!(
-            powers_of(0, 9, &[2, 5, 2]),
-            [power(Power::Stop, "1", 1), power(Power::Fork, "1", 1)]
-        );
+        assert_eq!(groups(1, 3, &[3, 3, 3], false), ["0+1", "0"]);
+        assert_eq!(groups(1, 4, &[3, 3, 3, 3], false), ["0+1", "0+1"]);
+        assert_eq!(groups(0, 4, &[1, 2, 1], false), ["1", "1"]);
+        assert_eq!(groups(1, 9, &[27, 6, 6, 6, 3], false), ["0+1", "0+1+2"]);
+        assert_eq!(groups(1, 9, &[27, 6, 6, 6, 2], true), ["0", "0+1"]);
+        assert_eq!(groups(0, 9, &[2, 5, 2], false), ["1", "1"]);
     }
 }

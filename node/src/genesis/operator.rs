@@ -25,8 +25,8 @@ pub(super) struct OperatorCommand {
     /// only
     #[arg(long = "address", value_name = "HOST:PORT", required = true)]
     addresses: Vec<Host>,
-    /// The number of replicas that you offer to run. With one address, they take the ports PORT,
-    /// PORT+2, … [default: one for each address]
+    /// The number of replicas that you offer to run. A seat needs one in every shard. With one
+    /// address, they take the ports PORT, PORT+2, … [default: one for each address]
     #[arg(long, value_name = "N")]
     seats: Option<usize>,
     /// Directory for the public file NAME.operator and the secret files keys/NAME-1.key,

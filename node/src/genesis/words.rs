@@ -13,7 +13,7 @@ use smt_genesis::address_book::{AddressBook, Holder};
 use smt_genesis::limits::{Bounds, explain, explain_bounds};
 use smt_genesis::operator::Operator;
 use smt_genesis::restart::REPORT_FILE;
-use smt_genesis::seating::{Power, powers};
+use smt_genesis::seating::{Power, fewest, is_mixed};
 use smt_genesis::{GENESIS_FILE, LightKey, NETWORK_FILE};
 use smt_replica::seat::Fingerprint;
 use smt_restart::Report;
@@ -205,7 +205,7 @@ pub(super) fn accounts(genesis: &Genesis) -> String {
 }
 
 /// Lists each seat with its key, and with its operator and address if the address book has them.
-/// The list ends with warnings about any operator who could stop or fork a shard alone.
+/// The list ends with the fewest operators who could stop the network or create money.
 pub(super) fn seats(genesis: &Genesis, book: Option<&AddressBook>) -> String {
     let holders = book.map(|book| &book.holders).filter(|holders| !holders.is_empty());
     let heading =
@@ -251,55 +251,44 @@ pub(super) fn start(genesis: &Genesis, dir: &Path, keys: &str) -> String {
         "\nGive each replica a state directory of its own. Once, before its very first start, \
          run:\n  smt-node init --first-start --state STATE\nThen start each replica with its own \
          key file, in any order and at any time:\n  smt-node run --genesis {dir}/{GENESIS_FILE} \
-         --address-book {dir}/{NETWORK_FILE} --keys {keys} --state STATE{retain}\n"
+         --address-book {dir}/{NETWORK_FILE} --keys {keys} --state STATE{retain}\n\
+         Watch all your replicas with the shipped alerts, or you will not notice fraud.\n"
     )
 }
 
-/// Describes which operators could stop or fork which shards alone, given committees of `size`
-/// seats.
+/// Describes how many operators it takes to stop the network and to create money, given committees
+/// of `size` seats.
 fn risks(holders: &BTreeMap<NodeId, Holder>, size: usize) -> String {
-    // Group the operators who could do the same harm to the same shards, to warn about them in one
-    // line.
-    let mut alike: BTreeMap<_, Vec<String>> = BTreeMap::new();
-    for ((power, name), shards) in
-        powers(holders.iter().map(|(node, holder)| (*node, &holder.operator)))
-    {
-        alike.entry((power, shards)).or_default().push(name.to_string());
-    }
-    let mut lines = Vec::new();
-    for (power, verb) in [(Power::Stop, "stop"), (Power::Fork, "fork")] {
-        // This is the number of seats that it takes to do this harm.
-        let seats = power.seats(size);
-        let found: Vec<_> = alike.iter().filter(|((held, _), _)| *held == power).collect();
-        for ((_, shards), names) in &found {
-            let shards: Vec<String> = shards.iter().map(ToString::to_string).collect();
-            let (each, plural) = (
-                if names.len() > 1 { " each" } else { "" },
-                if shards.len() > 1 { "s" } else { "" },
-            );
+    let seats = || holders.iter().map(|(node, holder)| (*node, &holder.operator));
+    let (first, stopped) = if is_mixed(seats()) {
+        let warning = "WARNING: the committees are mixed, so all money is only as safe as the \
+                       weakest one. No operator verifies the whole network,\n  and dishonest \
+                       operators can evade or raise the alarms about forged credits.";
+        (warning, "stop a shard")
+    } else {
+        ("Each seat has the same operator in all shards.", "stop the network")
+    };
+    let mut lines = vec![first.to_owned()];
+    for (power, harm) in [(Power::Stop, stopped), (Power::Fork, "create or steal money")] {
+        let names: Vec<String> = fewest(seats(), power).iter().map(ToString::to_string).collect();
+        let (needed, example) = (power.seats(size), list(&names));
+        let who = match names.len() {
+            1 => "WARNING: one operator alone".to_owned(),
+            count => format!("{count} operators together"),
+        };
+        lines.push(format!(
+            "{who} could {harm}, for example {example}: it takes {needed} of a committee's {size} \
+             seats."
+        ));
+        if needed == 1 {
             lines.push(format!(
-                "WARNING: {} could{each} {verb} shard{plural} {} alone.",
-                list(names),
-                list(&shards)
+                "  A committee of {size} survives one crash, but no dishonest replica. Unless you \
+                 trust every operator,\n  found the network with `replicas = 4` and four operators."
             ));
+        } else if names.len() == 1 {
+            let operators = size.div_ceil(needed.saturating_sub(1).max(1));
+            lines.push(format!("  To prevent that, each shard needs {operators} operators."));
         }
-        lines.push(match power {
-            _ if found.is_empty() => format!(
-                "No operator can {verb} a shard alone: that takes {seats} of its {size} seats."
-            ),
-            Power::Fork if seats == 1 => format!(
-                "  A committee of {size} survives one crash, but no dishonest replica: a single \
-                 one can get the same money spent twice.\n  Unless you trust every operator, \
-                 found the network with `replicas = 4` and at least four operators."
-            ),
-            Power::Stop | Power::Fork => {
-                let operators = size.div_ceil(seats.saturating_sub(1).max(1));
-                format!(
-                    "  That takes {seats} of a committee's {size} seats. To prevent it, each \
-                     shard needs {operators} operators."
-                )
-            }
-        });
     }
     format!("\n{}\n", lines.join("\n"))
 }

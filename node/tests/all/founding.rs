@@ -34,8 +34,9 @@ fn the_commands_explain_a_network_and_refuse_what_does_not_fit() {
             hash,
             "network of value",
             "bob-1.key",
-            "No operator can stop",
-            "ada, bob and eve could each fork",
+            "Each seat has the same operator",
+            "2 operators together could stop the network, for example ada and bob",
+            "WARNING: one operator alone could create or steal money",
         ];
         assert!(said.iter().all(|words| text.contains(words)), "{text}");
         assert!(text.contains("no dishonest replica") && text.contains("`replicas = 4`"), "{text}");
@@ -87,10 +88,40 @@ fn the_commands_explain_a_network_and_refuse_what_does_not_fit() {
         .unwrap();
     let lopsided = run("genesis build net.toml --out lopsided");
     assert!(
-        lopsided.contains("zoe could stop shard root alone")
+        lopsided.contains("one operator alone could stop the network, for example zoe")
             && lopsided.contains("no seat for zoe-3.key"),
         "{lopsided}"
     );
+}
+
+#[test]
+fn more_operators_than_seats_need_mixed_committees_and_are_told_their_price() {
+    let home = Home::empty("9", 4);
+    let run = |line: &str| output(home.command(line).current_dir(&home.dir));
+    let files: Vec<String> = (1..=12).map(|number| format!("op{number}.operator")).collect();
+    for name in files.iter().map(|file| file.trim_end_matches(".operator")) {
+        run(&format!("genesis operator {name} --address {name}.example:9400 --seats 3")).unwrap();
+    }
+    let faucet = load_account(SEED, ShardAddress::ROOT, 0).public().address().to_bech32(Hrp::Test);
+    let build = |more: &str| {
+        let text = format!(
+            "name = \"net\"\nkind = \"test\"\nshards = 9\noperators = {files:?}\n{more}\n\
+             faucet = {{ account = \"{faucet}\", balance = 1_000_000_000_000 }}"
+        );
+        fs::write(home.path("net.toml"), text).unwrap();
+        run("genesis build net.toml --out net").map_err(|error| error.to_string())
+    };
+    let refused = build("").unwrap_err();
+    for advice in ["fewer shards", "`replicas`", "follower", "mixed_committees = true"] {
+        assert!(refused.contains(advice), "{refused}");
+    }
+    for text in [build("mixed_committees = true").unwrap(), run("genesis show net").unwrap()] {
+        for words in
+            ["as safe as the weakest one", "evade or raise the alarms", "could stop a shard"]
+        {
+            assert!(text.contains(words), "{text}");
+        }
+    }
 }
 
 #[test]

@@ -89,9 +89,9 @@ fn the_network_follows_from_the_content_of_the_files_alone() {
         book.holders.values().map(|holder| holder.keys.trim_end_matches(".key")).collect();
     assert_eq!(
         holders,
-        ["ada-1", "bob-1", "eve-1", "eve-2", "ada-2", "bob-2", "bob-3", "eve-3", "ada-3"]
+        ["ada-1", "bob-1", "eve-1", "ada-2", "bob-2", "eve-2", "ada-3", "bob-3", "eve-3"]
     );
-    assert_eq!(genesis.committees[1][0], ReplicaSecrets::new(&seeds(31)).public());
+    assert_eq!(genesis.committees[1][2], ReplicaSecrets::new(&seeds(31)).public());
     folder.write("book", &book.to_toml());
     assert_eq!(AddressBook::read(&folder.dir.path().join("book")).unwrap(), *book);
 
@@ -253,9 +253,33 @@ fn committees_have_four_seats_unless_the_description_names_a_number() {
     };
     assert_eq!(sizes(&folder.description), [3; 3]);
     let unnamed = folder.description.replace("replicas = 3\n", "");
-    folder.refuses(&unnamed, &["12 seats, but its operators offer only 9", "Each shard needs 4"]);
+    folder.refuses(&unnamed, &["cannot fill committees of 4", "--seats 6"]);
     folder.write("joe", &operator("joe", &[40, 41, 42].map(seeds)));
     assert_eq!(sizes(&unnamed.replace("\"eve\"", "\"eve\", \"joe\"")), [4; 3]);
+}
+
+#[test]
+fn an_operator_without_a_seat_is_refused_unless_committees_are_mixed() {
+    let folder = Folder::new();
+    let four = folder.description.replace("\"eve\"", "\"eve\", \"joe\"");
+    // Joe offers too little for a seat, or comes when all seats are taken.
+    for (count, why) in
+        [(2, "joe cannot run a replica in each of the 3"), (3, "4 operators cannot")]
+    {
+        folder.write("joe", &operator("joe", &[40, 41, 42].map(seeds)[..count]));
+        folder.refuses(&four, &[why]);
+        let book = folder.build(&format!("{four}mixed_committees = true")).unwrap().book;
+        assert!(seating::is_mixed(book.holders.iter().map(|(node, it)| (*node, &it.operator))));
+    }
+}
+
+#[test]
+fn an_operator_file_has_room_for_more_than_729_shards() {
+    let folder = Folder::new();
+    let text = operator("ada", &Vec::from_iter((0..2_187).map(seeds)));
+    assert!(text.len() < 2_187 << 10, "the limit on bytes allows 1 KiB for each replica");
+    folder.write("ada", &text);
+    assert_eq!(Operator::read(&folder.dir.path().join("ada")).unwrap().offers().len(), 2_187);
 }
 
 #[test]
@@ -268,7 +292,7 @@ fn faults_of_a_description_name_the_key_and_the_rule() {
         ("\"test\"", "\"value\"", "only a test network can have a faucet"),
         ("shards = 3", "shards = 2", "shards is 2: must be a power of three from 1 to 19683"),
         ("shards", "shard", "line 3: unknown field `shard`"),
-        ("replicas = 3", "replicas = 9", "27 seats, but its operators offer only 9"),
+        ("replicas = 3", "replicas = 9", "cannot fill committees of 9"),
         ("\"bob\"", "\"rob\"", "cannot read the operator file"),
         ("faucet", "# faucet", "no account has money"),
         ("1_000_000_000_000", "0", "1 or more"),
