@@ -4,13 +4,15 @@
 //! replicas sign. These can differ, because a signer can be Byzantine or lack the newest headers.
 //! So `fold.rs` collects them here until enough of them agree.
 //!
-//! A *claim* is a summary signed by one replica. A summary is *settled* if at least two replicas
-//! have signed it and no other summary has as many claims.
+//! A *claim* is a summary signed by one replica. A summary *counts* once replicas in two different
+//! seats have signed it, because those in one seat normally belong to one operator. It is *settled*
+//! if no other summary that counts has as many claims.
 
 use crate::summary::{SignedSummary, Summary};
 use smt_consensus::planted::{Bug, planted};
 use smt_types::message::NodeId;
 use smt_types::{Bounded, Digest};
+use std::collections::BTreeSet;
 
 /// The number of different summaries that one replica may sign for a triangle and round. A replica
 /// signs a second summary if newer data from the triangle's shards arrives after it has signed the
@@ -20,7 +22,7 @@ pub const CLAIMS_MAX: usize = 2;
 /// The maximum number of agreeing claims that are passed on to another replica.
 const SETTLED_MAX: usize = 8;
 
-/// Returns the number of replicas that must agree on a summary. A single replica is not enough,
+/// Returns the number of seats that must agree on a summary. A single seat is not enough,
 /// because it could be Byzantine. `planted` is true only in tests that inject this bug on purpose.
 pub(crate) fn signers_needed() -> usize {
     if planted(Bug::BelieveOneReplica) { 1 } else { 2 }
@@ -91,13 +93,16 @@ impl Claims {
             || self.is_open_in_doubt()
     }
 
-    /// Iterates over the first `SETTLED_MAX` claims for the settled summary.
+    /// Iterates over at most `SETTLED_MAX` claims for the settled summary, all from different seats.
     fn agreeing(&self) -> impl Iterator<Item = &SignedSummary> {
-        self.all
-            .iter()
-            .filter(|(digest, _)| Some(*digest) == self.agreed)
-            .map(|(_, signed)| signed)
-            .take(SETTLED_MAX)
+        self.agreed.into_iter().flat_map(|digest| self.one_per_seat(digest)).take(SETTLED_MAX)
+    }
+
+    /// Iterates over each seat's first claim for the summary with this digest.
+    fn one_per_seat(&self, digest: Digest) -> impl Iterator<Item = &SignedSummary> {
+        let mut seats = BTreeSet::new();
+        let claims = self.all.iter().filter(move |(known, _)| *known == digest);
+        claims.map(|(_, signed)| signed).filter(move |signed| seats.insert(signed.by.replica))
     }
 
     /// Counts the claims for each summary, and returns the digest of the settled summary, if any.
@@ -109,10 +114,10 @@ impl Claims {
                 None => counts.push((1, digest)),
             }
         }
+        counts.retain(|(_, digest)| self.one_per_seat(**digest).count() >= signers_needed());
         counts.sort_unstable_by(|a, b| b.cmp(a));
         let (highest, digest) = *counts.first()?;
-        (highest >= signers_needed() && counts.get(1).is_none_or(|(next, _)| *next < highest))
-            .then_some(*digest)
+        counts.get(1).is_none_or(|(next, _)| *next < highest).then_some(*digest)
     }
 }
 

@@ -6,9 +6,9 @@
 //! result, and requests parts that are missing. If a part stays silent, an older summary of that
 //! part is used as a *stand-in*.
 //!
-//! A signed summary is a *claim*. A summary is *settled* if at least two replicas claim it and no
-//! other summary has as many claims. To save messages, a triangle's replicas publish in *waves* of
-//! growing size, and stop once the summary is settled.
+//! A signed summary is a *claim*. A summary is *settled* if replicas in two different seats
+//! claim it, and no other such summary has as many claims. To save messages, a triangle's replicas
+//! publish in *waves* of growing size, and stop once the summary is settled.
 //!
 //! The *level* of a shard or triangle is the number of trits in its address. So the top triangle,
 //! the *root*, has level 0, and shards have the highest level. Rounds are numbered by the clock:
@@ -511,8 +511,8 @@ impl Hierarchy {
 
     /// Returns how many of a triangle's replicas come before this one in the order of publishing.
     ///
-    /// The shards take turns, beginning with a pseudo-random one. Within each shard, the replicas
-    /// also take turns from a pseudo-random start.
+    /// The shards take turns, beginning with a pseudo-random one. So do the seats, and each shard
+    /// begins with the next one, because a summary needs the claims of two seats.
     fn rank(&self, triangle: &ShardAddress, number: u64) -> Option<u64> {
         let NodeId { shard, replica } = self.me;
         let turn = |of: &ShardAddress, place: u64, count: u64| {
@@ -527,9 +527,10 @@ impl Hierarchy {
             trits.try_fold(0u64, |place, trit| place.checked_mul(3)?.checked_add(trit.into()))?;
         let shards = u64::from(ShardAddress::count(shard.level().checked_sub(triangle.level())?));
         let size = u64::try_from(self.committee.as_ref()?.size()).ok()?;
-        turn(&shard, replica.0.into(), size)?
+        let shards_before = turn(triangle, place, shards)?;
+        turn(&ShardAddress::ROOT, shards_before.checked_add(replica.0.into())?, size)?
             .checked_mul(shards)?
-            .checked_add(turn(triangle, place, shards)?)
+            .checked_add(shards_before)
     }
 
     /// Signs and publishes a triangle's summary when it is this replica's turn, unless other

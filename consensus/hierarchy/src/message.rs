@@ -7,7 +7,6 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::verify::{Gate, Refused};
 use smt_types::ShardAddress;
 use smt_types::header::CertifiedHeader;
-use smt_types::message::NodeId;
 use std::collections::BTreeSet;
 use std::ops::Deref;
 
@@ -59,11 +58,11 @@ pub fn verify(gate: &Gate, message: Message) -> Result<Verified, Refused> {
         Message::Header(certified) => gate.certified(certified)?,
         Message::Summary(signed) => verify_summary(gate, signed)?,
         Message::Settled(settled) => {
-            // The summaries must agree and come from at least two replicas, each listed once.
+            // The summaries must agree and come from at least two seats, each listed once.
             let mut pairs = settled.iter().zip(settled.iter().skip(1));
             let are_equal = pairs.all(|(one, next)| one.summary.is_same_state(&next.summary));
-            let replicas: BTreeSet<NodeId> = settled.iter().map(|signed| signed.by).collect();
-            if !are_equal || replicas.len() < signers_needed() || replicas.len() != settled.len() {
+            let signers: BTreeSet<_> = settled.iter().map(|signed| signed.by.replica).collect();
+            if !are_equal || signers.len() < signers_needed() || signers.len() != settled.len() {
                 return Err(Refused::Malformed("settled summary"));
             }
             settled.iter().try_for_each(|signed| verify_summary(gate, signed))?;

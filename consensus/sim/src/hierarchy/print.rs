@@ -37,7 +37,11 @@ pub fn troubles(level: u8) -> Vec<(&'static str, Options)> {
         ("one shard dead", dead(&|shard, _| shard == 1)),
         ("one triad dead", dead(&|shard, _| shard < 3)),
         ("one liar in every triad", liars(&|shard, replica| shard % 3 == 0 && replica == 0)),
-        ("two liars in every triad", liars(&|shard, replica| shard % 3 < 2 && replica == 0)),
+        ("one seat lies in all shards", liars(&|_, replica| replica == 0)),
+        (
+            "two liars in every triad",
+            liars(&|shard, replica| replica < 2 && shard as usize % 3 == replica),
+        ),
         ("half cut off, rounds 5 to 9", Options { is_split: true, ..plain.clone() }),
         (
             "a third starts with round 10",

@@ -19,8 +19,7 @@ fn all_right(
         .1;
     let rounds = run(options, seed);
     // Liars who agree on one triangle may be heard before the others, and count until then.
-    let may_agree =
-        name == "two liars in every triad" || (name == "one liar in every triad" && level > 2);
+    let may_agree = name == "two liars in every triad";
     let is_deceived = rounds.values().any(|round| round.is_deceived);
     assert!(
         may_agree || !is_deceived,
@@ -82,6 +81,7 @@ fn a_dead_shard_and_a_dead_triad_stand_with_what_they_showed_last() {
 fn one_liar_in_every_triad_deceives_nobody() {
     for level in 2..=3 {
         all_right("one liar in every triad", level, 1, 2..=ROUNDS);
+        all_right("one seat lies in all shards", level, 1, 2..=ROUNDS);
         all_right("two liars in every triad", level, 2, 2..=ROUNDS);
     }
 }
