@@ -7,7 +7,6 @@
 
 use bytes::Bytes;
 use libp2p::{Multiaddr, PeerId, gossipsub, request_response::ResponseChannel};
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use crate::config::RESPONSE_BYTES_MAX;
 use crate::handshake::HandshakeError;
@@ -107,16 +106,20 @@ pub enum Verdict {
 }
 
 /// A single-use slot through which the application responds to a request.
-#[derive(Debug)]
-pub struct ReplySlot {
-    pub(crate) channel: ResponseChannel<Bytes>,
-    pub(crate) answers: mpsc::UnboundedSender<Answer>,
-    /// The permit that a non-member's request holds until it is answered. `None` for a member's
-    /// request.
-    pub(crate) permit: Option<OwnedSemaphorePermit>,
+pub struct ReplySlot(Box<dyn FnOnce(Bytes) + Send + Sync>);
+
+impl std::fmt::Debug for ReplySlot {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("ReplySlot")
+    }
 }
 
 impl ReplySlot {
+    /// Creates a slot that passes the response to `respond`. Dropping the slot drops `respond`.
+    pub fn new(respond: impl FnOnce(Bytes) + Send + Sync + 'static) -> ReplySlot {
+        ReplySlot(Box::new(respond))
+    }
+
     /// Sends the response. It is lost if the other side has given up.
     ///
     /// # Errors
@@ -126,10 +129,7 @@ impl ReplySlot {
         if body.len() > RESPONSE_BYTES_MAX {
             return Err(ReplyError { got: body.len(), max: RESPONSE_BYTES_MAX });
         }
-        drop(self.answers.send(match self.permit {
-            None => Answer::Reply(self.channel, body),
-            Some(_) => Answer::OtherReply(self.channel, body),
-        }));
+        (self.0)(body);
         Ok(())
     }
 }

@@ -44,6 +44,80 @@ groups:
         annotations:
           summary: "A seat in the shard of {{ $labels.instance }} has signed conflicting records"
           runbook: operate/runbooks.html#a-fork
+      - alert: SmtChannelUnmatched
+        expr: smt_channel_unmatched and on(instance) min_over_time(smt_cuts_current[10s]) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Shard {{ $labels.shard }} has consumed credits that {{ $labels.instance }} has not sent"
+          runbook: operate/runbooks.html#forged-credits
+      - alert: SmtChannelInDoubt
+        expr: smt_channel_unmatched unless on(instance) min_over_time(smt_cuts_current[10s]) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is behind, and does not find the credits that shard {{ $labels.shard }} has consumed"
+          runbook: operate/runbooks.html#forged-credits
+      # Dishonest seats can keep a node behind, so that excuses a channel only for a while.
+      - alert: SmtChannelStaysUnmatched
+        expr: smt_channel_unmatched
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} still does not find the credits that shard {{ $labels.shard }} has consumed"
+          runbook: operate/runbooks.html#forged-credits
+      - alert: SmtPartnerSilent
+        expr: smt_partner_silent_seconds > 15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not hear its partner in shard {{ $labels.shard }}, so that channel is not checked"
+          runbook: operate/runbooks.html#a-silent-partner
+      - alert: SmtOtherShardForked
+        expr: smt_other_shard_forked == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has seen another shard certify two headers for one epoch"
+          runbook: operate/runbooks.html#another-shard-has-forked
+      - alert: SmtFalseSum
+        expr: avg_over_time(smt_false_sum[1m]) > 0.5
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The sums that the shards declare differ from the supply, as {{ $labels.instance }} sees them"
+          runbook: operate/runbooks.html#a-false-sum
+      - alert: SmtReplicaStopped
+        expr: smt_readiness{state="stopped"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has stopped voting for good"
+          runbook: operate/runbooks.html#a-replica-has-stopped-for-good
+      - alert: SmtSeatLost
+        expr: smt_seat_lost == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The seat of {{ $labels.instance }} has other keys now"
+          runbook: operate/runbooks.html#a-lost-seat
+      - alert: SmtTimeAhead
+        expr: smt_shard_time_ahead_seconds > 60
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The time of the shard of {{ $labels.instance }} is ahead, so its programs' deadlines pass early"
+          runbook: operate/runbooks.html#time-that-is-ahead
+      - alert: SmtCutsSkipped
+        expr: increase(smt_states_fetched_total[10m]) > 0 and on(instance) smt_committee_signing
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has fetched a state, and has not verified the cuts before it"
+          runbook: operate/runbooks.html#skipped-cuts
+      - alert: SmtProofOverdue
+        expr: smt_proof_age_seconds > 1800
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest global proof at {{ $labels.instance }} is more than half an hour old"
+          runbook: operate/runbooks.html#no-new-proofs
       - alert: SmtHeadersMissing
         expr: smt_epochs_uncertified > 5
         for: 1m
@@ -79,6 +153,13 @@ groups:
         annotations:
           summary: "The archive of {{ $labels.instance }} lacks epochs"
           runbook: operate/runbooks.html#a-gap-in-the-archive
+      - alert: SmtArchiveBehind
+        expr: smt_archive_lag_seconds > 30
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} falls behind its shard"
+          runbook: operate/runbooks.html#the-archive-falls-behind
       - alert: SmtFaucetLow
         expr: smt_faucet_balance_units < smt_faucet_daily_units
         for: 1m

@@ -35,3 +35,4 @@ mod start;
 pub use cli::RunCommand;
 pub use replica_files::{FilesError, ReplicaFiles};
 pub use settings::RunSettings;
+pub use start::start;

@@ -220,6 +220,8 @@ pub(crate) enum Timer {
     /// The sequencer makes its next entry, without waiting any longer for the votes on earlier
     /// entries.
     Entry,
+    /// The replica sends its cursors to its partners in the adjacent shards.
+    Cursors,
 }
 
 /// How late a timer with slack (`Timer::has_slack`) may fire, in microseconds.

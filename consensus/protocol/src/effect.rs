@@ -342,6 +342,11 @@ pub enum Event {
     /// Another shard has certified two headers for this epoch, so more of its replicas are faulty
     /// than its committee tolerates. This is reported only once.
     OtherForked(ShardAddress, Epoch),
+    /// For 30 s, our partner in this shard has claimed to have consumed credits that are not in our
+    /// outbox. Either one of us is far behind, or credits were forged.
+    Unmatched(ShardAddress),
+    /// The channel to this shard is no longer unmatched.
+    Matched(ShardAddress),
 }
 
 /// An action that the driver carries out after it has committed the step's writes.

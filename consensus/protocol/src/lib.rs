@@ -25,6 +25,7 @@
 //! | `clocks`, `context` | the state that all parts of a replica share |
 //! | `remote_headers`, `fetch`, [`index`] | headers of other shards; requests for missing data; look-ups of old payments |
 //! | [`links`], [`certify`], [`epoch`] | credits between shards; payments until they are final; the cut |
+//! | [`channel_ends`] | the comparison of cursors with outboxes, which exposes forged credits |
 //! | [`order`] | the ordered log of operations on shared objects |
 //! | `parts`, `right_to_vote` | logic that spans several of the parts above |
 //! | [`replica`], `queries` | one replica: `step`, and the driver's queries |
@@ -37,6 +38,7 @@
 pub mod adopt;
 pub mod budget;
 pub mod certify;
+pub mod channel_ends;
 mod clocks;
 pub mod config;
 mod context;

@@ -5,6 +5,7 @@
 //! A request between replicas is an `Ask`. It is answered with ordinary protocol messages.
 
 use crate::certify::Certify;
+use crate::channel_ends::ChannelEnds;
 use crate::context::{Cx, Voting};
 use crate::effect::{Effect, Ignored};
 use crate::epoch::{EpochState, schedule};
@@ -29,6 +30,8 @@ pub(crate) struct Parts {
     pub(crate) epoch: EpochState,
     /// Credits between shards.
     pub(crate) links: Links,
+    /// The comparison of our outboxes with our partners' cursors.
+    pub(crate) channel_ends: ChannelEnds,
     /// Operations on shared objects.
     pub(crate) order: Order,
     /// The open requests for missing data.
@@ -46,6 +49,7 @@ impl Parts {
         self.epoch.restore(cx, &mut self.certify);
         self.order.restore(cx, self.epoch.decided);
         self.links.restore(cx);
+        self.channel_ends.start(cx);
         self.certify.index.restore(cx);
         self.certify.restore(cx);
         // We must not vote or apply at the slots that our reports for this epoch list as contested.

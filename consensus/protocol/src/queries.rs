@@ -5,6 +5,7 @@
 //! payments are looked up in memory.
 
 use crate::certify::Position;
+use crate::channel_ends::PartnerEnd;
 use crate::context::Voting;
 use crate::effect::Stage;
 use crate::peer_clocks::ClockStatus;
@@ -159,6 +160,12 @@ impl<L: Ledger> Replica<L> {
         let channels = self.ledger.channels().0.into_inner().into_iter();
         channels
             .map(|link| (link.peer, link.sent.count.saturating_sub(self.consumed_by(link.peer))))
+    }
+
+    /// Returns what we know about our partner's end of the channel to each adjacent shard. A
+    /// follower has no partners.
+    pub fn partner_ends(&self) -> impl Iterator<Item = (&ShardAddress, &PartnerEnd)> {
+        self.parts.channel_ends.0.iter().filter(|_| !self.me().is_follower())
     }
 
     /// Returns the number of payments in the mempool.

@@ -19,6 +19,7 @@
 //! | `HeaderSignature`, `Header` | `Parts::on_header_signature`, `on_header` | `epoch/header.rs` |
 //! | `HandOver` | `Parts::on_hand_over` | `epoch/close.rs` |
 //! | `Credits`, `Chain` | `Links::on_credits`, `on_chain` | `links.rs` |
+//! | `Cursor` | `ChannelEnds::on_cursor` | `channel_ends.rs` |
 //! | a client's operation on an object | `Order::on_operate` | `order/gateway.rs` |
 //! | `Operations` | `Order::on_operations` | `order/gateway.rs` |
 //! | `Entry`, `LogVote`, `LogCertificate` | `Order::on_entry`, `on_vote`, `on_certificate` | `order/member.rs` |
@@ -35,6 +36,7 @@ pub use crate::context::Voting;
 pub use crate::peer_clocks::ClockStatus;
 
 use crate::certify::Certify;
+use crate::channel_ends::ChannelEnds;
 use crate::clocks::Clocks;
 use crate::config::Config;
 use crate::context::{Cx, Identity, RightToVote, Timer, Timers};
@@ -131,6 +133,7 @@ impl<L: Ledger> Replica<L> {
                     now,
                 ),
                 links: Links::default(),
+                channel_ends: ChannelEnds::default(),
                 order: Order::new(&id, now),
                 fetcher: Fetcher::default(),
             },
@@ -142,6 +145,18 @@ impl<L: Ledger> Replica<L> {
         let (parts, mut cx) = replica.split(now, reader, &mut effects);
         parts.restore(&mut cx);
         Some(replica)
+    }
+
+    /// Takes over what `old` has learnt without storing it. Call this on the replica that was
+    /// recovered from a fetched state, because peers can force a state sync and must not be able to
+    /// erase an alarm that way.
+    pub fn inherit(&mut self, old: &Self) {
+        self.parts.channel_ends = old.parts.channel_ends.clone();
+        if let Voting::No(reason) = &old.right.voting
+            && old.id.node == self.id.node
+        {
+            self.right.step_back(reason);
+        }
     }
 
     /// Returns a copy of this replica, for exploring how it would continue. Never let both sign in
@@ -414,7 +429,7 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
         }
         return cx.ignore(reason);
     }
-    let Parts { certify, epoch, links, order, fetcher } = parts;
+    let Parts { certify, epoch, links, channel_ends, order, fetcher } = parts;
     // An arm with a value tells whether the cut in progress may have been waiting for the message.
     // The other arms return at once.
     let may_advance_cut = match message {
@@ -442,6 +457,7 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
         // the incoming credits that the cut in progress needs.
         Message::Chain(part) => links.on_chain(cx, from, &part, &epoch.named_sources(cx)),
         Message::Credits(credits) => links.on_credits(cx, from, *credits, &epoch.named_sources(cx)),
+        Message::Cursor(cursor) => return channel_ends.on_cursor(cx, from, cursor),
         Message::Applied(applied) => return certify.on_applied(cx, fetcher, from, *applied),
         // A payer has signed these two payments for one slot.
         Message::Contested(pair) => return certify.on_contested(cx, from.replica, *pair),
@@ -541,5 +557,7 @@ fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
         }
         // Request whatever is missing from our peers.
         Timer::Ask => parts.on_ask_timer(cx),
+        // Let our partners check the credits that our cuts have consumed.
+        Timer::Cursors => parts.channel_ends.send_cursors(cx),
     }
 }

@@ -167,9 +167,9 @@ impl Gate {
                 let message = Message::HandOver(Box::new(self.roster.take(hand_over, checker)?));
                 return Ok(VerifiedMessage { message, payments });
             }
-            // Requests (`Ask`) and credits without a header (`Chain`) have no signatures, and may
-            // come from any shard.
-            Message::Ask(_) | Message::Chain(_) => {}
+            // Requests (`Ask`), credits without a header (`Chain`) and cursors have no signatures,
+            // and may come from any shard.
+            Message::Ask(_) | Message::Chain(_) | Message::Cursor(_) => {}
             _ if from.shard != here => return Err(Refused::Foreign("message")),
             Message::HeaderSignature(signed) => {
                 // Verify the signature against the committee that served in the header's epoch.

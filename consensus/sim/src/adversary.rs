@@ -33,8 +33,10 @@ use std::any::Any;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// All kinds of messages.
-pub const KINDS: &[Name] = Message::NAMES;
+/// The kinds of messages that liars forge. Only the last kind, `Cursor`, is left out. A cursor
+/// counts only at the sender's partner, and the liars have the same seats in all shards.
+pub const KINDS: &[Name] = Message::NAMES.split_last().unwrap().1;
+const _: () = assert!(matches!(Message::NAMES.last().unwrap().as_bytes(), b"Cursor"));
 
 /// The kinds that only pass on what a quorum has signed, so that a liar has nothing new to tell in
 /// them. A forgery of these counts as accepted once it has passed the gate.

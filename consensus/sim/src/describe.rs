@@ -112,6 +112,7 @@ pub fn brief(message: &Message) -> String {
                 vote.phase, vote.point.position, vote.point.entry, vote.replica
             )
         }
+        Message::Cursor(cursor) => format!("cursor {} {:?}", cursor.count, cursor.chain),
         Message::Standing(standing) => format!("{standing:?}"),
         Message::LogCertificate(c) => {
             format!("quorum of {:?} for entry {}", c.phase, c.point.position)

@@ -115,6 +115,8 @@ pub struct Faults {
     pub cut_slice: usize,
     /// Epochs that are kept beyond those that are still needed; older ones are deleted.
     pub retained: Option<u64>,
+    /// Whether late replicas fetch a later state, so that pruning need not wait for them.
+    pub fetches: bool,
     /// Each link has a delay of its own, from 1 ms up to this; 0 for none.
     pub link_max: u64,
     /// Whether the links of liars have no such delay.
@@ -262,6 +264,12 @@ impl Faults {
         // between to get anything done.
         (self.crash, self.partition, self.loss) =
             (self.crash * 4, self.partition * 3, self.loss / 2);
+    }
+
+    /// Spreads the same load over 3^`level` shards. In half of the runs, the last is a rogue.
+    pub fn with_neighbours(&mut self, level: u8, random: &mut Random) {
+        (self.level, self.rogue) = (level, random.chance(500));
+        self.burst_every *= u64::from(ShardAddress::count(level) - u32::from(self.rogue));
     }
 
     /// Draws small limits, a network, and its opponents. Windows fill with few payments, so the

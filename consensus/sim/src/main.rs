@@ -31,7 +31,8 @@ const USAGE: &str = "smt-sim: seeded simulation of whole networks, with faults, 
                      late replicas, round by round (default 3)
   --shards N        1, 3, 9 or 27 shards of three replicas; otherwise each seed draws three to \
                      nine replicas
-  --liars N         a committee of nine with N Byzantine replicas, in each of these forms
+  --liars N         a committee of nine with N Byzantine replicas, or one in each shard of --shards
+  --fetch           pruning does not wait for late replicas, which fetch and adopt a later state
   --small           each seed draws small limits, committees of three, four or nine, and opponents \
                      without a script
   --restart         a new genesis continues the network from a random moment, with lost stores or \
@@ -122,6 +123,7 @@ fn switch(options: &mut Options, flag: &str) -> bool {
         "--small" => options.small = true,
         "--routed" => options.routed = true,
         "--restart" => options.restart = true,
+        "--fetch" => options.fetch = true,
         "--siege" => options.siege = true,
         _ => return false,
     }
@@ -237,6 +239,7 @@ fn summary(totals: &Totals, started: Instant) {
         totals.certified, totals.credited, totals.voided, totals.cuts, totals.steps
     );
     println!("{} times a shard has passed a credit on", totals.relayed);
+    println!("{} cursors of partners that were up to date have matched", totals.compared);
     let (operations, logs) = totals.operations;
     println!("{operations} operations on objects, {logs} logs that got another sequencer");
     println!(

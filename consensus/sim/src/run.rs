@@ -16,11 +16,11 @@ pub struct Options {
     pub seconds: u64,
     /// Keep the event log and give its end with a failure.
     pub trace: bool,
-    /// One committee of nine with so many Byzantine replicas; 0: networks of all shapes, and
-    /// honest.
+    /// Committees of nine with so many Byzantine replicas, in one shard unless `level` is given; 0:
+    /// networks of all shapes, and honest.
     pub liars: usize,
-    /// 3^level shards of three replicas each; otherwise the seed draws a network of three to nine
-    /// replicas.
+    /// 3^level shards of three replicas each, or of nine with `liars`; otherwise the seed draws a
+    /// network of three to nine replicas.
     pub level: Option<u8>,
     /// Digest all effects, to tell whether two runs are the same. A sixth of a run's time.
     pub digest: bool,
@@ -39,6 +39,8 @@ pub struct Options {
     /// The network stops at a random moment, and a new genesis continues it. It may have lost
     /// stores by then, and it may grow.
     pub restart: bool,
+    /// Pruning does not wait for late replicas, which fetch and adopt a later state instead.
+    pub fetch: bool,
 }
 
 impl Options {
@@ -66,8 +68,9 @@ impl Options {
     #[must_use]
     pub fn command(&self, seed: u64) -> String {
         let Options { seconds, liars, .. } = self;
+        let fetch = if self.fetch { " --fetch" } else { "" };
         if self.siege {
-            return format!("smt-sim --seed {seed} --seconds {seconds} --siege --trace");
+            return format!("smt-sim --seed {seed} --seconds {seconds} --siege{fetch} --trace");
         }
         let shards = self
             .level
@@ -76,7 +79,7 @@ impl Options {
         let small = if self.small { " --small" } else { "" };
         let routed = if self.routed { " --routed" } else { "" };
         let restart = if self.restart { " --restart" } else { "" };
-        let kind = format!("--liars {liars}{shards}{seats}{small}{routed}{restart}");
+        let kind = format!("--liars {liars}{shards}{seats}{small}{routed}{restart}{fetch}");
         format!("smt-sim --seed {seed} --seconds {seconds} {kind} --trace")
     }
 }
@@ -94,6 +97,7 @@ impl Default for Options {
             small: false,
             routed: false,
             restart: false,
+            fetch: false,
         }
     }
 }
@@ -198,6 +202,8 @@ pub struct Totals {
     pub cuts: u64,
     /// Rows of old epochs deleted.
     pub deleted: u64,
+    /// Cursors that had to match.
+    pub compared: u64,
     /// Runs by the size of their committees.
     pub committees: BTreeMap<usize, u64>,
     /// Steps.
@@ -236,6 +242,7 @@ impl Totals {
         self.credited += outcome.counts.credited;
         self.relayed += outcome.counts.relayed;
         self.deleted += outcome.counts.deleted;
+        self.compared += outcome.counts.compared;
         self.voided += outcome.counts.voided;
         self.operations.0 += outcome.counts.operations;
         self.operations.1 += outcome.counts.handed_over;

@@ -17,7 +17,7 @@
 //! | [`gas`] | 31 to 34: money backs all gas, work is paid for by its payer alone, and a sponsor loses at most its rates |
 //! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order, 27 storage is paid for |
 //!
-//! 22 to 24, 28, 29 and 37 to 40 need the true time or the limits of a run, and are checked in
+//! 22 to 24, 28, 29 and 37 to 41 need the true time or the limits of a run, and are checked in
 //! [`crate::world`].
 //!
 //! For honest replicas any evidence, fork, divergence or loss of the right to vote is a failure

@@ -34,8 +34,10 @@ use std::sync::Arc;
 mod argument;
 mod calls;
 mod corrupt;
+mod cursors;
 mod drain;
 mod executor;
+mod fetching;
 mod gas;
 mod hostile;
 mod lasting;
@@ -79,6 +81,7 @@ enum Event {
     Upgrade,
     Resize { number: u32 },
     Approve { node: usize },
+    Adopt { node: usize, life: u64, state: Box<fetching::Fetched> },
     Follow { node: usize },
     Crash,
     Partition,
@@ -169,6 +172,8 @@ struct Node {
     /// The adversary has, or has had, its key.
     has_forged: bool,
     pruner: Pruner,
+    /// In which life it has begun to fetch a state, if it is doing so.
+    fetches_in: Option<u64>,
 }
 
 impl Node {
@@ -194,6 +199,7 @@ impl Node {
             is_liar: false,
             has_forged: false,
             pruner: Pruner::new(id.shard),
+            fetches_in: None,
         }
     }
 }
@@ -241,6 +247,8 @@ pub struct Counts {
     pub cuts: u64,
     /// Rows of old epochs deleted.
     pub deleted: u64,
+    /// Cursors that had to match, because both partners were up to date.
+    pub compared: u64,
     /// Seconds from the end of faults to the end of the run.
     pub settled_s: u64,
     /// Longest time in which a shard agreed on no cut, seconds.
@@ -283,6 +291,7 @@ pub struct World {
     rogue: Option<Rogue>,
     adversaries: BTreeMap<ShardAddress, Adversary>,
     siege: siege::Siege,
+    cursors: cursors::Cursors,
     terms: Vec<argument::Term>,
     nodes: Vec<Node>,
     blocked: BTreeMap<(usize, usize), u32>,
@@ -318,8 +327,19 @@ impl World {
     /// The network that `seed` draws.
     #[must_use]
     pub fn new(seed: u64, options: Options) -> World {
-        let Options { seconds, trace, liars, level, digest, seats, siege, small, routed, restart } =
-            options;
+        let Options {
+            seconds,
+            trace,
+            liars,
+            level,
+            digest,
+            seats,
+            siege,
+            small,
+            routed,
+            restart,
+            ..
+        } = options;
         let (routed, restart) = (routed && !siege, restart && !siege);
         let small = small && !routed;
         let (liars, level) = match (routed, small) {
@@ -331,12 +351,16 @@ impl World {
         let mut faults = Faults::draw(&mut random);
         if liars > 0 {
             faults.among_liars(&mut random);
+            if let Some(level @ 1..) = level {
+                faults.with_neighbours(level, &mut random);
+            }
         } else if let Some(level) = level {
             faults.over_shards(level, &mut random);
         }
         let mut pruning = Random::new(!seed);
         faults.draw_kept(&mut pruning);
         faults.liars = liars;
+        faults.traders &= !faults.rogue;
         if small {
             faults.draw_small(&mut random);
         } else if routed {
@@ -370,6 +394,9 @@ impl World {
         } else {
             limits
         };
+        if options.fetch {
+            (faults.fetches, faults.retained) = (true, Some(4));
+        }
         let shape = shape_along(
             faults.level,
             faults.replicas,
@@ -404,6 +431,7 @@ impl World {
             rogue,
             adversaries: BTreeMap::new(),
             siege: siege::Siege::default(),
+            cursors: cursors::Cursors::default(),
             terms: Vec::new(),
             restart,
             has_lost_entries: false,
@@ -587,6 +615,7 @@ impl World {
                 Event::Upgrade => self.upgrade(),
                 Event::Resize { number } => self.resize(number),
                 Event::Approve { node } => self.approve(node)?,
+                Event::Adopt { node, life, state } => self.adopt(node, life, *state)?,
                 Event::Follow { node } => self.follow(node),
                 Event::Crash => self.crashes(),
                 Event::Partition => self.partition(),
@@ -613,6 +642,8 @@ impl World {
                     if !self.is_overrun() {
                         self.keeps_pace()?;
                     }
+                    self.note_late();
+                    self.fetch_states()?;
                     self.prune();
                     self.revive_liars();
                     if let Some(idle_at) = self.idle_at {

@@ -9,7 +9,7 @@
 
 use crate::batch::Batch;
 use crate::codec::Bounded;
-use crate::credit::{ChainPart, CreditBundle};
+use crate::credit::{ChainPart, Channel, CreditBundle};
 use crate::cut::{CutVote, Decision, Proposal, ViewChange};
 use crate::evidence::{Evidence, SignedHeader};
 use crate::header::CertifiedHeader;
@@ -280,6 +280,9 @@ pub enum Message {
     Excerpt(Box<crate::Excerpt>, Option<Box<Certificate>>),
     /// A complaint about the sequencer, a ping, or its answer.
     Standing(Standing),
+    /// How far the sender's cuts have consumed the credits of the receiver's shard. It is unsigned
+    /// and has no answer, and counts only from the receiver's partner.
+    Cursor(Channel),
 }
 
 impl Message {
@@ -312,6 +315,7 @@ impl Message {
             Message::Time(_) => "time",
             Message::Chain(_) => "chain",
             Message::Excerpt(..) => "excerpt",
+            Message::Cursor(_) => "cursor",
         }
     }
 
@@ -344,6 +348,7 @@ impl Message {
             | Message::Ask(_)
             | Message::Time(_)
             | Message::Standing(_)
+            | Message::Cursor(_)
             | Message::Operations(_) => None,
         };
         named.is_none_or(|named| named == committee.digest())

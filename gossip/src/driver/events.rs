@@ -18,7 +18,7 @@ use tokio::sync::OwnedSemaphorePermit;
 
 use super::{Bytes, Driver, PendingId, PendingRequest};
 use crate::behaviour::{Behaviour, BehaviourEvent, MemberProtocolsEvent};
-use crate::event::{GossipId, ReplySlot, RequestError, SwarmEvent, Verdict};
+use crate::event::{Answer, GossipId, ReplySlot, RequestError, SwarmEvent, Verdict};
 use crate::handle::{Peer, count};
 use crate::handshake::HandshakeError;
 
@@ -225,8 +225,7 @@ impl Driver {
         let Some(answers) = self.reply_to.upgrade() else {
             return;
         };
-        // The application responds through `reply`. Only non-members' requests need a `permit`.
-        let reply = ReplySlot { channel, answers, permit: None };
+        let reply = ReplySlot::new(move |body| drop(answers.send(Answer::Reply(channel, body))));
         self.notify(SwarmEvent::Request { from, body, reply });
     }
 
@@ -251,7 +250,10 @@ impl Driver {
             return;
         }
         // The permit counts the request as in progress until `reply` is used or dropped.
-        let reply = ReplySlot { channel, answers, permit };
+        let reply = ReplySlot::new(move |body| {
+            drop(answers.send(Answer::OtherReply(channel, body)));
+            drop(permit);
+        });
         self.notify(SwarmEvent::OtherRequest { from, origin, body, reply });
     }
 

@@ -289,6 +289,7 @@ fn messages() -> Vec<Message> {
     });
     let chain = chain.unwrap();
     messages.push(Message::Ask(message::Ask::Chain { source: chain.source, first: 0, count: 1 }));
+    messages.push(Message::Cursor(chain.parcels.0[0].after()));
     messages.push(Message::Chain(Box::new(chain)));
     let excerpt = messages.iter().find_map(|message| match message {
         Message::Batch(batch, _) => Some(Box::new(batch.as_ref().clone().into())),

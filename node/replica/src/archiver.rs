@@ -25,7 +25,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::task::JoinHandle;
 
-pub use seal::{first_needed, seal_the_rest};
+pub use seal::{first_needed, overdue_epochs, seal_the_rest};
 
 /// Where a node keeps its archive, and how it fills it.
 #[derive(Clone, Debug)]

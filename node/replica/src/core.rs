@@ -377,7 +377,7 @@ impl Core {
             self.disk.commit(Durability::Synced)?;
             let signer = Box::new(self.secrets.clone());
             let now = self.clock.now();
-            let Some(replica) =
+            let Some(mut replica) =
                 Replica::recover(self.config.clone(), signer, ledger, &self.disk, now)
             else {
                 unreachable!("the replica was built from this configuration before");
@@ -385,6 +385,7 @@ impl Core {
             if let Some(failure) = self.disk.failure() {
                 return Err(failure);
             }
+            replica.inherit(&self.replica);
             let node = replica.me();
             info!(%node, epoch = replica.decided().0, "continues from a fetched state");
             let not_voting = match replica.voting() {
@@ -398,7 +399,8 @@ impl Core {
             // retry.
             (self.replies, self.waiting) = (Replies::default(), Waiting::default());
             self.with_status(|status| {
-                (status.epoch, status.voting, status.not_voting) = (epoch, false, not_voting)
+                (status.epoch, status.voting, status.not_voting) = (epoch, false, not_voting);
+                status.states_fetched = status.states_fetched.saturating_add(1);
             });
         }
         self.replica.expect_state(false);
@@ -640,6 +642,19 @@ impl Core {
                 let text =
                     format!("shard {shard} has forked: two headers of epoch {epoch} are certified");
                 self.with_status(|status| status.broken = Some(text));
+            }
+            Event::Unmatched(shard) => {
+                error!(
+                    %node,
+                    %shard,
+                    "a channel is unmatched: unless we or our partner are behind, it has consumed \
+                     credits that we have not sent"
+                );
+                self.with_status(|status| status.unmatched.extend([*shard]));
+            }
+            Event::Matched(shard) => {
+                info!(%node, %shard, "a channel matches again");
+                self.with_status(|status| status.unmatched.retain(|other| other != shard));
             }
             Event::Evidence(evidence, replica) => {
                 warn!(

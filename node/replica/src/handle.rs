@@ -25,10 +25,9 @@ use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
 use smt_store::Store;
 use smt_store::disk::Disk;
-use smt_types::ReplicaIndex;
-use smt_types::SignedOperation;
 use smt_types::message::NodeId;
-use std::collections::BTreeMap;
+use smt_types::{ReplicaIndex, ShardAddress, SignedOperation};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc::{SyncSender, TrySendError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -67,6 +66,14 @@ pub struct Status {
     /// A description of the mismatch, if the money in the last complete global cut does not add up
     /// to the genesis supply.
     pub false_sum: Option<String>,
+    /// The shards in which this replica's partner has consumed credits that are not in our outbox.
+    pub unmatched: BTreeSet<ShardAddress>,
+    /// How often the replica has skipped cuts by fetching a later state.
+    pub states_fetched: u64,
+    /// Whether this node's key once had a seat, which now has other keys.
+    pub has_lost_seat: bool,
+    /// Why the archive cannot be written, if the last attempt has failed.
+    pub archive_error: Option<String>,
     /// A description of the progress while the state is being fetched.
     pub syncing: Option<String>,
     /// The percentage of the state that has arrived. It is meaningful only while `syncing` reports

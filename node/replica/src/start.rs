@@ -500,8 +500,12 @@ pub async fn start(
     };
     let syncing = Some("asking how far the shard is".to_owned());
     let disk_reserve_bytes = u64::from(from.disk_reserve_mib) << 20;
+    let has_served =
+        |committee: &Arc<Committee>| committee.seats(from.node.replica, &from.secrets.key());
     let status = Status {
         epoch: replica.decided().0,
+        has_lost_seat: is_follower
+            && from.roster.of(node.shard).is_some_and(|known| known.committees().any(has_served)),
         not_voting,
         syncing,
         disk_reserve_bytes,

@@ -64,6 +64,7 @@ impl Backend for Services {
         metrics::text(Sample {
             traffic,
             faucet: self.router.faucet.funds().await,
+            proof_age_s: self.router.proofs.age_s(),
             received,
             refused: refused.into_iter().map(|(kind, count)| (kind.word(), count)).collect(),
             getter_runs: self.router.objects.cache.runs(),

@@ -191,19 +191,22 @@ impl Forwarder {
         shard: ShardAddress,
         request: &Request,
     ) -> Result<R, RpcError> {
-        self.ask_for_batch(shard, request, |_| Vec::new()).await
+        self.ask_shard_checked(shard, request, |_| true, |_| Vec::new()).await
     }
 
-    /// Does the same as `ask_shard` for a batch. `errors` lists the error of each item of a reply.
-    pub(crate) async fn ask_for_batch<R: DeserializeOwned>(
+    /// Does the same as `ask_shard`, but ignores a reply unless it `is_valid`. If the call is a
+    /// batch, `errors` lists the error of each item of a reply.
+    pub(crate) async fn ask_shard_checked<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
         request: &Request,
+        is_valid: impl Fn(&R) -> bool,
         errors: fn(&R) -> Vec<Option<&RpcError>>,
     ) -> Result<R, RpcError> {
         let mut failures = Failures::new(self.liars(shard));
-        let accept = |answer: &Answer| {
-            failures.believe(serde_json::from_slice(&answer.outcome).ok()?, errors)
+        let accept = |answer: &Answer| match serde_json::from_slice(&answer.outcome).ok()? {
+            Ok(reply) if !is_valid(&reply) => None,
+            outcome => failures.believe(outcome, errors),
         };
         let believed = self.ask_replicas(shard, request, accept).await;
         believed.or_else(|unanswered| failures.mildest().ok_or(unanswered))?

@@ -63,6 +63,14 @@ impl Behind {
     }
 }
 
+/// Returns whether the node executes its shard's current cuts, so that lag cannot explain an
+/// unmatched channel. Unlike [`Behind::judge`], this uses neither certified headers nor the peers'
+/// clocks, because the seats that forge credits control both. `now_us` is the node's own time.
+pub(crate) fn has_current_cuts(pulse: &Pulse, now_us: u64, epoch_us: u64) -> bool {
+    let age_us = pulse.since_cut_us.unwrap_or(u64::MAX).max(now_us.saturating_sub(pulse.cut_us));
+    age_us <= epoch_us.saturating_add(CUT_AGE_SECONDS.saturating_mul(1_000_000))
+}
+
 /// Returns whether a replica declines new operations, because it could not run them soon. The
 /// arguments are those of [`Behind::judge`].
 ///
@@ -101,6 +109,24 @@ mod tests {
                 ..Pulse::default()
             };
             assert_eq!(declines_operations(&pulse, age * SECOND, SECOND), expected, "{case}");
+        }
+    }
+
+    #[test]
+    fn cuts_are_current_whatever_the_headers_say() {
+        const SECOND: u64 = 1_000_000;
+        // Seconds since the cut was executed, its age, and the length of an epoch.
+        for (since_cut, age, epoch, expected) in [
+            (Some(0), 1, 1, true),
+            (Some(0), 12, 1, false),
+            (Some(12), 0, 1, false),
+            (None, 0, 1, false),
+            (Some(60), 60, 60, true),
+            (Some(90), 90, 60, false),
+        ] {
+            let since_cut_us = since_cut.map(|seconds: u64| seconds * SECOND);
+            let pulse = Pulse { since_cut_us, behind: 1_000, uncertified: 99, ..Pulse::default() };
+            assert_eq!(has_current_cuts(&pulse, age * SECOND, epoch * SECOND), expected, "{age}");
         }
     }
 

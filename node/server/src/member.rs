@@ -64,6 +64,9 @@ pub enum MemberError {
     Serve(SocketAddr, #[source] std::io::Error),
 }
 
+/// Wraps the callback that answers other nodes' requests. Tests make a replica lie in this way.
+pub type Wrapper = Box<dyn FnOnce(Answerer) -> Answerer + Send>;
+
 /// The configuration of a member's endpoint.
 pub struct Front {
     /// The open port to serve on.
@@ -72,6 +75,8 @@ pub struct Front {
     pub config: RpcConfig,
     /// The faucet that the endpoint offers.
     pub faucet: Faucet,
+    /// What stands between other nodes' requests and the member. It is `None` outside tests.
+    pub wrapper: Option<Wrapper>,
 }
 
 /// A running member.
@@ -108,7 +113,7 @@ impl Member {
         front: Front,
         retention: Retention,
     ) -> Result<Member, MemberError> {
-        let Front { listener, config, faucet } = front;
+        let Front { listener, config, faucet, wrapper } = front;
         let rpc = listener.local_addr();
         let clients =
             crate::http::threads::handle().map_err(|error| MemberError::Serve(rpc, error))?;
@@ -121,7 +126,8 @@ impl Member {
                 let router = Arc::new(Router::new(&Node::new(handle.clone(), view), faucet));
                 let peers = Arc::new(Peers::new(router.clone(), clients));
                 answering = Some((router, peers.clone()));
-                Arc::new(move |request| peers.answer(request))
+                let answerer: Answerer = Arc::new(move |request| peers.answer(request));
+                wrapper.into_iter().fold(answerer, |answerer, wrap| wrap(answerer))
             })
             .await?;
         let Some((router, peers)) = answering else {

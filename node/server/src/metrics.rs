@@ -69,6 +69,8 @@ pub struct CoreSample {
     pub approvals: Vec<(String, usize)>,
     /// Each adjacent shard with a channel, and the number of credits that it has not acknowledged.
     pub outboxes: Vec<(String, u64)>,
+    /// Each adjacent shard, and the seconds since our partner there has last sent its cursor.
+    pub partner_silences: Vec<(String, f64)>,
 }
 
 /// The measurements of one peer replica.
@@ -102,6 +104,12 @@ pub struct Sample {
     pub storage: Option<(u32, Option<u64>)>,
     /// The age of the newest cut, in seconds.
     pub cut_age_s: f64,
+    /// Whether the newest executed cut is recent, whether or not it has a certified header.
+    pub has_current_cuts: bool,
+    /// The age of the oldest header in the newest global proof, in seconds.
+    pub proof_age_s: Option<f64>,
+    /// The length of the epochs that are overdue in the archive, in seconds.
+    pub archive_lag_s: Option<f64>,
     /// How far the timestamp of the shard's newest cut is ahead of the peers' clocks, in seconds.
     pub time_ahead_s: f64,
     /// The number of reachable replicas in this node's committee, including this one, and the
@@ -339,6 +347,10 @@ metrics! {
     Gauge "smt_cut_age_seconds":
         "Time since this node executed its newest cut, or since its start",
         |s| one(s.cut_age_s);
+    Gauge "smt_cuts_current":
+        "1 if the newest executed cut is at most an epoch and 10 s old, even if it has no \
+         certified header",
+        |s| one(flag(s.has_current_cuts));
     Gauge "smt_committee_reachable":
         "Connected replicas of the own committee, including this one",
         |s| count(s.committee.0);
@@ -353,6 +365,12 @@ metrics! {
     Gauge "smt_seat_silent_seconds" by "replica":
         "Time since a seat of the own committee has last signed, or since this node's start",
         silences;
+    Gauge "smt_seat_lost":
+        "1 if this node's keys once had a seat, which now has other keys",
+        |s| one(flag(s.status.has_lost_seat));
+    Counter "smt_states_fetched_total":
+        "Times that this node has fetched a state, and so has not verified the cuts before it",
+        |s| count(s.status.states_fetched);
     Gauge "smt_committee_quorum":
         "Number of seats that is needed",
         |s| count(s.committee.1);
@@ -372,6 +390,25 @@ metrics! {
         "Kinds of evidence of misbehaviour in the own shard; above 0, a replica has signed \
          conflicting records",
         |s| of_core(s, |core| float(core.convictions));
+    Gauge "smt_channel_unmatched" by "shard":
+        "1 while the partner in an adjacent shard has consumed credits that this replica has not \
+         sent; absent otherwise",
+        |s| s.status.unmatched.iter().map(|shard| (shard.to_string(), 1.0)).collect();
+    Gauge "smt_partner_silent_seconds" by "shard":
+        "Time since the partner in an adjacent shard has said which credits it has consumed, or \
+         since this node's start; normally at most 5",
+        |s| s.core.iter().flat_map(|core| core.partner_silences.clone()).collect();
+    Gauge "smt_other_shard_forked":
+        "1 if this node has seen two certified headers for one epoch of another shard since its \
+         start",
+        |s| one(flag(s.status.broken.is_some()));
+    Gauge "smt_false_sum":
+        "1 if the sums that the shards declare in the last checked global cut differ from the supply",
+        |s| one(flag(s.status.false_sum.is_some()));
+    Gauge "smt_proof_age_seconds":
+        "Age of the oldest header in the newest global proof; absent until a proof has a header of \
+         every shard",
+        |s| known(s.proof_age_s);
     Gauge "smt_global_epoch":
         "Smallest shard epoch in the newest global cut",
         |s| known(s.cut.as_ref().map(|cut| float(cut.epoch.0)));
@@ -380,7 +417,8 @@ metrics! {
          they stand with their newest known state",
         |s| known(s.cut.as_ref().map(|cut| float(cut.open)));
     Gauge "smt_supply_units" by "place":
-        "Base units in the newest global cut: `balances` + `in_flight` - `early` never changes",
+        "Base units that the shards declare in the newest global cut: `balances` + `in_flight` - \
+         `early` should be the supply",
         supply;
     Gauge "smt_outbox_credits" by "shard":
         "Credits for an adjacent shard, also relayed ones, that it has not acknowledged; they pile \
@@ -511,6 +549,9 @@ metrics! {
     Gauge "smt_archive_last_epoch":
         "Last epoch that is sealed in the node's archive",
         |s| known(s.archive.map(|(last, _)| float(last)));
+    Gauge "smt_archive_lag_seconds":
+        "How much of the shard's time is due in the archive, but not sealed yet; normally below 10",
+        |s| known(s.archive_lag_s);
     Gauge "smt_archive_missing_epochs":
         "Epochs that neither the archive nor the store has. The node is trying to fetch them",
         |s| known(s.archive.map(|(_, missing)| float(missing)));

@@ -148,9 +148,14 @@ impl Payments {
         let payments =
             Bounded::truncated(part.iter().map(|payment| payment.payment().clone()).collect());
         let request = Request::new(SUBMIT, Submit { wait, payments }.to_bytes());
-        let answer = self.forwarder.ask_for_batch(home, &request, |reply: &SubmittedAll| {
-            reply.outcomes.iter().map(|outcome| outcome.error.as_ref()).collect()
-        });
+        let answer = self.forwarder.ask_shard_checked(
+            home,
+            &request,
+            |_| true,
+            |reply: &SubmittedAll| {
+                reply.outcomes.iter().map(|outcome| outcome.error.as_ref()).collect()
+            },
+        );
         let outcomes = match answer.await {
             Ok(reply) if reply.outcomes.len() == part.len() => reply.outcomes,
             reply => return vec![Err(reply.err().unwrap_or_else(no_result)); part.len()],

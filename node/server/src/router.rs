@@ -174,6 +174,24 @@ impl Router {
         }
     }
 
+    /// Answers a method that proves something about the cut of a payment.
+    async fn answer_from_cut<M: Local<Params = schema::ById>>(
+        &self,
+        params: schema::ById,
+    ) -> Result<M::Reply, RpcError> {
+        let found = self.lookup.find(params.id, Search::EveryReplica).await?;
+        let shard = self.node.shard(&found.shard)?;
+        // Another node may have found the payment in a cut that this one does not have yet. This
+        // node would call the payment unknown or pruned, which are final errors.
+        if self.node.is_in(shard) {
+            let decided = self.node.ask(|replica, _| replica.decided()).await?;
+            if found.epoch.is_none_or(|epoch| epoch.0 > decided.0) {
+                return Err(RpcError::new(ErrorKind::NotYet, "no cut here has the payment yet"));
+            }
+        }
+        self.answer_in::<M>(shard, CUTS, params).await
+    }
+
     /// Answers a method that reads an account's list of past payments, which not every node keeps.
     ///
     /// It answers here if this node `can_answer` for `shard` and keeps those lists. Otherwise it
@@ -678,6 +696,9 @@ macro_rules! route {
         implement!(Routed::call(router, params) { $def => router.answer_here::<Self>(params), });
     };
     ($def:ident, Live($field:ident)) => { route!($def, $field, LIVE); };
+    ($def:ident, Cuts(id)) => {
+        implement!(Routed::call(router, params) { $def => router.answer_from_cut::<Self>(params), });
+    };
     ($def:ident, Cuts($field:ident)) => { route!($def, $field, CUTS); };
     ($def:ident, $field:ident, $can_answer:ident) => {
         implement!(Routed::call(router, params) {

@@ -341,8 +341,10 @@ impl DevNetwork {
             self.shape.faucet(node).key,
             self.genesis(),
         )));
-        let (front, secrets) =
-            (Front { listener, config: self.rpc.clone(), faucet }, opened.secrets().clone());
+        let (front, secrets) = (
+            Front { listener, config: self.rpc.clone(), faucet, wrapper: None },
+            opened.secrets().clone(),
+        );
         let member = Member::start(opened, self.view.clone(), front, self.retention).await?;
         let listen = member.replica().swarm().listen_addr().clone();
         // Publish the replica's address record, so that followers that join can find it.

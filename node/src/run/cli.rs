@@ -226,7 +226,7 @@ async fn serve(
     let (mut settings, mut started, mut prover) = (settings.clone(), started, None);
     loop {
         let (member, discovery, genesis) = tokio::select! {
-            running = start(&settings, started) => running?,
+            running = start(&settings, started, None) => running?,
             // It is safe to abandon the start, because nothing has been signed yet.
             // 130 is the shell's exit code for a process that Ctrl-C has ended.
             () = interrupts.next() => return Ok(ExitCode::from(130)),

@@ -34,7 +34,7 @@ use smt_replica::seat::Approvals;
 use smt_replica::start::{self, Opened, StartError, StartReplica};
 use smt_server::faucet::{Faucet, Purse};
 use smt_server::http::server::{self, Listener};
-use smt_server::member::{Front, Member, params};
+use smt_server::member::{Front, Member, Wrapper, params};
 use smt_store::{Store, StoreContext, StoreError};
 use smt_types::crypto::SecretKey;
 use smt_types::message::NodeId;
@@ -51,10 +51,14 @@ type DiscoveryTask = JoinHandle<Option<String>>;
 
 /// Reads the node's files, opens its store, and starts it. Returns the running member, its
 /// discovery task, and the genesis. `started` is when the start began, for the line that reports
-/// how long it took.
-pub(super) async fn start(
+/// how long it took. Only tests pass a `wrapper`.
+///
+/// # Errors
+/// Anything that prevents the start.
+pub async fn start(
     settings: &RunSettings,
     started: Instant,
+    wrapper: Option<Wrapper>,
 ) -> anyhow::Result<(Member, DiscoveryTask, Arc<Genesis>)> {
     let Inputs { files, next_secrets, faucet_key, genesis_dir, state, clock } =
         read_inputs(settings).await?;
@@ -119,7 +123,7 @@ pub(super) async fn start(
     let faucet = open_faucet(settings, faucet_key, development_faucet_key, &view.genesis, &state)?;
     let listener = add_admin_token(server::bind(addresses.rpc)?, &state)?;
     // The *front* is the side of the member that clients use.
-    let front = Front { listener, config: settings.rpc.clone(), faucet };
+    let front = Front { listener, config: settings.rpc.clone(), faucet, wrapper };
     let retention = choose_retention(settings, &view.genesis);
     let mut member = Member::start(opened, view.clone(), front, retention).await?;
     // Start the task that acts on the operator's approvals of committee changes.

@@ -20,13 +20,17 @@ fn names(query: &str) -> Vec<&str> {
 
 /// A query may only speak of metrics that are served, and of labels that they have.
 fn check_query(query: &str) {
-    const GRAMMAR: [&str; 9] = [
+    const GRAMMAR: [&str; 13] = [
         "rate",
         "increase",
         "sum",
         "by",
         "abs",
         "or",
+        "and",
+        "unless",
+        "on",
+        "avg_over_time",
         "histogram_quantile",
         "min_over_time",
         "instance",

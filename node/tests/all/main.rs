@@ -57,6 +57,7 @@ mod network_hierarchy;
 mod network_histories;
 mod network_join;
 mod network_large;
+mod network_liar;
 mod network_login;
 mod network_money;
 mod network_objects;

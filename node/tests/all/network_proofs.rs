@@ -126,6 +126,9 @@ fn is_proven(shards: u16, replicas: u8, epoch_ms: u32) -> (Local, Prover, Vec<Sn
     }
     wait_proven(&net.endpoints, &headers);
 
+    let ages = smt_harness::probe::metrics(first.client.url(), "smt_proof_age_seconds").unwrap();
+    assert!(matches!(ages[..], [(_, age)] if age > 0.0 && age < 600.0), "{ages:?}");
+
     let (reader, id) = (Reader::new(&prover), signed.payment.id());
     assert_eq!(first.transaction(id).unwrap().stage, Stage::Proven);
     reader.fetch(first, &format!("--account {} --out account", payer.text()));

@@ -564,6 +564,7 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     );
     site.pay("root-2", &alice, 1, &bob);
     assert_eq!(site.metrics("root-2", "smt_voting"), [0.0]);
+    assert_eq!(site.metrics("root-2", "smt_seat_lost"), [1.0]);
     site.refuses("root-2", "rules approve 2", "has no seat");
     assert_eq!(site.seats("root-0").since, once.since);
     site.check_nobody_is_blamed();

@@ -2,6 +2,7 @@
 
 pub mod dropsync;
 pub mod join;
+pub mod liar;
 pub mod load;
 pub mod net;
 #[path = "../../../sdk/rust/tests/all/paynode.rs"]

@@ -9,17 +9,20 @@ seconds.
 
 import contextlib
 import json
+import os
 import re
 import shutil
+import signal
 import sys
 import tempfile
 import time
 from pathlib import Path
 
+from smt_client import Key
 from smt_client.key import address_bytes, address_text
 
 from . import launcher
-from .archive import Net, check
+from .archive import PREFIX, Net, check
 from .launcher import HOST, ROOT, until
 
 DEPLOY = ROOT / "node/deploy"
@@ -28,9 +31,11 @@ SLOW_SYNC = "#include <unistd.h>\n#include <sys/syscall.h>\nint fdatasync(int fd
 
 
 class Watched(Net):
-    """Three shards of three, and a follower that is the faucet."""
+    """Three shards, and a follower that is the faucet."""
 
-    def __init__(self, stack, folder):
+    def __init__(self, stack, replicas):
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        self.replicas = replicas
         faucet = re.search(
             r"smttest1\w+", launcher.smt("faucet", "new", "--out", folder / "faucet.key")
         )[0]
@@ -103,6 +108,15 @@ class Watched(Net):
         self.fired |= set(seats)
         check(True, f"{fault} raises {', '.join(seats)}")
 
+    def expect_healthy(self, seconds):
+        count = len(self.processes)
+        until("Prometheus sees all nodes", lambda: len(self.query("smt_build_info")) == count)
+        for _ in range(seconds):
+            time.sleep(1)
+            if firing := self.firing():
+                check(False, f"a healthy network raises {firing}")
+        check(True, "a healthy network raises no alert")
+
     def expect_quiet(self):
         until("all alerts end", lambda: not self.query("ALERTS"), pause=0.5)
 
@@ -149,12 +163,7 @@ def cause_fork(net):
 
 
 def cause_faults(net):
-    until("Prometheus sees all nodes", lambda: len(net.query("smt_build_info")) == 10)
-    for _ in range(30):
-        time.sleep(1)
-        if firing := net.firing():
-            check(False, f"a healthy network raises {firing}")
-    check(True, "a healthy network raises no alert")
+    net.expect_healthy(45)
 
     # These faults do not affect each other.
     (net.folder / "slow_sync.c").write_text(SLOW_SYNC)
@@ -194,23 +203,80 @@ def cause_faults(net):
         net.start(seat)
 
     lose_disk("0-1")
-    net.expect("a lost disk whose node is still connected", SmtSeatSilent="0-0")
+    net.expect("a lost disk whose node is still connected", SmtSeatSilent="0-0", SmtReplicaStopped="0-1")
     check(not any(name == "SmtNoQuorum" for name, _ in net.firing()), "the shard keeps its quorum")
     net.stop("0-2")
     net.expect("a second loss", SmtNodeDown="0-2", SmtNoQuorum="0-0", SmtShardSilent="1-0")
 
     cause_fork(net)
     net.expect("a store that was restored from a backup", SmtFork="2-2")
-    # Only a bug makes replicas compute different states, so alerts.test.yml covers that alert.
-    unfired = set(re.findall(r"alert: (\w+)", RULES)) - net.fired
-    check(unfired == {"SmtHeadersMissing"}, "every alert that a fault can cause has fired")
+    return net.fired
+
+
+def cause_fraud(net):
+    """Somebody who has the keys of shard 1 pays a thief in shard 0 with money that does not exist."""
+    addresses = (Key.make().address(PREFIX) for _ in range(1000))
+    thief = next(address for address in addresses if net.shard_of(address) == "0")
+    victims = [seat for seat in net.seats if seat.startswith("0-")]
+    peers = [f"/ip4/{HOST}/tcp/{net.ports[seat][1]}/p2p/{net.peers[seat]}" for seat in victims]
+
+    def forge(epoch, metric, least):
+        def has_worked():
+            launcher.run(os.environ["SMT_TEST_FORGER"], net.folder / "net", 1, epoch, thief, 32_000, *peers)
+            return net.metric("0-0", metric) >= least
+
+        until(f"a forged header changes {metric}", has_worked)
+
+    net.restart("2-0", "--archive", "archive")
+    net.expect_healthy(10)
+    (net.folder / "archive").rename(net.folder / "moved")
+    (net.folder / "archive").touch()
+    net.stop("1-3")
+    forge(1_000_000, 'smt_payments_total{stage="credited"}', 1)
+    credited = time.monotonic()
+    account = launcher.call(net.url("0-0"), "smt_getAccount", {"address": thief})
+    check(account["balance"] == "32000", "a header signed with development keys forges a credit")
+    net.expect("a forged credit", SmtChannelUnmatched="1-0")
+    print(f"the alert has come after {time.monotonic() - credited:.0f} s")
+    reasons = launcher.call(net.url("1-0"), "smt_nodeInfo")["readiness_reasons"]
+    check(any("shard 0 is unmatched" in reason for reason in reasons), "`status` shows the channel")
+    check("a channel is unmatched" in (net.folder / "1-0.log").read_text(), "the log shows it")
+    net.expect("a header that declares it", SmtFalseSum="0-0")
+    net.expect("a partner that is down", SmtPartnerSilent="0-3")
+    net.expect("an archive that cannot be written", SmtArchiveBehind="2-0")
+    forge(1_000_000, "smt_other_shard_forked", 1)
+    net.expect("a second header for one epoch", SmtOtherShardForked="0-0")
+
+    net.stop("1-2")
+    net.expect("an unmatched channel without cuts", SmtChannelInDoubt="1-0", SmtChannelStaysUnmatched="1-0")
+    net.processes["2-3"].send_signal(signal.SIGSTOP)
+    paused = net.metric("2-1", "smt_epoch")
+    net.restart("2-0")
+    until("the others have pruned", lambda: net.metric("2-1", "smt_first_epoch") > paused + 20)
+    net.processes["2-3"].send_signal(signal.SIGCONT)
+    net.expect("a replica that is starved of cuts", SmtCutsSkipped="2-3")
+
+    clock, seats = net.library(ROOT / "node/tests/all/support/wrongclock.c"), net.seats[-4:]
+    for variables in ({"LD_PRELOAD": clock, "WRONGCLOCK_S": "3600"}, {}):
+        net.stop(*seats)
+        for seat in seats:
+            net.start(seat, **variables)
+        launcher.wait_until_ready(*map(net.url, seats))
+    net.expect("cuts that were stamped an hour ahead", SmtTimeAhead="2-1")
+    return net.fired
 
 
 def main():
     launcher.exit_on_signals()
     check_files()
-    with contextlib.ExitStack() as stack:
-        cause_faults(Watched(stack, Path(stack.enter_context(tempfile.TemporaryDirectory()))))
+    unfired = set(re.findall(r"alert: (\w+)", RULES))
+    for cause, replicas in ((cause_fraud, 4), (cause_faults, 3)):
+        with contextlib.ExitStack() as stack:
+            unfired -= cause(Watched(stack, replicas))
+    # Only a bug makes replicas compute different states. Proofs and new seats take long, so Rust's
+    # tests check those two metrics. alerts.test.yml covers the rules of all three.
+    others = {"SmtHeadersMissing", "SmtProofOverdue", "SmtSeatLost"}
+    check(unfired == others, "all other alerts have fired")
     print("test alerts ... ok")
 
 

@@ -53,10 +53,12 @@ class Net:
     """Replicas on fixed ports, by their seats, such as `1-2`. Each has its own archive unless
     `flags` says otherwise."""
 
+    replicas = 3
+
     def __init__(self, folder, shards, epoch_ms, payers, *genesis_flags):
         self.folder, self.processes, self.keys = folder, {}, [Key.make() for _ in range(payers)]
         self.shards = ["root"] if shards == 1 else [str(shard) for shard in range(shards)]
-        self.seats = [f"{shard}-{replica}" for shard in self.shards for replica in range(3)]
+        self.seats = [f"{shard}-{seat}" for shard in self.shards for seat in range(self.replicas)]
         self.env = launcher.environment(
             SMT_WALLET_DIR=folder / "wallet", XDG_CACHE_HOME=folder / "cache"
         )
@@ -69,6 +71,8 @@ class Net:
             "net",
             "--shards",
             shards,
+            "--replicas",
+            self.replicas,
             "--seed",
             1,
             "--epoch-ms",

@@ -83,6 +83,10 @@ impl Certify {
             self.queue_for_apply(slot.payer);
         }
         for (slot, id) in displaced {
+            if self.is_final(slot, id) {
+                // Only a shard beyond its fault bound does this, and no other check would notice.
+                cx.stop_voting(format!("cut {} has undone the final payment {id}", value.epoch));
+            }
             let Certify { slots, batches, .. } = self;
             let Some(entry) = slots.get_mut(slot).filter(|entry| entry.applied == Some(*id)) else {
                 continue;

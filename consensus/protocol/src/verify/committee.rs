@@ -57,6 +57,7 @@ impl CommitteeGate<'_> {
             | Message::Ask(_)
             | Message::Time(_)
             | Message::Standing(_)
+            | Message::Cursor(_)
             | Message::Chain(_) => {}
             Message::Batch(batch, vote) => return self.batch(batch, vote.as_deref()),
             Message::Excerpt(excerpt, votes) => return self.excerpt(excerpt, votes.as_deref()),

@@ -131,6 +131,7 @@ enums! {
         Chain(part),
         Excerpt(excerpt, certificate),
         Standing(standing),
+        Cursor(cursor),
     }
     Ask {
         Batch(header),

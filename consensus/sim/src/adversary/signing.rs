@@ -105,7 +105,8 @@ impl Coalition {
             | Message::Ask(_)
             | Message::Time(_)
             | Message::Chain(_)
-            | Message::Standing(_) => {}
+            | Message::Standing(_)
+            | Message::Cursor(_) => {}
         }
     }
 

@@ -117,7 +117,11 @@ impl Watch {
             else {
                 continue;
             };
-            let is_far_ahead = self.clocks_stray && header.dense > value.dense;
+            // No honest report carries the stamp of a header that is ahead of the wall clock, so
+            // nothing makes a lying proposer exceed it.
+            let proposer = NodeId { replica: ReplicaIndex(value.dense.replica), ..node };
+            let is_far_ahead =
+                self.clocks_stray && (header.dense > value.dense || self.liars.contains(&proposer));
             let later =
                 is_far_ahead || (header.lamport < value.lamport && header.dense < value.dense);
             hold!(

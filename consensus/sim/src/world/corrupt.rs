@@ -15,6 +15,11 @@ impl World {
         let first = usize::from(self.random.chance(400));
         self.random.shuffle(&mut chosen[first..]);
         chosen.truncate(self.faults.liars);
+        if !self.watch.liars.is_empty() {
+            // A dishonest operator has the same seat in every shard.
+            let lies = |seat| self.watch.liars.iter().any(|liar| liar.replica == seat);
+            chosen = self.machines(|node| node.id.shard == shard && lies(node.id.replica));
+        }
         let mut powers = Powers::default();
         if self.faults.is_siege {
             let owners = self.shape.owners.iter().filter(|owner| owner.shard == shard);

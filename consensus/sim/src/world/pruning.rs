@@ -1,5 +1,5 @@
-//! Deleting old epochs under way. Nobody here takes a state from others, so what a replica lacks
-//! has to stay with its peers.
+//! Deleting old epochs under way. Unless replicas fetch states, what one lacks has to stay with its
+//! peers.
 
 use super::*;
 use smt_consensus::prune::Horizon;
@@ -20,32 +20,43 @@ impl World {
             .filter(|node| counts(node))
             .filter_map(|node| node.replica.as_ref())
             .collect();
-        if replicas.len() < self.machines(counts).len() || self.expects_newcomers() {
+        let is_anybody_absent =
+            replicas.len() < self.machines(counts).len() || self.expects_newcomers();
+        if is_anybody_absent && !self.faults.fetches {
             return;
         }
-        // By shard: the newest cut of its slowest replica.
+        // By shard: the newest cut of its slowest replica, or a certified one that others can fetch.
         let mut needed: BTreeMap<ShardAddress, Epoch> = BTreeMap::new();
         for replica in &replicas {
-            let known = needed.entry(replica.me().shard).or_insert(replica.decided());
-            *known = replica.decided().min(*known);
+            let (shard, decided) = (replica.me().shard, replica.decided());
+            if self.faults.fetches {
+                let known = needed.entry(shard).or_default();
+                *known = Epoch(decided.0 - replica.uncertified()).max(*known);
+            } else {
+                let known = needed.entry(shard).or_insert(decided);
+                *known = decided.min(*known);
+            }
         }
         let one = self.pruning.index(self.nodes.len());
-        for node in if self.faults.small.is_some() { self.machines(counts) } else { vec![one] } {
+        let is_eager = self.faults.small.is_some() || self.faults.fetches;
+        for node in if is_eager { self.machines(counts) } else { vec![one] } {
             self.prune_at(node, &needed, retained);
         }
     }
 
     fn prune_at(&mut self, node: usize, needed: &BTreeMap<ShardAddress, Epoch>, retained: u64) {
         let slices = self.pruning.pick(&[1, 3, usize::MAX]);
-        let Node { id, store, pruner, waiting, .. } = &mut self.nodes[node];
+        let Node { id, store, pruner, waiting, replica, .. } = &mut self.nodes[node];
+        let Some(own) = replica.as_ref().map(Replica::decided) else { return };
         if !waiting.is_empty() {
             // A message that waits for the disk may repeat an old record, which the watch would
             // then miss in the store.
             return;
         }
         let old = |shard: ShardAddress| {
-            let needed = needed.get(&shard).map_or(0, |epoch| epoch.0.saturating_sub(MARGIN));
-            Epoch(needed.saturating_sub(retained))
+            let needed = needed.get(&shard).copied().unwrap_or_default();
+            let needed = if shard == id.shard { needed.min(own) } else { needed };
+            Epoch(needed.0.saturating_sub(MARGIN + retained))
         };
         let headers = needed.keys().map(|shard| (*shard, old(*shard))).collect();
         let horizon =

@@ -123,6 +123,9 @@ impl World {
                     format!("{} <- {from}: {}", w.nodes[to].me, text.unwrap_or_default())
                 });
                 let is_accepted = self.accepts(to, Input::Message(from, verified))?;
+                if is_accepted && kind == "cursor" {
+                    self.raises_no_false_alarm(machine, to)?;
+                }
                 if let Some(kind) =
                     forgery.filter(|kind| is_accepted || adversary::RELAYED.contains(kind))
                 {

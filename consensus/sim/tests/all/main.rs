@@ -9,6 +9,7 @@
     reason = "tests"
 )]
 
+mod alarms;
 mod batches;
 mod budget;
 mod byzantine;

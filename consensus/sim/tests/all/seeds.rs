@@ -1,6 +1,7 @@
 //! Seeds of 30 simulated seconds, and equal seeds twice.
 
-use smt_sim::run::Totals;
+use smt_sim::run::{Outcome, Totals};
+use smt_sim::world::World;
 use smt_sim::{Options, Verdict, simulate, sweep};
 
 #[test]
@@ -82,6 +83,34 @@ fn fifty_six_seeds_with_long_routes_pass() {
         for fault in ["dead relay", "slow relay", "crash", "forged header"] {
             assert!(totals.faults.contains_key(fault), "no seed has a {fault}");
         }
+    }
+}
+
+#[test]
+fn six_seeds_with_fetched_states_pass() {
+    let totals = sweep_from_zero(6, Options { seconds: 15, fetch: true, ..Options::default() });
+    assert!(totals.faults["fetched state"] > 6 && totals.compared > 100, "{totals:?}");
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn a_hundred_seeds_with_fetched_states_pass() {
+    let fetch = Options { fetch: true, ..Options::default() };
+    sweep_from_zero(30, Options { seats: Some(true), ..fetch });
+    sweep_from_zero(60, Options { small: true, ..fetch });
+    sweep_from_zero(10, Options { routed: true, ..fetch });
+}
+
+/// The end of a run demands that all credits between honest shards have arrived.
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn credits_arrive_beside_two_liars_of_nine_and_a_rogue_source() {
+    let options = Options { seconds: 10, liars: 2, level: Some(1), ..Options::default() };
+    let has_rogue = |seed: &u64| World::new(*seed, options).faults().rogue;
+    for seed in (0..).filter(has_rogue).take(4) {
+        let Outcome { verdict, counts, .. } = simulate(seed, options);
+        assert!(!matches!(verdict, Verdict::Failed(..)), "{}: {verdict:?}", options.command(seed));
+        assert!(counts.credited > 20 && counts.faults["forged header"] > 5, "{counts:?}");
     }
 }
 

@@ -18,8 +18,8 @@ fn one_siege_twice_gives_the_same_effects() {
 
 #[test]
 fn seeds_draw_committees_with_as_many_liars_as_they_are_safe_with() {
-    for wanted in [(0, 4, 1), (1, 4, 1), (1, 5, 2), (0, 6, 3), (0, 9, 4)] {
-        let mut worlds = (0..1_000).map(|seed| World::new(seed, Options::siege()));
+    for wanted in [(0, 4, 1), (1, 4, 1), (1, 5, 2), (0, 6, 3), (0, 9, 4), (1, 9, 4)] {
+        let mut worlds = (0..5_000).map(|seed| World::new(seed, Options::siege()));
         let is_it = |it: World| (it.shape.level, it.shape.replicas, it.faults().liars) == wanted;
         assert!(worlds.any(is_it), "no seed has {wanted:?}");
     }

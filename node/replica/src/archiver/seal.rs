@@ -66,6 +66,21 @@ pub fn first_needed(past: &Past) -> Option<Epoch> {
     Some(Epoch(next.unwrap_or(0)))
 }
 
+/// Returns the number of epochs that are due in the archive but come after its last one, or `None`
+/// if there is no archive. It stays small unless the archive cannot be written, or is too slow.
+#[must_use]
+pub fn overdue_epochs(handle: &ReplicaHandle) -> Option<u64> {
+    let (last, decided) =
+        (handle.past.folder.as_ref()?.listing().extent().last, handle.status().epoch);
+    Some(if handle.seals_promptly { decided } else { last_aged(decided) }.saturating_sub(last))
+}
+
+/// Returns the last epoch that every archive seals once the cut `decided` is the newest. The store
+/// keeps `WHOLE_EPOCHS` epochs in full, and each window is sealed when it is half that old.
+fn last_aged(decided: u64) -> u64 {
+    Span::window_of(decided.saturating_sub(WHOLE_EPOCHS / 2)).first.saturating_sub(1)
+}
+
 /// Seals the last epochs during a node's shutdown, so that its archive is as complete as its store.
 /// Does nothing unless the node is configured to seal promptly.
 pub fn seal_the_rest(handle: &ReplicaHandle) {
@@ -179,25 +194,20 @@ impl Sealer {
             let pass = tokio::task::spawn_blocking(move || (self.pass(), self));
             let Ok((outcome, sealer)) = pass.await else { return };
             self = sealer;
-            let pause = match outcome {
-                Ok(has_more) => {
-                    if has_more {
-                        Duration::ZERO
-                    } else {
-                        PASS_INTERVAL
-                    }
-                }
+            let (pause, failure) = match outcome {
+                Ok(true) => (Duration::ZERO, None),
+                Ok(false) => (PASS_INTERVAL, None),
                 Err(ArchiveError::Interrupted) => return,
                 Err(error) => {
-                    let node = self.handle.node();
-                    error!(
-                        %node,
+                    let text = format!(
                         "cannot write the archive, so the store keeps its old epochs: {}",
                         chain(&error)
                     );
-                    AFTER_ERROR
+                    error!(node = %self.handle.node(), "{text}");
+                    (AFTER_ERROR, Some(text))
                 }
             };
+            self.handle.with_status(|status| status.archive_error = failure);
             tokio::time::sleep(pause).await;
         }
     }
@@ -246,9 +256,7 @@ impl Sealer {
         // Always seal the epochs before the store's newest gap, because queries read them only from
         // the archive.
         let before_gap = stored::first_kept(&Committed(self.handle.store())).0.saturating_sub(1);
-        // The store keeps `WHOLE_EPOCHS` epochs in full. Seal each window when it is half that old.
-        let aged = Span::window_of(self.handle.status().epoch.saturating_sub(WHOLE_EPOCHS / 2));
-        before_gap.max(aged.first.saturating_sub(1))
+        before_gap.max(last_aged(self.handle.status().epoch))
     }
 
     /// Writes a checkpoint of the accounts at the last sealed epoch, once a month and after a

@@ -109,7 +109,9 @@ impl Lookup {
             let found = if self.needs_majority(shard, search) {
                 self.median_in(shard, id).await
             } else {
-                self.forwarder.forward::<GetTransaction>(shard, params).await
+                let request = &Request::of::<GetTransaction>(params);
+                let is_valid = |found: &_| self.verified_home(id, found) == Some(shard);
+                self.forwarder.ask_shard_checked(shard, request, is_valid, |_| Vec::new()).await
             };
             found.inspect(|_| self.forwarder.homes.note(&id.0, shard))
         };
@@ -127,7 +129,8 @@ impl Lookup {
             {
                 match self.forwarder.ask_replica(node, &Request::of::<GetTransaction>(params)).await
                 {
-                    Ok(found) => return Ok(found),
+                    Ok(found) if self.verified_home(id, &found).is_some() => return Ok(found),
+                    Ok(_) => {}
                     // One replica's final error may be forged, so it must not replace `pruned`.
                     Err(error) if is_final(&error) => {}
                     Err(error) => failure = worse(failure, error),

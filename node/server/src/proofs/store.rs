@@ -126,6 +126,13 @@ impl ProofStore {
             .ok_or_else(|| RpcError::new(ErrorKind::NotYet, "nothing is proven yet"))
     }
 
+    /// Returns the age of the oldest header in the newest global proof, in seconds. Returns `None`
+    /// if nothing is proven, or if that header is from genesis and so has no time.
+    pub(crate) fn age_s(&self) -> Option<f64> {
+        let oldest_us = lock(self.held.get()?.as_ref()?).top()?.global.proof.claim.oldest_us;
+        (oldest_us > 0).then(|| self.node.view.clock.now().saturating_sub(oldest_us) as f64 / 1e6)
+    }
+
     /// Returns this shard's epoch in the newest global proof, or `None` if nothing is proven.
     pub(crate) fn proven_epoch(&self) -> Option<Epoch> {
         Some(lock(self.held.get()?.as_ref()?).top()?.header.epoch)

@@ -136,6 +136,15 @@ impl HealthInputs {
         // take this shard's nodes out of service. The first problem, `broken`, is a fork of another
         // shard.
         note(Readiness::Ready, status.broken.clone());
+        for shard in &status.unmatched {
+            let why = format!(
+                "the channel to shard {shard} is unmatched: this node's partner there has consumed \
+                 credits that this node has not sent; unless one of the two is behind, they are \
+                 forged"
+            );
+            note(Readiness::Ready, Some(why));
+        }
+        note(Readiness::Ready, status.archive_error.clone());
         let cuts = Some(self.pulse.uncertified).filter(|cuts| *cuts > UNCERTIFIED_MAX);
         let why = |cuts: u64| {
             format!(
@@ -224,7 +233,7 @@ mod tests {
             Health { readiness: Readiness::Ready, reasons: Vec::new(), live: true }
         );
         type Change = fn(&mut HealthInputs);
-        let cases: [(Change, Readiness, &str); 20] = [
+        let cases: [(Change, Readiness, &str); 22] = [
             (
                 |s| s.status.stopped = Some("store x: write failed".into()),
                 Readiness::Stopped,
@@ -276,6 +285,8 @@ mod tests {
             (|s| s.pulse.uncertified = 5, Readiness::Ready, ""),
             (|s| s.pulse.uncertified = 6, Readiness::Ready, "header is known for the last 6 cuts"),
             (|s| s.pulse.behind = 3, Readiness::Ready, ""),
+            (|s| s.status.unmatched = [seat(0).shard].into(), Readiness::Ready, "is unmatched"),
+            (|s| s.status.archive_error = Some("no space".into()), Readiness::Ready, "no space"),
         ];
         for (change, state, reason) in cases {
             let mut signs = good();

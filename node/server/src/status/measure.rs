@@ -1,12 +1,14 @@
 //! Collects the current values of the metrics whenever Prometheus scrapes `/metrics`. The module
 //! `metrics` documents and formats them.
 
+use crate::freshness::has_current_cuts;
 use crate::metrics::{CoreSample, PeerSample, Sample};
 use crate::node::Node;
 use crate::status::health::HealthInputs;
 use smt_base::resources::{Process, thread_cpu_s};
 use smt_consensus::Ledger as _;
 use smt_consensus::budget::Cost;
+use smt_replica::archiver::overdue_epochs;
 use std::time::{Duration, Instant};
 
 /// The time limit for the core thread's answer.
@@ -20,12 +22,14 @@ fn seconds(us: u64) -> f64 {
 /// services.
 pub(crate) async fn measure(node: &Node, inputs: HealthInputs) -> Sample {
     let core = measure_core(node).await;
+    let epoch_us = u64::from(node.view.genesis.epoch_ms).saturating_mul(1_000);
     let payments = node.handle.payments();
     let store = node.handle.store();
     let priced = node.handle.live_objects().ok().filter(|live| live.limits().prices.is_some());
     Sample {
         health: Some(inputs.health()),
         cut_age_s: seconds(inputs.pulse.idle_us()),
+        has_current_cuts: has_current_cuts(&inputs.pulse, inputs.now_us, epoch_us),
         time_ahead_s: seconds(inputs.time_ahead_us),
         committee: (inputs.reachable, inputs.quorum),
         seats: inputs.seats,
@@ -43,6 +47,7 @@ pub(crate) async fn measure(node: &Node, inputs: HealthInputs) -> Sample {
         cache_sizes: node.handle.caches,
         first_epoch: node.first_kept().0,
         archive: node.handle.past.progress(),
+        archive_lag_s: overdue_epochs(&node.handle).map(|epochs| epochs as f64 * seconds(epoch_us)),
         disk_free_bytes: inputs.disk_free_bytes,
         swarm: node.handle.swarm().stats(),
         peers: measure_peers(node),
@@ -111,6 +116,10 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
             outboxes: replica
                 .unacknowledged()
                 .map(|(peer, credits)| (peer.to_string(), credits))
+                .collect(),
+            partner_silences: replica
+                .partner_ends()
+                .map(|(shard, end)| (shard.to_string(), seconds(now.saturating_sub(end.heard_at))))
                 .collect(),
             ..CoreSample::default()
         }
