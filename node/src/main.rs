@@ -19,7 +19,7 @@ use smt_node::init::InitCommand;
 use smt_node::join::JoinCommand;
 use smt_node::light::LightCommand;
 use smt_node::network::NetworkCommand;
-use smt_node::object::{ObjectCommand, create_pool};
+use smt_node::object::{ObjectCommand, POOL_STEPS};
 use smt_node::prove::ProveCommand;
 use smt_node::reference::ReferenceCommand;
 use smt_node::run::{RunCommand, RunSettings};
@@ -168,7 +168,7 @@ fn main() -> ExitCode {
         Command::Object(object) => with_logging(log, || object.run()),
         // Creating the shielded pool needs the `object` commands, which import the wallet's module.
         // Passing the function in avoids an import cycle.
-        Command::Wallet(wallet) => with_logging(log, || wallet.run(create_pool)),
+        Command::Wallet(wallet) => with_logging(log, || wallet.run(POOL_STEPS)),
         Command::Receipt(receipt) => with_logging(log, || receipt.run()),
         Command::Network(network) => with_logging(log, || network.run()),
         Command::Explorer(explorer) => exit_code(explorer.run().map(|()| ExitCode::SUCCESS)),

@@ -48,7 +48,7 @@ mod storage;
 mod template;
 
 pub use cli::ObjectCommand;
-pub use pool::create_pool;
+pub use pool::POOL_STEPS;
 
 use crate::wallet::cli::Common;
 use build::compile_program;

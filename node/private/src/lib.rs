@@ -20,7 +20,7 @@
 //!   length and digest in state that the pool's committee has signed. An endpoint's answer is never
 //!   accepted as the outcome.
 //! - **No query depends on the user's notes.** Every wallet fetches the whole log. Each call is
-//!   signed with a new key, and the pool pays for its gas.
+//!   signed with a new key and the pool pays for its gas, unless the user names a key for both.
 //! - **A payment has at most one transfer that can still run**, and that transfer expires within
 //!   minutes.
 //!
@@ -38,6 +38,6 @@ mod shield;
 
 pub use journal::{Request, has_open_payments, reserve_key};
 pub use node::Node;
-pub use payer::Payer;
+pub use payer::{BuyGas, Payer};
 pub use pool::NetworkPool;
 pub use shield::{Deposit, shield};

@@ -20,7 +20,7 @@ use smt_types::{
 };
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
-use smt_wallet::secret::Seed;
+use smt_wallet::secret::{Seed, random};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -160,32 +160,35 @@ impl Node {
         Ok(self.retry(|| self.remote.call::<methods::ReadObject>(&request))?.answer.0)
     }
 
-    /// Submits a transfer to the pool. The call is signed with a new random key, so that the
-    /// signature does not identify the user.
+    /// Submits a transfer to the pool. Unless there is a `gas_key`, a new random key signs the
+    /// call and the pool pays for it, so that neither the signature nor the gas identifies the user.
     ///
     /// The call's expiry is computed from `time_us`, the time of signed state, because the local
-    /// clock could identify this machine. The pool pays for the gas, because buying gas for the key
-    /// would also identify the user.
+    /// clock could identify this machine.
     pub(crate) fn submit(
         &self,
         pool: Address,
         transfer: &Transfer,
         time_us: u64,
+        gas_key: Option<&SecretKey>,
     ) -> Result<(), Failure> {
-        let key = SecretKey::from_seed(*Seed::generate()?.as_bytes());
+        // Each call needs an unused lane. All lanes of a new key are.
+        let (key, lane, payer) = match gas_key {
+            Some(key) => (key.clone(), u64::from_le_bytes(random()?), Payer::Caller),
+            None => (SecretKey::from_seed(*Seed::generate()?.as_bytes()), 0, Payer::Object),
+        };
         let operation = Operation {
             network: self.network.id(),
             object: pool,
             caller: key.public(),
-            // The key is new, so all its lanes are unused.
-            lane: 0,
+            lane,
             seq: Seq(0),
             // `CALL_US` is the usual lifetime of a call. The call must not outlive its transfer.
             expires_us: time_us
                 .saturating_add(CALL_US)
                 .min(transfer.spend.expires_ms().saturating_mul(1_000)),
             fuel: TRANSFER_FUEL,
-            payer: Payer::Object,
+            payer,
             method: TRANSFER,
             arguments: Bounded::truncated(transfer.to_arguments()),
         };

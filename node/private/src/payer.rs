@@ -37,6 +37,7 @@ use smt_client::journal::MAX_KEY_BYTES;
 use smt_pool::{
     Account, Data as _, Draft, DraftError, Order, Pool, PrivateAddress, Prover, SpendingKey, Status,
 };
+use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount};
 use smt_wallet::IntoFailure;
 use smt_wallet::secret::{Seeds, random};
@@ -66,6 +67,9 @@ enum IfExpired {
     GiveUp,
 }
 
+/// Returns a key that has gas in the pool's shard, after buying it some if necessary.
+pub type BuyGas<'a> = &'a dyn Fn() -> Result<SecretKey, Failure>;
+
 /// Makes an account's private payments for one command, while holding the account's lock.
 pub struct Payer<'a> {
     node: &'a Node,
@@ -81,6 +85,10 @@ pub struct Payer<'a> {
     reader: Reader<'a>,
     /// The prover, which is loaded when the first proof is needed.
     prover: Option<Prover>,
+    /// How to get `gas_key`, until a transfer needs it.
+    buy_gas: Option<BuyGas<'a>>,
+    /// The key that signs the transfers and pays their gas, if the user has chosen one.
+    gas_key: Option<SecretKey>,
 }
 
 impl<'a> Payer<'a> {
@@ -101,7 +109,23 @@ impl<'a> Payer<'a> {
             SpendingKey::from_seed(seeds.private.as_bytes()),
             smt_wallet::address_of(&seeds.public),
         );
-        Ok(Payer { node, pool, named, key, owner, journal, reader, prover: None })
+        let (prover, buy_gas, gas_key) = (None, None, None);
+        Ok(Payer { node, pool, named, key, owner, journal, reader, prover, buy_gas, gas_key })
+    }
+
+    /// Lets a key pay for the transfers, so that they run even if the pool has no gas. This links
+    /// them to that key for everybody to see. `buy_gas` is called only if there is something to
+    /// send, so an invalid or completed payment costs nothing.
+    #[must_use]
+    pub fn with_gas(self, buy_gas: Option<BuyGas<'a>>) -> Payer<'a> {
+        Payer { buy_gas, ..self }
+    }
+
+    fn ensure_gas(&mut self) -> Result<(), Failure> {
+        if let Some(buy_gas) = self.buy_gas.take() {
+            self.gas_key = Some(buy_gas()?);
+        }
+        Ok(())
     }
 
     /// Makes a payment, or continues the earlier one that matches `request`. With `again`, a
@@ -269,6 +293,7 @@ impl<'a> Payer<'a> {
                 }
                 draft => draft.map_err(draft_failure)?,
             };
+        self.ensure_gas()?;
         let prover = self.prover.take().map_or_else(|| self.named.prover(self.node), Ok)?;
         say(if draft.is_merge { "proving a merge of two notes" } else { "proving the transfer" });
         let transfer = self.prover.insert(prover).prove(&draft);
@@ -348,6 +373,10 @@ impl<'a> Payer<'a> {
     /// notes.
     fn deliver(&mut self, pending: &Pending) -> Result<Status, Failure> {
         let transfer = pending.transfer()?;
+        if self.reader.status(&transfer) == Status::Open {
+            self.ensure_gas()?;
+        }
+        let gas_key = self.gas_key.as_ref();
         let patience = self.node.lag().saturating_add(OVERDUE_MAX);
         let mut acknowledged: Option<Instant> = None;
         self.node.retry(|| {
@@ -359,8 +388,8 @@ impl<'a> Payer<'a> {
             }
             if acknowledged.is_none_or(|at| at.elapsed() > patience) {
                 self.node
-                    .submit(self.pool.address, &transfer, self.reader.state.time_us)
-                    .or_else(explain_submit_error)?;
+                    .submit(self.pool.address, &transfer, self.reader.state.time_us, gas_key)
+                    .or_else(|failure| explain_submit_error(failure, gas_key.is_some()))?;
                 acknowledged = Some(Instant::now());
             }
             // This error makes `retry` pause and run the closure again, until the timeout.
@@ -371,11 +400,14 @@ impl<'a> Payer<'a> {
 
 /// Adds advice for the user to a failed submission. Returns `Ok` if the caller should just wait for
 /// signed state.
-fn explain_submit_error(failure: Failure) -> Result<(), Failure> {
+fn explain_submit_error(failure: Failure, has_gas_key: bool) -> Result<(), Failure> {
     // The gas errors can arise when the call is admitted or when it runs. The node's message
-    // advises callers to pay with their own gas, which would identify the user, so replace the
-    // message.
+    // advises callers to pay with their own gas, but does not say that this identifies them.
     let (exit, text) = match failure.kind.as_str() {
+        "no_gas" if has_gas_key => {
+            let text = "the key's gas is used up; repeat the command to buy more";
+            return Err(Failure::text(Exit::Failed, &failure.kind, text));
+        }
         "no_gas" => (
             Exit::Failed,
             "it has too little gas. Anybody can buy it more with `smt-node object fund POOL --gas \
@@ -394,7 +426,10 @@ fn explain_submit_error(failure: Failure) -> Result<(), Failure> {
     Err(Failure::text(
         exit,
         &failure.kind,
-        format!("the node says that the pool cannot pay for the transfer: {text}"),
+        format!(
+            "the node says that the pool cannot pay for the transfer: {text}\nto withdraw anyway, \
+             use `wallet unshield --gas-from KEY`, which publicly links the withdrawal to that key"
+        ),
     ))
 }
 

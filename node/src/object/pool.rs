@@ -1,4 +1,5 @@
-//! Creates a network's shielded pool, on behalf of the wallet's commands for private payments.
+//! Creates a network's shielded pool and buys gas for withdrawals from it, on behalf of the wallet's
+//! commands for private payments.
 //!
 //! The genesis fixes the pool's parameters and thereby its address, but somebody still has to
 //! create the object. That takes four steps: publish the pool's program, create the object, give it
@@ -9,12 +10,13 @@
 use super::cli::Signer;
 use super::operate::{CALL_TIMEOUT, Signing};
 use super::publish::{publication_needs, upload};
-use super::purchase::{Supplies, buy_missing};
+use super::purchase::{Supplies, buy_missing, buy_missing_gas};
 use super::registry::{bytes, call, encode};
 use super::session::{Session, usage};
 use crate::wallet::choice::Choice;
 use crate::wallet::cli::Payer;
-use crate::wallet::cli::private::CreatePool;
+use crate::wallet::cli::private::{CreatePool, Unshield};
+use crate::wallet::commands::PoolSteps;
 use smt_api::methods;
 use smt_api::schema::{Faucet, ReadMode, ReadObject, TIMEOUT_MS_MAX, WaitFor};
 use smt_api::wire::{Decimal, HexBytes};
@@ -28,14 +30,33 @@ use smt_pool::{
 };
 use smt_private::{NetworkPool, Node};
 use smt_types::Address;
+use smt_types::crypto::SecretKey;
 use std::path::Path;
+
+/// The functions of this module, for the wallet's commands.
+pub const POOL_STEPS: PoolSteps = PoolSteps { create: create_pool, buy_gas };
+
+/// Loads the key that `--gas-from` names, asks the user to confirm it, and buys the gas that it
+/// lacks in the pool's shard.
+fn buy_gas(
+    choice: &Choice,
+    node: &Node,
+    pool: &NetworkPool,
+    flags: &Unshield,
+) -> Result<SecretKey, Failure> {
+    let session = &Session::open(node.remote().clone(), choice)?.near(pool.address);
+    let (from, passphrase) = (flags.gas_from.clone(), flags.payer.passphrase.clone());
+    let signer = Signing::of(choice.dir()?, session, &Signer { from, key_file: None, passphrase })?;
+    buy_missing_gas(session, &signer, (Some("Link the withdrawal to this key?"), flags.yes))?;
+    Ok(signer.key)
+}
 
 /// Creates the pool, gives it its first storage and gas, and uploads its proving key to it. Without
 /// `flags`, this creates the pool of a development network, at no cost to the user.
 ///
 /// # Errors
 /// The file is not the key that the genesis names, or any error of `object publish`.
-pub fn create_pool(
+fn create_pool(
     choice: &Choice,
     node: &Node,
     pool: &NetworkPool,

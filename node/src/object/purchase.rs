@@ -285,7 +285,7 @@ impl Purchase {
             if self.gas.is_some() { "\n--gas takes an amount of money, not of gas." } else { "" };
         let text = format!(
             "the key {key} has too little money to pay {total}, so nothing was bought. Send it \
-             money{faucet}, sign with another key (--from NAME), or let somebody else pay: \
+             money{faucet}, use another key, or let somebody else pay: \
              smt-node object fund {holder}{units}{gas} --from NAME{unit}"
         );
         Failure::text(Exit::Failed, ErrorKind::InsufficientFunds.word(), text)

@@ -23,7 +23,7 @@ pub(crate) use payments::{pay, signing_key};
 pub use proofs::verify;
 
 use super::choice::Choice;
-use super::cli::private::CreatePool;
+use super::cli::private::{CreatePool, Unshield};
 use super::cli::{
     Action, Common, Payer, Prefix, ReceiptAction, ReceiptCommand, Send, WalletCommand,
 };
@@ -35,6 +35,7 @@ use smt_base::output::{Exit, Failure, Report, finish, one_line, say};
 use smt_pool::PrivateAddress;
 use smt_private::{NetworkPool, Node};
 use smt_types::address::Hrp;
+use smt_types::crypto::SecretKey;
 use smt_types::payment::read_call;
 use smt_types::{Address, Digest, NetworkId};
 use smt_wallet::keyring::Keyring;
@@ -46,9 +47,15 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// A function that creates the network's shielded pool. The caller supplies it to avoid an import
-/// cycle: the function belongs to the `object` commands, which depend on this module.
-pub type PoolCreator = fn(&Choice, &Node, &NetworkPool, Option<&CreatePool>) -> Result<(), Failure>;
+/// The steps of private payments that buy something for the shielded pool. The caller supplies them
+/// to avoid an import cycle: they belong to the `object` commands, which depend on this module.
+#[derive(Clone, Copy, Debug)]
+pub struct PoolSteps {
+    /// Creates the network's pool.
+    pub create: fn(&Choice, &Node, &NetworkPool, Option<&CreatePool>) -> Result<(), Failure>,
+    /// Returns the key that pays for a withdrawal, once it has enough gas in the pool's shard.
+    pub buy_gas: fn(&Choice, &Node, &NetworkPool, &Unshield) -> Result<SecretKey, Failure>,
+}
 
 /// What a listing of an empty wallet says.
 const NO_KEYS: &str =
@@ -62,7 +69,7 @@ struct Context {
     dir: PathBuf,
     /// The network's RPC endpoints.
     remote: Remote,
-    create_pool: PoolCreator,
+    pool: PoolSteps,
 }
 
 impl Context {
@@ -103,9 +110,9 @@ pub(crate) fn contact(
 ///
 /// # Errors
 /// [`Failure`], with the exit code.
-pub fn run(command: WalletCommand, create_pool: PoolCreator) -> Result<Report, Failure> {
+pub fn run(command: WalletCommand, pool: PoolSteps) -> Result<Report, Failure> {
     let Common { choice, rpc, .. } = command.common;
-    let context = Context { dir: choice.dir()?, remote: choice.remote(rpc)?, choice, create_pool };
+    let context = Context { dir: choice.dir()?, remote: choice.remote(rpc)?, choice, pool };
     match command.action {
         Action::New(flags) => keys::new(&context, &flags),
         Action::Phrase(flags) => keys::phrase(&context, &flags),
@@ -139,9 +146,9 @@ pub fn run(command: WalletCommand, create_pool: PoolCreator) -> Result<Report, F
 impl WalletCommand {
     /// Runs the command and prints its outcome. This blocks, so do not call it from async code.
     #[must_use]
-    pub fn run(self, create_pool: PoolCreator) -> ExitCode {
+    pub fn run(self, pool: PoolSteps) -> ExitCode {
         let as_json = self.common.json;
-        finish(run(self, create_pool), as_json).into()
+        finish(run(self, pool), as_json).into()
     }
 }
 

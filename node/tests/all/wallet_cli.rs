@@ -58,7 +58,7 @@ impl Home {
             Program::Wallet(mut command) => {
                 command.common.choice.wallet_dir = Some(wallet.into());
                 command.common.rpc.get_or_insert_with(|| self.url.parse().unwrap());
-                commands::run(*command, smt_node::object::create_pool)
+                commands::run(*command, smt_node::object::POOL_STEPS)
             }
             Program::Receipt(ReceiptCommand {
                 action: ReceiptAction::Verify(mut flags), ..

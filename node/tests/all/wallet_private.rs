@@ -2,6 +2,7 @@
 //! from several wallets at once.
 
 mod expiry;
+mod own_gas;
 pub mod proxy;
 mod search;
 mod testnet;

@@ -53,6 +53,13 @@ pub struct Unshield {
     /// The payment.
     #[command(flatten)]
     pub what: What,
+    /// Pay the gas with this funded key, in case the pool has none. Everybody can then see that
+    /// the key has made the withdrawal. A passphrase from a file has to fit both keys
+    #[arg(long, value_name = "NAME")]
+    pub gas_from: Option<KeyName>,
+    /// Use the key of --gas-from without asking
+    #[arg(long, requires = "gas_from")]
+    pub yes: bool,
     /// Whether the command continues an earlier payment.
     #[command(flatten)]
     pub once: Once,

@@ -15,7 +15,7 @@ use serde_json::json;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, quietly, say};
 use smt_pool::{PrivateAddress, Prover, SpendingKey, ViewingKey};
-use smt_private::{Deposit, NetworkPool, Node, Request, report};
+use smt_private::{BuyGas, Deposit, NetworkPool, Node, Request, report};
 use smt_wallet::keyring::Keyring;
 use smt_wallet::keystore::KeyName;
 use smt_wallet::network::Network;
@@ -55,7 +55,7 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     pay(
         context,
         &node,
-        &flags.payer,
+        (&flags.payer, None),
         request(payee.to_bech32(found), &flags.what, &flags.once),
         flags.once.again,
     )
@@ -68,7 +68,20 @@ pub(super) fn unshield(context: &Context, flags: &Unshield) -> Result<Report, Fa
     // The pool makes the public payment, so the money leaves from the pool's shard.
     silence::warn(node.network(), &context.remote, &NetworkPool::of(&node)?.address, &payee);
     let payee = node.network().show(&payee);
-    pay(context, &node, &flags.payer, request(payee, &flags.what, &flags.once), flags.once.again)
+    let buy_gas = || {
+        say(
+            "warning: everybody will see that the key of --gas-from has made this withdrawal, and \
+             any merges of notes for it",
+        );
+        (context.pool.buy_gas)(&context.choice, &node, &NetworkPool::of(&node)?, flags)
+    };
+    let is_free = node.network().genesis().limits.prices.is_none();
+    if flags.gas_from.is_some() && is_free {
+        say("--gas-from has no effect, because calls are free on this network");
+    }
+    let buy_gas = (flags.gas_from.is_some() && !is_free).then_some::<BuyGas<'_>>(&buy_gas);
+    let request = request(payee, &flags.what, &flags.once);
+    pay(context, &node, (&flags.payer, buy_gas), request, flags.once.again)
 }
 
 /// Builds the request for a payment from the private balance to `payee`, a public or private
@@ -87,12 +100,13 @@ fn request(payee: String, what: &What, once: &Once) -> Request {
 fn pay(
     context: &Context,
     node: &Node,
-    payer: &Payer,
+    (payer, buy_gas): (&Payer, Option<BuyGas<'_>>),
     request: Request,
     again: bool,
 ) -> Result<Report, Failure> {
     let seeds = seeds(&context.keyring(node.network()), None, payer)?;
-    smt_private::Payer::new(node, &existing_pool(context, node)?, &seeds)?.pay(request, again)
+    let pool = existing_pool(context, node)?;
+    smt_private::Payer::new(node, &pool, &seeds)?.with_gas(buy_gas).pay(request, again)
 }
 
 /// Runs a subcommand of `wallet private`. These show a key's private address, balance or history,
@@ -157,8 +171,7 @@ pub(super) fn pool(context: &Context, action: &Pool) -> Result<Report, Failure> 
         Pool::Create(flags) => {
             let node = node(context, flags.timeout)?;
             let pool = NetworkPool::of(&node)?;
-            // `create_pool` is a callback that creates the pool's object on the chosen network.
-            (context.create_pool)(&context.choice, &node, &pool, Some(flags))?;
+            (context.pool.create)(&context.choice, &node, &pool, Some(flags))?;
             report::pool(&node, &pool)
         }
         Pool::MakeKey { out } => {
@@ -187,7 +200,7 @@ fn existing_pool(context: &Context, node: &Node) -> Result<NetworkPool, Failure>
                  you nothing");
             // `quietly` hides the progress messages, and `None` stands for the absent flags of
             // `wallet pool create`.
-            quietly(|| (context.create_pool)(&context.choice, node, &pool, None))?;
+            quietly(|| (context.pool.create)(&context.choice, node, &pool, None))?;
         }
         false => {
             let text = "the node says that nobody has created the network's pool yet; anybody who \
