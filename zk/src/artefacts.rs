@@ -76,7 +76,7 @@ pub enum ArtefactError {
     /// A network's own key is missing or damaged. Unlike a development key, it cannot be
     /// regenerated.
     #[error(
-        "{} is missing or damaged; copy it from the network's coordinator, or make it from a \
+        "{} is missing or damaged; download it from the network's founders, or make it from a \
          ceremony's file with smt-node zk import",
         .0.display()
     )]

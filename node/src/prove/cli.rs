@@ -270,8 +270,9 @@ impl Session<'_> {
         let (given, mut usage) = (self.command.circuits.as_deref(), Usage::start());
         ensure!(
             given.is_some() || circuit.own_hash().is_none(),
-            "this network has its own proving key; get it from the coordinator, and pass its \
-             directory as --circuits"
+            "this network has its own proving key, a file {}-….key that its founders publish; \
+             download it into a directory, and pass that as --circuits",
+            circuit.name
         );
         let (compiled, keys) = (find_circuit(given, circuit.name)?, key_folder(given));
         let prover = artefacts::open(

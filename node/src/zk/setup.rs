@@ -70,7 +70,7 @@ impl Setup {
         let field = description_field(name);
         let human = format!(
             "verifying key  {out}: name it as {field} in the description of a test \
-             network\nproving key    {proving}: copy it into the --circuits of each prover, and \
+             network\nproving key    {proving}: publish it, because every prover needs it, and \
              keep it, because it cannot be made again\nBoth files are public. The secrets behind \
              them were not stored.\nReaders of proofs will be told: {trust}"
         );

@@ -1,13 +1,14 @@
-//! Runs the pages "Found a testnet", "Join a testnet" and "Measure a network's capacity", each
-//! person in a shell and a home folder of their own.
+//! Runs the pages "Found a testnet", "Join a testnet", "Run provers" and "Measure a network's
+//! capacity", each person in a shell and a home folder of their own.
 //!
 //! `who$ command` is a command of that founder, or of `each`, and `$ command` one of the stranger.
 //! A block of `toml` is the coordinator's file.
 //!
-//! A real key for proofs and a real proof take minutes. So in place of `zk setup` the test writes a
-//! key whose secrets it knows, and makes the proof with them. The nodes and the light client verify
+//! A real key for proofs and a real proof take minutes. So in place of `zk setup` most tests write a
+//! key whose secrets they know, and make the proof with them. The nodes and the light client verify
 //! it like any other.
 
+use crate::network_watches::metric;
 use crate::support::net::{self, Endpoint, LONG, PROGRAM, eventually, node, reserve_ports, turn};
 use crate::support::prover::Prover;
 use crate::trapdoor::Trapdoor;
@@ -27,13 +28,14 @@ use tempfile::TempDir;
 
 const FOUND: &str = include_str!("../../../docs/operate/found-a-testnet.md");
 const JOIN: &str = include_str!("../../../docs/operate/join.md");
+const PROVERS: &str = include_str!("../../../docs/operate/provers.md");
 const CAPACITY: &str = include_str!("../../../docs/operate/capacity.md");
 
 /// Lines of a page that fit on one screen.
 const SCREEN: usize = 45;
 
-/// For one command, which may have to compile the SDK's libraries on a busy machine.
-const PATIENCE: Duration = LONG.saturating_mul(5);
+/// For one command, which may have to compile the SDK's libraries or make a key on a busy machine.
+const PATIENCE: Duration = LONG.saturating_mul(15);
 
 /// Somebody's shell. It ends with all that it has started when its input is closed.
 struct Person {
@@ -152,8 +154,9 @@ fn send(founders: &[Person], from: usize, file: &str) {
     }
 }
 
-/// Follows the first page, with the faucet at `rpc`. Returns the genesis hash.
-fn found(founders: &mut [Person], rpc: &str, trapdoor: Trapdoor) -> String {
+/// Follows the first page, with the faucet at `rpc`. Without a `trapdoor` it makes a real key for
+/// proofs, and leaves the proving to others. Returns the genesis hash.
+fn found(founders: &mut [Person], rpc: &str, trapdoor: Option<Trapdoor>) -> String {
     let (mut faucet, mut hashes) = (String::new(), Vec::new());
     for founder in founders.iter_mut() {
         founder.run(&format!("address=127.0.0.1:{}", reserve_ports(6)));
@@ -166,7 +169,7 @@ fn found(founders: &mut [Person], rpc: &str, trapdoor: Trapdoor) -> String {
             continue;
         }
         for (who, command) in text.lines().map(|line| line.split_once("$ ").unwrap()) {
-            if command.starts_with("smt-node zk setup") {
+            if let Some(trapdoor) = trapdoor.filter(|_| command.starts_with("smt-node zk setup")) {
                 // Its flags have to exist.
                 founders[0].run(&format!("{command} --help"));
                 trapdoor
@@ -180,8 +183,11 @@ fn found(founders: &mut [Person], rpc: &str, trapdoor: Trapdoor) -> String {
                 if who != "each" && who != founder.name {
                     continue;
                 }
-                let (name, output) =
-                    (founder.name, founder.run(&command.replace("0.0.0.0:9500", rpc)));
+                let mut line = command.replace("0.0.0.0:9500", rpc);
+                if trapdoor.is_none() {
+                    line = line.replace("--circuits proving-keys --state", "--state");
+                }
+                let (name, output) = (founder.name, founder.run(&line));
                 match command {
                     _ if command.contains("genesis operator") => {
                         send(founders, index, &format!("{name}.operator"))
@@ -238,7 +244,7 @@ fn four_operators_found_a_testnet_and_a_stranger_uses_it() {
     let _turn = turn();
     let (rpc, trapdoor) = (format!("127.0.0.1:{}", reserve_ports(1)), of_coordinator());
     let mut founders = ["ada", "bob", "eve", "joe"].map(Person::new);
-    let (hash, url) = (found(&mut founders, &rpc, trapdoor), format!("http://{rpc}"));
+    let (hash, url) = (found(&mut founders, &rpc, Some(trapdoor)), format!("http://{rpc}"));
     let book = AddressBook::read(&founders[0].path("net/network.toml")).unwrap();
     let replicas: Vec<Endpoint> = book
         .places
@@ -249,6 +255,12 @@ fn four_operators_found_a_testnet_and_a_stranger_uses_it() {
         probe::wait_ready(url, LONG).unwrap();
     }
     assert!(replicas.iter().all(|replica| replica.info().unwrap().faucet.is_none()));
+    // Each founder has one seat, the same in all shards, and three of them begin as sequencers.
+    for (node, holder) in &book.holders {
+        assert_eq!(holder.operator.to_string(), founders[usize::from(node.replica.0)].name);
+    }
+    let sequencers = replicas.iter().step_by(4).map(|it| metric(it, "smt_log_sequencer"));
+    assert_eq!(sequencers.collect::<Vec<_>>(), [0, 1, 2]);
 
     let shard = ShardAddress::new(1, 2).unwrap();
     let friend =
@@ -293,6 +305,41 @@ fn four_operators_found_a_testnet_and_a_stranger_uses_it() {
     founders.iter().for_each(|founder| check_secrets_stay(founder, &everybody));
 }
 
+#[test]
+#[ignore = "needs compiled circuits: scripts/test byzantine"]
+fn real_prover_of_a_stranger_needs_only_what_the_founders_publish() {
+    let _turn = turn();
+    // As in a release, the compiled circuits lie beside the program.
+    let prefix = tempfile::tempdir().unwrap();
+    let (bin, share) = (prefix.path().join("bin"), prefix.path().join("share/smt-node"));
+    [&bin, &share].iter().for_each(|folder| fs::create_dir_all(folder).unwrap());
+    fs::copy(PROGRAM, bin.join("smt-node")).unwrap();
+    let circuits = env::var("SMT_CIRCUITS").expect("SMT_CIRCUITS names the compiled circuits");
+    std::os::unix::fs::symlink(circuits, share.join("circuits")).unwrap();
+    let [mut stranger, mut founders @ ..] = ["stranger", "ada", "bob", "eve", "joe"].map(|name| {
+        let mut person = Person::new(name);
+        person.run(&format!("PATH={}:$PATH", bin.display()));
+        person
+    });
+
+    let (rpc, web) = (format!("127.0.0.1:{}", reserve_ports(1)), reserve_ports(1));
+    let hash = found(&mut founders, &rpc, None);
+    let key = founders[0].run("mkdir site; cp proving-keys/*.key site; ls site");
+    founders[0].run(&format!("python3 -m http.server {web} -b 127.0.0.1 -d site &"));
+    probe::wait_ready(&format!("http://{rpc}"), LONG).unwrap();
+
+    stranger.run(&format!("url=http://{rpc} key_url=http://127.0.0.1:{web}/{}", key.trim()));
+    let refusal = stranger.try_run("smt-node prove --rpc $url").unwrap_err();
+    assert!(refusal.contains("that its founders publish"), "{refusal}");
+    for command in PROVERS.lines().filter_map(|line| line.strip_prefix("$ ")) {
+        stranger.run(command);
+    }
+    stranger.run(&format!("smt-node network add aurora $url --genesis-hash {hash}"));
+    stranger.run("until smt-node light fetch --out state.proof; do sleep 5; done");
+    let verified = stranger.run("smt-node light verify state.proof --max-gap any");
+    assert!(verified.contains("its coordinator"), "{verified}");
+}
+
 /// The page's load and thresholds are for real machines, while this one runs all twelve replicas.
 const SMALLER: [(&str, &str); 4] = [
     ("--accounts 1000", "--accounts 60 --give-up 60"),
@@ -320,7 +367,7 @@ fn an_operator_measures_a_testnet_with_two_generators() {
         founder.run(exempt);
     }
     let rpc = format!("127.0.0.1:{}", reserve_ports(1));
-    let hash = found(&mut founders, &rpc, of_coordinator());
+    let hash = found(&mut founders, &rpc, Some(of_coordinator()));
     let book = AddressBook::read(&founders[0].path("net/network.toml")).unwrap();
     let listed = book.places.iter().filter(|(node, _)| node.replica.0 >= 2);
     let replicas: Vec<String> =
