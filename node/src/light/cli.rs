@@ -391,7 +391,8 @@ fn verify(choice: &Choice, flags: &Verify) -> Result<Report, Failure> {
             .map(|path| format!("epoch {}: {}", path.header.epoch, Date::of(time_us).text)),
     );
     lines.push(format!("the oldest header: {}", Date::of(state.oldest_us).text));
-    lines.push(format!("supply {}, global root {}", state.supply, Digest(state.global_root)));
+    let root = Digest(state.global_root);
+    lines.push(format!("declared supply {}, global root {root}", state.supply));
     let mut json = json!({
         "epochs": state.epochs.to_string(), "oldest_us": state.oldest_us.to_string(),
         "time_us": time_us.to_string(),

@@ -83,11 +83,11 @@ function Proof({ proof }: { proof: Verified<ProvenFacts> }) {
             "Oldest shard state",
             <Claim of={proof} show={({ oldest_us }) => <ProofDate us={oldest_us} />} />,
           ],
-          ["Supply", <Claim of={proof} show={({ supply }) => <Money of={supply} />} />],
+          ["Declared money", <Claim of={proof} show={({ supply }) => <Money of={supply} />} />],
           ["Root", <Claim of={proof} show={({ global_root }) => <Id of={global_root} />} />],
           [
             "It does not say",
-            "That this is the newest state, that it continues the state of an earlier proof, or that no quorum has signed another one.",
+            "That nobody has created money, that this is the newest state, that it continues the state of an earlier proof, or that no quorum has signed another one.",
           ],
           ["Who could forge it", forgers(proof)],
         ]}
