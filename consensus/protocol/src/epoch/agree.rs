@@ -337,12 +337,17 @@ impl Parts {
                     && links.stamp(cx, point).is_none_or(|header| stamp.is_above(header))
             }
         };
-        let causes = epoch.causes(cx, Held { certify, order }, value);
+        let held = Held { certify, order };
+        let causes = epoch.causes(cx, held, value);
+        // The value must exceed its reports' stamps. Those cover every batch that the reports list,
+        // even one that the value leaves out because another batch has the same payments.
+        let listed = reports.iter().map(|report| held.causes(&report.bits, value.log.end));
+        let limit = Limit::Value(listed.fold(causes, Stamp::join));
         let is_ready = value.consumed.iter().all(has_credits)
             && links.keeps_within_supply(cx, epoch.header.supply, value)
             && order.log.missing(value.log.end).is_none()
             && epoch.log_of(&order.log, &reports).is_some()
-            && cx.clocks.check(cx.now, Limit::Value(causes), stamp).is_some();
+            && cx.clocks.check(cx.now, limit, stamp).is_some();
         if !is_ready {
             return None;
         }

@@ -212,4 +212,8 @@ fn seeds_that_failed_once_pass() {
         simulate(1862, Options { small: true, ..Options::default() }).verdict,
         Verdict::Passed
     );
+    // The reports were stamped above a batch that was made while the clocks were ahead. The value
+    // left that batch out as a copy, so its own stamp seemed to be too far ahead.
+    let short = Options { small: true, seats: Some(true), seconds: 15, ..Options::default() };
+    assert_eq!(simulate(284, short).verdict, Verdict::Passed);
 }
