@@ -273,10 +273,11 @@ impl Faults {
     }
 
     /// Draws small limits, a network, and its opponents. Windows fill with few payments, so the
-    /// load is light.
-    pub fn draw_small(&mut self, random: &mut Random) {
+    /// load is light. The network has 3^`level` shards, if that is given.
+    pub fn draw_small(&mut self, level: Option<u8>, random: &mut Random) {
         (self.level, self.replicas) =
             random.pick(&[(0, 3), (0, 3), (1, 3), (1, 3), (0, 4), (0, 4), (0, 4), (1, 4), (0, 9)]);
+        self.level = level.unwrap_or(self.level);
         self.liars = (self.replicas - 1) / 3;
         self.rogue = self.level == 1 && random.chance(600);
         self.small = Some(SmallLimits {

@@ -34,7 +34,7 @@ const USAGE: &str = "smt-sim: seeded simulation of whole networks, with faults, 
   --liars N         a committee of nine with N Byzantine replicas, or one in each shard of --shards
   --fetch           pruning does not wait for late replicas, which fetch and adopt a later state
   --small           each seed draws small limits, committees of three, four or nine, and opponents \
-                     without a script
+                     without a script; one shard or three, unless --shards says
   --restart         a new genesis continues the network from a random moment, with lost stores or \
                      more shards
   --routed          districts of three shards, so that credits take two hops among 9 shards (the \

@@ -342,6 +342,7 @@ impl World {
         } = options;
         let (routed, restart) = (routed && !siege, restart && !siege);
         let small = small && !routed;
+        let chosen = level;
         let (liars, level) = match (routed, small) {
             (true, _) => (0, level.or(Some(2))),
             (_, true) => (0, None),
@@ -362,7 +363,7 @@ impl World {
         faults.liars = liars;
         faults.traders &= !faults.rogue;
         if small {
-            faults.draw_small(&mut random);
+            faults.draw_small(chosen, &mut random);
         } else if routed {
             faults.draw_routed(&mut random);
         }
