@@ -203,7 +203,9 @@ def cause_faults(net):
         net.start(seat)
 
     lose_disk("0-1")
-    net.expect("a lost disk whose node is still connected", SmtSeatSilent="0-0", SmtReplicaStopped="0-1")
+    net.expect(
+        "a lost disk whose node is still connected", SmtSeatSilent="0-0", SmtReplicaStopped="0-1"
+    )
     check(not any(name == "SmtNoQuorum" for name, _ in net.firing()), "the shard keeps its quorum")
     net.stop("0-2")
     net.expect("a second loss", SmtNodeDown="0-2", SmtNoQuorum="0-0", SmtShardSilent="1-0")
@@ -222,7 +224,9 @@ def cause_fraud(net):
 
     def forge(epoch, metric, least):
         def has_worked():
-            launcher.run(os.environ["SMT_TEST_FORGER"], net.folder / "net", 1, epoch, thief, 32_000, *peers)
+            launcher.run(
+                os.environ["SMT_TEST_FORGER"], net.folder / "net", 1, epoch, thief, 32_000, *peers
+            )
             return net.metric("0-0", metric) >= least
 
         until(f"a forged header changes {metric}", has_worked)
@@ -248,7 +252,9 @@ def cause_fraud(net):
     net.expect("a second header for one epoch", SmtOtherShardForked="0-0")
 
     net.stop("1-2")
-    net.expect("an unmatched channel without cuts", SmtChannelInDoubt="1-0", SmtChannelStaysUnmatched="1-0")
+    net.expect(
+        "an unmatched channel without cuts", SmtChannelInDoubt="1-0", SmtChannelStaysUnmatched="1-0"
+    )
     net.processes["2-3"].send_signal(signal.SIGSTOP)
     paused = net.metric("2-1", "smt_epoch")
     net.restart("2-0")
