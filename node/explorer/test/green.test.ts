@@ -145,7 +145,11 @@ test(
         },
         {
           route: "proof",
-          green: [/^Supply/m, /genesis \(old: it may have changed since\)/, /anybody could forge/],
+          green: [
+            /^Declared money/m,
+            /genesis \(old: it may have changed since\)/,
+            /anybody could forge/,
+          ],
         },
         { route: "wallet/dev0", green: [/750 verified/] },
         { ...net.one.object, green: [/^Owner/m, /^Program/m, /hello 0.*verified/] },
